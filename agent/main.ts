@@ -9,5 +9,9 @@ delete process.env['ROBONET_PROGRAM'];
 if (role === 'provision') void import('#provisioner/commands/program.ts').then(({ program }) => runProcess(program));
 else if (role === 'proxy')
   void import('#agent/features/deploy/ingress/interim-proxy.ts').then(({ serveInterim }) => serveInterim());
+else if (role === 'backup-worker')
+  void import('#agent/features/maintenance/backups/worker.ts').then(({ runWorkerProcess }) =>
+    runWorkerProcess(async () => (await import('./features.ts')).features),
+  );
 else if (binding === undefined) void loadProgram(processArguments()[0]).then(runProcess);
 else void import('#agent/platform/workloads/ports.ts').then(({ passPort }) => passPort(binding));

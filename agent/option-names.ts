@@ -32,7 +32,6 @@ declare module '#core/node/command-line/invocation.ts' {
     escrowed: true;
     everywhere: true;
     explain: true;
-    extra: true;
     federated: true;
     finalize: true;
     follow: true;

@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { checkCommandTypes } from '#scripts/tidy/command-types.ts';
 import { checkCycles } from '#scripts/tidy/cycles.ts';
 import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
@@ -35,6 +36,9 @@ describe('the repository keeps its own rules', () => {
   });
   test('there is no cycle between folders', () => {
     expectTidy(checkFolderCycles(tree), 60);
+  });
+  test("only commands import the command line's types", () => {
+    expectTidy(checkCommandTypes(tree), 500);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

@@ -19,7 +19,7 @@ import { fakeRestic } from './fakes/restic.ts';
 import { fakeBackupDisk } from './fakes/backup-disk.ts';
 import { FakeDisks } from './fakes/disks.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
-import { simulateOwnCommands } from './fakes/own-commands.ts';
+import { simulateWorkers } from './fakes/workers.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
 import { FakeWorkloads } from './fakes/workloads.ts';
 import type { History } from './history.ts';
@@ -71,7 +71,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.#rng = rng.fork(this.name);
     this.wallOffsetMs = Math.round(SKEW_MS_MAX * this.#rng.next());
     this.#history = history;
-    simulateOwnCommands();
+    simulateWorkers();
     const startProgram = (context): AppProgram => {
       const program = new AppProgram(this, context);
       this.onProgramStart(program);

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { chunksOf } from './archive-chunks.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { errors } from './storage/errors.ts';
@@ -114,7 +114,7 @@ export class ChunkSeries {
   /** Prunes, repairs and verifies what is there. */
   static async open(
     client: AgentClient,
-    context: VerbContext,
+    context: WorkContext,
     folder: BackupFolder,
     options: SeriesOptions,
   ): Promise<ChunkSeries> {

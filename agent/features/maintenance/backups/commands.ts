@@ -89,8 +89,8 @@ const backup: VerbSpec = {
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
+    // An agent of version 0.5 or earlier passes these two, also after a package has replaced its executable.
     { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
-    { flags: '--extra', text: 'this run of the agent is not that of an interval', hidden: true },
     { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,
   ],
@@ -158,7 +158,7 @@ const recoveryKey: VerbSpec = {
     ['robonet backup key --key-file /media/usb/recovery.key', 'check a copy'],
   ],
   exits: [[EXIT.failed, 'it is not the key of this mesh'], agentSilent, notApproved],
-  run: async (invocation, context) => (await import('./recovery-key.ts')).recoveryKey(invocation, context),
+  run: async (invocation, context) => (await import('./key-command.ts')).recoveryKey(invocation, context),
 };
 
 const storeKey: VerbSpec = {
@@ -240,7 +240,7 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     if (typed.text('files') === '') throw new Fault('RN-CLI-001', '--files needs the name of a file or folder');
     const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
     if (invocation.flag('dismiss') || invocation.flag('cancel'))
-      return (await import('./restore-record.ts')).dismiss(invocation, context);
+      return (await import('./dismiss-command.ts')).dismiss(invocation, context);
     const { restoreBackup, resume } = await import('./restore-command.ts');
     return invocation.flag('resume')
       ? resume(invocation, context)
@@ -269,7 +269,7 @@ const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
-    if (invocation.flag('dismiss')) return (await import('./restore-record.ts')).dismiss(invocation, context);
+    if (invocation.flag('dismiss')) return (await import('./dismiss-command.ts')).dismiss(invocation, context);
     if (invocation.text('from') !== undefined)
       return (await import('./restore-command.ts')).restoreBackup(features, 'store restore', invocation, context);
     if (
@@ -324,14 +324,6 @@ const get: VerbSpec = {
   run: async (invocation, context) => (await import('./files-command.ts')).getBackedUp(invocation, context),
 };
 
-const workerFor = (features: LoadFeatures): VerbSpec => ({
-  name: 'worker',
-  summary: 'plan or apply a restore for the agent',
-  hidden: true,
-  run: async (invocation, context) =>
-    (await import('./restore-worker.ts')).work(await features(), invocation.text('socket'), process.stdin, context),
-});
-
 const run: VerbSpec = {
   ...backup,
   name: 'run',
@@ -371,16 +363,7 @@ export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => 
           ['robonet backup run /mnt/usb/backup --on pi-attic --every 1d', 'back up daily to the disk of a node'],
           ['robonet backup restore notes', 'return an app to its newest backup'],
         ],
-        verbs: [
-          run,
-          { ...list, name: 'list' },
-          ls,
-          get,
-          restoreFor(features),
-          drill,
-          { ...recoveryKey, name: 'key' },
-          workerFor(features),
-        ],
+        verbs: [run, { ...list, name: 'list' }, ls, get, restoreFor(features), drill, { ...recoveryKey, name: 'key' }],
       },
     ],
   },

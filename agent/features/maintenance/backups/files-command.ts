@@ -15,7 +15,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { fetchFiles, listFiles, normalPath } from './browse.ts';
 import type { FileListing } from './contract.ts';
-import { withBackup } from './open-backup.ts';
+import { withBackup } from './target-options.ts';
 import { formatDate } from './restore-output.ts';
 
 type Work = (path: string, listing: FileListing, fetch: () => AsyncIterable<Uint8Array>) => Promise<void> | void;

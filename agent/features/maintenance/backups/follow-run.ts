@@ -3,12 +3,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Destination, Failure } from './contract.ts';
-
-export interface DrillResult {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly text: string;
-}
+import type { DrillResult } from './drill.ts';
 
 type RunResult =
   | { readonly failure: Failure }

@@ -11,7 +11,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { GenerationView } from './documents.ts';
 import { totalBytes } from './generations.ts';
-import { withBackup } from './open-backup.ts';
+import { withBackup } from './target-options.ts';
 import { lastGoodText, problemOf } from './report.ts';
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {

@@ -1,6 +1,6 @@
 /** Restores the objects and buckets of one generation. */
 import { isDeepStrictEqual } from 'node:util';
-import { clientFor } from '#agent/cli/connection.ts';
+import type { AgentClient } from '#agent/api/client.ts';
 import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { asFolder } from '#agent/features/storage/objects/public/names.ts';
@@ -12,8 +12,7 @@ import {
   type TransferReport,
 } from '#agent/features/storage/objects/public/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { isCopyOf, resolve } from './generations.ts';
 import type { BackupFolder } from './backup-folder.ts';
@@ -22,16 +21,23 @@ import { retentionChanges, retentionOf } from './retention.ts';
 import { attributesOf, restoreBuckets } from './s3-state.ts';
 import { unknownVersions } from './unknown-versions.ts';
 
+interface ObjectOptions {
+  /** A stored file or folder. Empty for all. */
+  readonly files: string;
+  readonly onlyMissing: boolean;
+  readonly acceptRisk: boolean;
+  readonly isDryRun: boolean;
+}
+
 export async function restoreObjects(
+  client: AgentClient,
   folder: BackupFolder,
   { generation, skipped }: Chosen,
-  invocation: Invocation,
-  context: VerbContext,
+  { files: only, onlyMissing, acceptRisk, isDryRun }: ObjectOptions,
+  context: WorkContext,
 ): Promise<{ readonly report: TransferReport; readonly would: readonly string[] }> {
   const { output } = context;
-  const client = clientFor(invocation);
   const options = patient(context);
-  const only = invocation.argument(0) ?? '';
   const present = await folder.data
     .present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries)
     .catch(rethrowLocal);
@@ -50,8 +56,6 @@ export async function restoreObjects(
   for (const entry of entries)
     if (fallbacks.has(entry))
       output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
-  const isDryRun = invocation.flag('dryRun');
-  const onlyMissing = invocation.flag('missing');
   const unknown = onlyMissing ? await unknownVersions(client, entries, context) : undefined;
   const would: string[] = [];
   const report = await transfer(context, entries, false, async (entry, advance) => {
@@ -84,7 +88,7 @@ export async function restoreObjects(
     const metadata = etag.includes('-') ? { ...entry.metadata, 'restored-from': version } : entry.metadata;
     return client.call(
       'objects.put',
-      { name, metadata, attributes, acceptRisk: invocation.flag('acceptRisk') },
+      { name, metadata, attributes, acceptRisk },
       { ...options, body: counting(folder.data.read(entry), advance) },
     );
   });

@@ -1,85 +1,18 @@
-/** Opens a backup for reading, with this mesh's key or a recovery key. */
-import { posix } from 'node:path';
-import { clientFor } from '#agent/cli/connection.ts';
+/** Checks that a target holds a backup, and chooses its generation. */
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { isInFuture } from '#agent/features/storage/objects/public/history.ts';
-import { readRecoveryFile, type RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
-import { rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
+import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable } from '#core/terminal/table.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Generation } from './generations.ts';
-import { recoveryFileOfMesh } from './recovery-key.ts';
-import { openOnNode, openTarget, type Target } from './target.ts';
+import type { Target } from './target.ts';
 
 export interface OpenBackup {
   readonly folder: BackupFolder;
   readonly keys: RecoveryFile;
   /** The key was given, so the backup may be another mesh's. */
   readonly isForeign: boolean;
-}
-
-export async function keysOf(invocation: Invocation, context: VerbContext): Promise<RecoveryFile> {
-  const keyFile = invocation.text('keyFile');
-  return keyFile === undefined ? recoveryFileOfMesh(clientFor(invocation), context) : readRecoveryFile(keyFile);
-}
-
-export async function withBackup<Result>(
-  typed: string,
-  invocation: Invocation,
-  context: VerbContext,
-  work: (backup: OpenBackup) => Promise<Result>,
-): Promise<Result> {
-  const keyFile = invocation.text('keyFile');
-  const keys = await keysOf(invocation, context);
-  const target = await findTarget(typed, keys, invocation, context).catch(rethrowLocal);
-  const { folder, toKeep } = target;
-  try {
-    requireBackup(target, typed, keyFile);
-    return await work({
-      folder,
-      keys: { ...keys, targets: { ...keys.targets, ...toKeep } },
-      isForeign: keyFile !== undefined,
-    });
-  } finally {
-    await folder.storage.close();
-  }
-}
-
-/** A folder in which this computer has no backup may be on a node. */
-async function findTarget(
-  typed: string,
-  keys: RecoveryFile,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<Target> {
-  const here = openTarget(typed, keys, invocation, context);
-  const isHere = await here.then(
-    ({ found, isNested }) => found === 'ours' || (isNested && found !== 'other-files'),
-    () => false,
-  );
-  if (isHere || !typed.startsWith('/')) return here;
-  const path = posix.resolve(typed);
-  const node = await nodeWithDisk(path, invocation);
-  if (node === undefined) return here;
-  const there = await openOnNode(node, path, keys, clientFor(invocation), context);
-  if (there.found === 'empty' && !there.isNested) return here;
-  context.output.note(printable(`reading ${path} on ${node}`));
-  return there;
-}
-
-async function nodeWithDisk(from: string, invocation: Invocation): Promise<string | undefined> {
-  const on = invocation.text('on');
-  try {
-    return (await clientFor(invocation).call('backups.locate', { from, on })).node?.name ?? on;
-  } catch (error) {
-    // A backup can be listed without an agent.
-    if (isFault(error)) return on;
-    throw error;
-  }
 }
 
 export function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {

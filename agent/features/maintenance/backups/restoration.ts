@@ -1,13 +1,12 @@
 /** Plans, verifies and applies one restore, in a node's worker process or in a command whose computer has the disk. */
-import { clientFor } from '#agent/cli/connection.ts';
+import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { restoreObjects } from './object-restore.ts';
 import { chooseGeneration, type Chosen, type OpenBackup } from './open-backup.ts';
@@ -30,12 +29,21 @@ import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 /** Among the applied items. */
 const STORED_FILES = 'stored files';
 
+/** A restore of stored files alone, which only a command runs. */
+export interface FileSelection {
+  /** A stored file or folder. Empty for all. */
+  readonly name: string;
+  readonly onlyMissing: boolean;
+}
+
 interface Setup {
+  readonly client: AgentClient;
   readonly backup: OpenBackup;
   readonly request: RestoreRequest;
   readonly features: readonly Feature[];
-  readonly invocation: Invocation;
-  readonly context: VerbContext;
+  readonly files?: FileSelection | undefined;
+  readonly isDryRun: boolean;
+  readonly context: WorkContext;
   readonly approve: Approve;
   readonly attempt?: Attempt | undefined;
 }
@@ -52,30 +60,26 @@ export interface Restoration extends Setup {
   readonly failed: RestoreReport['failed'];
 }
 
-export const isOfFiles = (invocation: Invocation): boolean =>
-  (invocation.argument(0) ?? '') !== '' || invocation.flag('missing');
-
-const isWhole = ({ request, invocation }: Setup): boolean =>
-  (request.app ?? request.volume) === undefined && !isOfFiles(invocation);
+const isWhole = ({ request, files }: Setup): boolean => (request.app ?? request.volume ?? files) === undefined;
 
 /** Settings and volumes expire separately. An app that exists needs only its volumes. */
-async function hasOnlyVolumes({ backup, request, attempt, invocation }: Setup): Promise<boolean> {
+async function hasOnlyVolumes({ client, backup, request, attempt }: Setup): Promise<boolean> {
   const { app, as, replace, asOf } = request;
   if (app !== undefined && isNodeSet(app)) return replace && as === undefined;
   if (app === undefined || as !== undefined || !replace || asOf === undefined) return false;
   if (attempt !== undefined) return attempt.stateTime === undefined;
   if ((await chooseState(backup.folder, undefined, asOf, [])) !== undefined) return false;
-  return (await clientFor(invocation).call('services.definitions', {})).some(({ name }) => name === app);
+  return (await client.call('services.definitions', {})).some(({ name }) => name === app);
 }
 
 /** Changes nothing. */
 export async function prepare(setup: Setup): Promise<Restoration> {
-  const { backup, request, invocation, context, attempt } = setup;
+  const { client, backup, request, files, isDryRun, context, attempt } = setup;
   if (await hasOnlyVolumes(setup))
     return prepare({ ...setup, request: { ...request, app: undefined, volume: request.app } });
   const { folder } = backup;
   const failed: RestoreReport['failed'] = [];
-  const volumes = new VolumeRestore(folder, invocation, context, failed);
+  const volumes = new VolumeRestore(client, context, folder, failed, { on: request.on, isDryRun });
   const number = attempt?.generation ?? request.generation;
   const base = { ...setup, volumes, failed, saved: undefined, recoveryKey: null, plan: emptyPlan() };
   collectBuffersEarly();
@@ -90,10 +94,10 @@ export async function prepare(setup: Setup): Promise<Restoration> {
   const { app, secret } = request;
   // The confirmed summary has what its choice passed over. An attempt only looks that generation up by its date.
   const passedOver = attempt?.stateTime === undefined ? failed : [];
-  const saved = isOfFiles(invocation) ? undefined : await chooseState(folder, app, asOf, passedOver, secret);
+  const saved = files === undefined ? await chooseState(folder, app, asOf, passedOver, secret) : undefined;
   if (attempt !== undefined && saved?.time !== attempt.stateTime)
     throw new Fault(errors['RN-OBJECT-008'], 'the generation that was confirmed is gone', { next: 'Restore again.' });
-  if (!isOfFiles(invocation) && saved === undefined) {
+  if (files === undefined && saved === undefined) {
     const isLoss = chosen.generation.expectsState === true;
     const why = isLoss ? 'its run did not finish, or their files are lost' : 'an earlier version wrote it';
     const text = failed[0]?.error ?? `that generation holds no apps, secrets or settings: ${why}`;
@@ -104,7 +108,7 @@ export async function prepare(setup: Setup): Promise<Restoration> {
     if (isLoss && failed.length === 0) failed.push({ name: 'apps and settings', error: text });
     else base.plan.notes.push(text);
   }
-  if ((invocation.argument(0) ?? '') === '') await volumes.choose(saved?.manifest.volumes, asOf);
+  if ((files?.name ?? '') === '') await volumes.choose(saved?.manifest.volumes, asOf);
   const job = {
     ...base,
     chosen,
@@ -115,13 +119,13 @@ export async function prepare(setup: Setup): Promise<Restoration> {
 }
 
 async function planState(job: Restoration): Promise<RestorePlan> {
-  const { backup, saved, request, invocation, context } = job;
+  const { client, backup, saved, request, context } = job;
   try {
-    const sources = { ...job, secretsKeys: backup.keys.secretsKeys, replaces: request.replace, secret: request.secret };
-    const plan = saved === undefined ? job.plan : await planRestore({ ...sources, saved }, invocation, context);
+    const sources = { ...job, secretsKeys: backup.keys.secretsKeys };
+    const plan = saved === undefined ? job.plan : await planRestore({ ...sources, saved }, context);
     const keys =
       isWhole(job) && saved !== undefined && !request.trial
-        ? await planInheritance(clientFor(invocation), backup, job.recoveryKey, job.approve)
+        ? await planInheritance(client, backup, job.recoveryKey, job.approve)
         : undefined;
     if (typeof keys === 'string') plan.notes.push(keys);
     else if (keys !== undefined) plan.steps.unshift(keys);
@@ -137,7 +141,7 @@ export async function pin(job: Restoration): Promise<PinnedPlan> {
   const { backup, request, chosen, saved, plan, failed } = job;
   const at = Math.max(saved?.time ?? 0, request.app === undefined ? (chosen.generation.time ?? 0) : 0);
   const successor = await findSuccessor(backup.folder);
-  const newer = await findNewer(clientFor(job.invocation), backup.folder, request, at, saved !== undefined);
+  const newer = await findNewer(job.client, backup.folder, request, at, saved !== undefined);
   if (successor !== undefined && isWhole(job) && (request.asOf ?? request.generation) === undefined)
     failed.push({
       name: 'the later changes',
@@ -177,25 +181,33 @@ export async function pin(job: Restoration): Promise<PinnedPlan> {
 
 /** Restores the objects or the named volumes, or in a dry run reads them. */
 async function restoreData({
+  client,
   backup,
   chosen,
   request,
   volumes,
   attempt,
-  invocation,
+  files,
+  isDryRun,
   context,
 }: Restoration): Promise<RestoreReport> {
   if (attempt?.isImported === true) context.output.note('the volumes were replaced before the interruption');
   else if (request.volume !== undefined) await volumes.replace(request.volume);
   if ((request.app ?? request.volume) !== undefined) return emptyReport();
-  const { report, would } = await restoreObjects(backup.folder, chosen, invocation, context);
+  const options = {
+    files: files?.name ?? '',
+    onlyMissing: files?.onlyMissing ?? false,
+    acceptRisk: request.acceptRisk,
+    isDryRun,
+  };
+  const { report, would } = await restoreObjects(client, backup.folder, chosen, options, context);
   return { ...emptyReport(), done: report.done, unchanged: report.unchanged, failed: report.failed, would: [...would] };
 }
 
 /** The dry run. */
 export async function verify(job: Restoration): Promise<RestoreReport> {
-  const { chosen, volumes, plan, failed, request, invocation, context } = job;
-  const only = invocation.argument(0) ?? '';
+  const { chosen, volumes, plan, failed, request, files, context } = job;
+  const only = files?.name ?? '';
   const report = await restoreData(job);
   await verifyState(job, request.app !== undefined, context);
   if (request.app !== undefined) await volumes.verifyPlanned();
@@ -204,9 +216,10 @@ export async function verify(job: Restoration): Promise<RestoreReport> {
   report.failed.push(...failed, ...plan.failed);
   report.would.push(...volumes.restored.map((name) => `restore volume ${name}`), ...plan.steps.map(describeStep));
 
-  const checked = invocation.flag('missing')
-    ? 'no object is missing. The backup was not read; leave out --missing to verify it'
-    : `${only === '' ? `generation ${chosen.generation.number}` : `"${only}" in the backup`} is intact, and the store has all of its objects`;
+  const checked =
+    files?.onlyMissing === true
+      ? 'no object is missing. The backup was not read; leave out --missing to verify it'
+      : `${only === '' ? `generation ${chosen.generation.number}` : `"${only}" in the backup`} is intact, and the store has all of its objects`;
   if (report.would.length + report.failed.length === 0)
     context.output.note(printable(`Nothing to restore: ${checked}.`));
   return report;
@@ -216,7 +229,7 @@ export async function verify(job: Restoration): Promise<RestoreReport> {
 async function verifyState(
   { saved, plan, failed }: Restoration,
   isOneApp: boolean,
-  { output }: VerbContext,
+  { output }: WorkContext,
 ): Promise<void> {
   if (saved === undefined) return;
   const record = (item: SavedItem) => (error: unknown) => failed.push({ name: titleOf(item), error: messageOf(error) });
@@ -237,17 +250,17 @@ export async function apply(
   isConfirmed: boolean,
   onApplied?: (item: string) => void,
 ): Promise<RestoreReport> {
-  const { backup, request, volumes, plan, failed, invocation, context } = job;
+  const { client, backup, request, volumes, plan, failed, context } = job;
   const record = async (isFinished: boolean, missing: string[]): Promise<void> => {
     // Otherwise a script returns this mesh's own files, and what else the backup has was removed on purpose.
-    if (!isWhole(job) || (!isConfirmed && invocation.text('keyFile') === undefined)) return;
+    if (!isWhole(job) || (!isConfirmed && !backup.isForeign)) return;
     const result = {
       from: backup.folder.path,
       isSuccessor: isConfirmed && backup.isForeign && !request.trial,
       isFinished,
       missing,
     };
-    await recordRestore(clientFor(invocation), result, context);
+    await recordRestore(client, result, context);
   };
 
   await record(false, []);

@@ -1,8 +1,7 @@
 /** The buttons that restore a mesh, or one app with its settings. A node runs the restore, and the page signs. */
 import type { Action, ActionContext, ActionResult, PanelRequest, Preview } from '#agent/platform/contract/panel.ts';
 import { planOnNode, runFromPage, summaryOf } from './public/follow-restore.ts';
-import { describeRestore, type RestoreOperation, type RestoreSummary } from './public/restore.ts';
-import { planLines } from './restore-output.ts';
+import { describeRestore, planLines, type RestoreOperation, type RestoreSummary } from './public/restore.ts';
 import { targetFields, targetOf } from './target-form.ts';
 
 const FOLDED = /^Restore (?:operator|paired device|secret|image|alert) |stays as it is/;

@@ -18,9 +18,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { collect, type Collected, type Follower, runRestore, summaryOf } from './public/follow-restore.ts';
-import { keysOf, withBackup } from './open-backup.ts';
-import { keepInherited } from './recovery-key.ts';
-import { apply, isOfFiles, pin, prepare, titlesOf, verify } from './restoration.ts';
+import { accessOf, keysOf, withBackup } from './target-options.ts';
+import { keepInherited } from './key-command.ts';
+import { apply, type FileSelection, pin, prepare, titlesOf, verify } from './restoration.ts';
 import {
   describeRestore,
   type RestoreOperation,
@@ -43,6 +43,11 @@ interface Command {
   readonly spelling: Spelling;
   readonly invocation: Invocation;
   readonly context: VerbContext;
+}
+
+function filesOf(invocation: Invocation): FileSelection | undefined {
+  const files = { name: invocation.argument(0) ?? '', onlyMissing: invocation.flag('missing') };
+  return files.name !== '' || files.onlyMissing ? files : undefined;
 }
 
 export async function restoreBackup(
@@ -69,7 +74,7 @@ export async function restoreBackup(
   });
   const command = { request, spelling, invocation, context };
   const isConfirmed = spelling === 'backup restore' || app !== undefined || invocation.flag('yes') || isatty(0);
-  const inMesh = isConfirmed && !isOfFiles(invocation) ? await restoreInMesh(command) : undefined;
+  const inMesh = isConfirmed && filesOf(invocation) === undefined ? await restoreInMesh(command) : undefined;
   const code = inMesh ?? (await restoreHere(command, await features(), isConfirmed).catch(rethrowLocal));
   if (invocation.text('keyFile') !== undefined && app === undefined && !invocation.flag('dryRun'))
     await keepInherited(clientFor(invocation), await keysOf(invocation, context), context);
@@ -84,7 +89,8 @@ async function confirmPlan(
   const asks =
     isConfirmed && !invocation.flag('dryRun') && (spelling === 'backup restore' || request.volume === undefined);
   showPlan(summary, asks, context);
-  const replacesFiles = spelling === 'backup restore' && subjectOf(request) === undefined && !isOfFiles(invocation);
+  const replacesFiles =
+    spelling === 'backup restore' && subjectOf(request) === undefined && filesOf(invocation) === undefined;
   if (asks && replacesFiles) context.output.note('Stored files return to the backup. Their present versions are kept.');
   if (asks && (summary.steps.length > 0 || replacesFiles) && !invocation.flag('yes')) await confirm(context.signal);
 }
@@ -113,7 +119,7 @@ async function findRunner(
   const isScheduled = (await client.call('backups.find', { path: address.text }))?.schedule != null;
   if (isScheduled && invocation.text('credentials') === undefined)
     return client.call('backups.locate', { from: address.text });
-  const credentials = await credentialsOf(address, keys, invocation, context);
+  const credentials = await credentialsOf(address, keys, accessOf(invocation, context));
   return credentials && { node: self, from: address.text, targets: { [address.text]: JSON.stringify(credentials) } };
 }
 
@@ -178,8 +184,8 @@ function followerFor(node: string, { invocation, context }: Command): Follower {
     session: () => sessions(() => Promise.resolve(node)),
     sign: (request, origin) => signIfAdmin({ ...client, originOf: () => origin }, request, context),
     show: (kind, text) => {
-      if (output.noteInteractive) output.noteRaw(`\r\u001B[K${kind === 'progress' ? printable(text) : ''}`);
-      if (kind !== 'progress') output[kind](printable(text));
+      if (kind !== 'progress') output.progress('');
+      output[kind](printable(text));
     },
   };
 }
@@ -214,13 +220,24 @@ async function resumeOne({ node, id, failure }: RestoreOperation, command: Comma
 
 function restoreHere(command: Command, features: readonly Feature[], isConfirmed: boolean): Promise<number> {
   const { request, invocation, context } = command;
+  const client = clientFor(invocation);
+  const isDryRun = invocation.flag('dryRun');
   const approve = (id: string | null): Promise<undefined> =>
-    approved(clientFor(invocation), { request: id, value: undefined }, context);
+    approved(client, { request: id, value: undefined }, context);
   return withBackup(request.from, invocation, context, async (backup) => {
-    const job = await prepare({ ...command, backup, features, approve });
+    const job = await prepare({
+      client,
+      request,
+      files: filesOf(invocation),
+      isDryRun,
+      context,
+      backup,
+      features,
+      approve,
+    });
     const { summary } = await pin(job);
     await confirmPlan(summary, isConfirmed, command);
-    if (invocation.flag('dryRun')) return showResult(await verify(job), summary, true, context);
+    if (isDryRun) return showResult(await verify(job), summary, true, context);
     const report = await apply(job, isConfirmed);
     const unconfirmed = isConfirmed ? [] : titlesOf(job.plan);
     if (unconfirmed.length === 0) return showResult(report, summary, false, context);

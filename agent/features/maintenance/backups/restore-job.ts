@@ -5,16 +5,14 @@ import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { startOwnCommand } from './own-command.ts';
+import { runWorker } from './start-worker.ts';
+import type { RestoreTask, WorkerEvent } from './worker-protocol.ts';
 import {
   describeRestore,
-  parseLines,
   type PinnedPlan,
   type RestoreEvent,
   type RestoreRequest,
   subjectOf,
-  type WorkerEvent,
-  type WorkerInput,
 } from './public/restore.ts';
 import { errors } from './storage/errors.ts';
 
@@ -96,7 +94,7 @@ export class RestoreJob {
       attempt: { ...stored.plan, applied: stored.applied, isImported },
     };
     try {
-      await runWorker(
+      await runRestoreWorker(
         this.#platform,
         input,
         () => stored.by,
@@ -157,35 +155,15 @@ export function failureIn(result: readonly RestoreEvent[]): string | null {
     : `${first.name}: ${first.error}${others.length > 0 ? `, and ${others.length} more` : ''}`;
 }
 
-export function runWorker(
+export function runRestoreWorker(
   platform: Platform,
-  input: WorkerInput,
+  task: Omit<RestoreTask, 'kind'>,
   by: () => Principal,
   signal: AbortSignal,
-  onEvent: (event: WorkerEvent) => void,
-): Promise<void> {
-  return platform.authority.withToken(by, async (token) => {
-    const run = await startOwnCommand(platform, {
-      name: describeRestore(input.request),
-      principal: { kind: by().kind, name: by().name },
-      words: ['worker'],
-      token,
-      timeoutMs: LIMITS.restoreMsMax,
-      input: JSON.stringify(input),
-    });
-    const stop = (): void => run.stop();
-    const read = async (): Promise<void> => {
-      signal.throwIfAborted();
-      for await (const event of parseLines<WorkerEvent>(run.stdout)) onEvent(event);
-    };
-    signal.addEventListener('abort', stop);
-    try {
-      await Promise.all([read(), run.exited]);
-    } catch (error) {
-      stop();
-      throw error;
-    } finally {
-      signal.removeEventListener('abort', stop);
-    }
+  onEvent: (event: Exclude<WorkerEvent, { kind: 'backed-up' }>) => void,
+): Promise<unknown> {
+  const spec = { name: describeRestore(task.request), by, timeoutMs: LIMITS.restoreMsMax, signal };
+  return runWorker(platform, { ...spec, task: { kind: 'restore', ...task } }, (event) => {
+    if (event.kind !== 'backed-up') onEvent(event);
   });
 }

@@ -5,7 +5,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { RestoreReport, RestoreSummary } from './public/restore.ts';
+import { planLines, type RestoreReport, type RestoreSummary } from './public/restore.ts';
 
 export const formatDate = (at: number): string =>
   `${formatLocal(at).slice(0, 16)} (${formatRelative(at, systemClock.wall())})`;
@@ -16,14 +16,6 @@ export function describeDate({ at, newer }: Pick<RestoreSummary, 'at' | 'newer'>
   return printable(
     `${date}; a NEWER one is in ${newer.where}${newer.at === null ? '' : `, from ${formatDate(newer.at)}`}`,
   );
-}
-
-/** The node words the steps, so what the client will sign is stated from the data. */
-export function planLines({ steps, operators }: RestoreSummary): string[] {
-  const signed = operators.map(
-    ({ name, role, key }) => `restore operator ${name}, with the role ${role} for the key ${key}`,
-  );
-  return [...new Set([...steps, ...signed])];
 }
 
 export function showPlan(summary: RestoreSummary, withSteps: boolean, { output }: VerbContext): void {

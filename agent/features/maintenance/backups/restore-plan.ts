@@ -1,7 +1,6 @@
 /** Plans and applies the restore of the features' state. It creates what the mesh lacks, and replaces only an app that is lost. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { dataPathsOf, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
@@ -13,16 +12,15 @@ import type { Restore, RestoreStep } from '#agent/platform/contract/backup.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { errors, isTargetFault } from './storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from './state/kinds.ts';
-import type { Attempt } from './public/restore.ts';
+import type { Attempt, RestoreRequest } from './public/restore.ts';
 import {
   BACKUP_SCHEDULE,
   blobName,
@@ -70,37 +68,32 @@ export type Approve = (request: string | null) => Promise<void>;
 const NO_STEP: RestoreStep = { apply: () => Promise.resolve() };
 
 interface Sources {
+  readonly client: AgentClient;
+  readonly request: RestoreRequest;
   readonly features: readonly Feature[];
   readonly saved: SavedState;
   readonly volumes: VolumeRestore;
   readonly secretsKeys: readonly string[];
-  /** The app is restored even if it has its data. */
-  readonly replaces: boolean;
-  readonly secret?: string | undefined;
   readonly approve: Approve;
   readonly attempt?: Attempt | undefined;
 }
 
-export async function planRestore(
-  sources: Sources,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<RestorePlan> {
-  const { saved, attempt, secret } = sources;
+export async function planRestore(sources: Sources, context: WorkContext): Promise<RestorePlan> {
+  const { client, request, saved, attempt } = sources;
+  const { app, secret } = request;
   const { manifest } = saved;
   const kinds = await kindsOf(sources.features);
-  const listing = await stateOfMesh(clientFor(invocation), manifest.parts, context);
+  const listing = await stateOfMesh(client, manifest.parts, context);
   if (listing === undefined)
     throw new Fault('RN-AGENT-008', 'this agent is too old to restore apps', { next: 'Run `robonet update`.' });
   const existing = new Map(listing.items.map((item) => [keyOf(item), item]));
-  const app = invocation.text('app');
   const needed = new Set(manifest.items.flatMap(({ needs }) => needs));
   const wanted = manifest.items
     .filter((item) => item.isOnDemand !== true || needed.has(keyOf(item)))
-    .filter(({ kind }) => kind !== BACKUP_SCHEDULE || !invocation.flag('trial'));
+    .filter(({ kind }) => kind !== BACKUP_SCHEDULE || !request.trial);
   const all = app === undefined ? wanted : withNeeds(findApp(app, manifest.items), manifest.items);
   const items = secret === undefined ? all : manifest.items.filter((item) => keyOf(item) === `secret ${secret}`);
-  const restore = await restoreContext(sources, invocation, context);
+  const restore = await restoreContext(sources, context);
   const loss = app === undefined ? undefined : await lossOf(app, sources, restore);
   const omitted = omissionsOf({ items, omitted: app === undefined ? manifest.omitted : [] });
   omitted.push(...manifest.outdated.map((name) => `the latest changes of ${name}, which that run could not read`));
@@ -152,7 +145,7 @@ export async function planRestore(
         const paths = await planHostPaths(item, sources, restore, context);
         plan.notes.push(...(paths.notes ?? []));
         const volumes =
-          attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, invocation.text('on'));
+          attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, request.on);
         // The import comes last, because it restarts the app.
         const apply = (): Promise<unknown> => paths.apply().then(() => volumes.apply());
         plan.steps.push({ item, step: { ...volumes, apply, verify }, isLast: false });
@@ -187,15 +180,15 @@ export async function planRestore(
 /** Fills the empty host paths of an app that keeps its definition. */
 async function planHostPaths(
   { name, blobs }: SavedItem,
-  { saved, replaces }: Sources,
+  { saved, request }: Sources,
   { api, nodes }: Pick<Restore, 'api' | 'nodes'>,
-  { output }: VerbContext,
+  { output }: WorkContext,
 ): Promise<RestoreStep> {
   const [app] = await api.call('services.list', { name });
   if (app === undefined) return NO_STEP;
   const place = app.replicas[0]?.node ?? app.spec.on[0];
   const node = nodes.find((each) => each.aid === place || each.name === place)?.name;
-  if (node === undefined || !replaces) return { ...NO_STEP, notes: hostPathWarnings(app.spec) };
+  if (node === undefined || !request.replace) return { ...NO_STEP, notes: hostPathWarnings(app.spec) };
   const notes: string[] = [];
   const held = new Map<string, string>();
   for (const path of dataPathsOf(app.spec)) {
@@ -242,7 +235,7 @@ export async function applySteps(
   steps: readonly Planned[],
   failed: RestorePlan['failed'],
   { beforeLast, onApplied }: { beforeLast: () => Promise<void>; onApplied: ((item: string) => void) | undefined },
-  context: VerbContext,
+  context: WorkContext,
 ): Promise<string[]> {
   const lost: SavedItem[] = [];
   const attempt = async (item: SavedItem, work: () => Promise<unknown> | undefined): Promise<void> => {
@@ -290,7 +283,7 @@ function requireNeeds({ needs }: SavedItem, lost: readonly SavedItem[]): void {
   if (missing !== undefined) throw new Error(`it needs the ${titleOf(missing)}`);
 }
 
-function failureOf(item: SavedItem, error: unknown, { signal }: VerbContext): RestorePlan['failed'][number] {
+function failureOf(item: SavedItem, error: unknown, { signal }: WorkContext): RestorePlan['failed'][number] {
   signal.throwIfAborted();
   if (isTargetFault(error)) throw error;
   const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
@@ -310,7 +303,7 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
 /** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
 async function lossOf(
   app: string,
-  { volumes, replaces, attempt, secret }: Sources,
+  { volumes, attempt, request: { replace: replaces, secret } }: Sources,
   { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
 ): Promise<'all' | 'volumes' | undefined> {
   if (secret !== undefined) return 'all';
@@ -348,24 +341,20 @@ async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
 }
 
 async function restoreContext(
-  { saved, volumes, approve, attempt }: Sources,
-  invocation: Invocation,
-  context: VerbContext,
+  { client, request, saved, volumes, approve, attempt }: Sources,
+  context: WorkContext,
 ): Promise<Omit<Restore, 'read' | 'readPrivate'>> {
-  const client = clientFor(invocation);
   const status = await client.call('status', {});
   const nodes = status.nodes
     .filter(({ self, liveness, access }) => self || (liveness === 'up' && access?.rights.host !== false))
     .map(({ aid, name, capabilities }) => ({ aid, name, architecture: capabilities?.arch ?? '' }))
     .sort((a, b) => a.name.localeCompare(b.name));
-  const on = invocation.text('on');
+  const { on, app: from = '', as: to = from } = request;
   const chosen = on === undefined ? undefined : findNode(status, on).name;
   const substitutes = substitutesOf(
     saved.manifest.nodes,
     nodes.map(({ name }) => name),
   );
-  const from = invocation.text('app') ?? '';
-  const to = invocation.text('as') ?? from;
   const copy = to === from ? undefined : { from, to };
   const nodeFor = (name: string): string => chosen ?? substitutes.get(name) ?? status.self.name;
   const absent = saved.manifest.nodes.filter((name) => !status.nodes.some((node) => node.name === name));
@@ -375,13 +364,13 @@ async function restoreContext(
     copy,
     nodeFor,
     replacedNodes: new Map(absent.map((name) => [name, nodeFor(name)])),
-    approve: ({ request = null }) => approve(request),
+    approve: (response) => approve(response.request ?? null),
     planVolumes: (service, names, node) =>
       attempt?.isImported === true ? NO_STEP : volumes.planService(service, names, copy?.to ?? service, node, nodeFor),
   };
 }
 
-function withoutDeadline(client: AgentClient, context: VerbContext): ApiCaller {
+function withoutDeadline(client: AgentClient, context: WorkContext): ApiCaller {
   return {
     call: (method, input, options) => client.call(method, input, { ...patient(context), ...options }),
     stream: (method, input, options) => client.stream(method, input, { ...patient(context), ...options }),

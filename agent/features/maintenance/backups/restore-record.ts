@@ -1,15 +1,11 @@
 /** Tells the mesh how the restore of a whole backup has gone, so that `status` reports an incomplete one. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { LastRestore } from './contract.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { describeRestore, subjectOf } from './public/restore.ts';
 import { SERVICE } from './state/manifest.ts';
 
 export function isSuccessor(client: AgentClient): Promise<boolean> {
@@ -23,7 +19,7 @@ export function isSuccessor(client: AgentClient): Promise<boolean> {
 export async function recordRestore(
   client: AgentClient,
   result: Omit<LastRestore, 'more'>,
-  { output }: VerbContext,
+  { output }: WorkContext,
 ): Promise<void> {
   const rank = (title: string): number => Number(!title.startsWith(`${SERVICE} `));
   const titles = result.missing.toSorted((a, b) => rank(a) - rank(b));
@@ -37,33 +33,4 @@ export async function recordRestore(
   } catch (error) {
     if (result.isFinished) output.note(printable(`\`robonet status\` will not show this result: ${messageOf(error)}`));
   }
-}
-
-/** `--dismiss` ends the reports on restores that have stopped, and `--cancel` also ends those that run. */
-export async function dismiss(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const app = invocation.text('app');
-  const last = app === undefined && invocation.flag('dismiss') ? await client.call('backups.last-restore', {}) : null;
-  const all = await client
-    .call('backups.restores', {})
-    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? [] : Promise.reject(error)));
-  const ended = all
-    .filter(({ request }) => app === undefined || subjectOf(request) === app)
-    .filter(({ failure }) => failure !== null || invocation.flag('cancel'));
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      ended.map(({ request }) => `end ${describeRestore(request)}`),
-      last === null ? [] : [`stop reporting on the restore from ${last.from}`],
-    );
-  for (const { id, request } of ended) {
-    await client.call('backups.cancel-restore', { id });
-    context.output.line(printable(`ended ${describeRestore(request)}; what it has restored stays`));
-  }
-  if (last !== null) await client.call('backups.record-restore', { ...last, isFinished: true, missing: [], more: 0 });
-  context.output.document('store-transfer', { done: [], unchanged: [], failed: [] });
-  if (ended.length === 0)
-    context.output.line(
-      invocation.flag('cancel') ? 'no such restore is running' : '`robonet status` reports no incomplete restore',
-    );
 }

@@ -16,7 +16,7 @@ import { MINUTE } from '#core/time/time.ts';
 import { backupKeyOf } from './inheritance.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import type { Registry } from './registry.ts';
-import { failureIn, RestoreJob, runWorker, stopped, type StoredJob } from './restore-job.ts';
+import { failureIn, RestoreJob, runRestoreWorker, stopped, type StoredJob } from './restore-job.ts';
 import {
   describeRestore,
   type RestoreEvent,
@@ -70,7 +70,7 @@ export class RestoreRunner {
     const keys = { ...file, targets: credentials !== undefined && isOwnAdmin ? { [request.from]: credentials } : {} };
     const events = new PassThrough({ objectMode: true });
     const input = { request, key: recoveryLines(keys).join('\n'), verifies };
-    runWorker(
+    runRestoreWorker(
       platform,
       input,
       () => by,

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Generation } from './generations.ts';
 import { shellWord } from './report.ts';
@@ -10,7 +10,7 @@ import { shellWord } from './report.ts';
 type Retention = Generation['retention'];
 
 /** Undefined for an older agent. */
-export function retentionOf(client: AgentClient, context: VerbContext): Promise<Retention> {
+export function retentionOf(client: AgentClient, context: WorkContext): Promise<Retention> {
   return client.call('objects.retention', {}, patient(context)).then(
     ({ keepMs, folders }) => ({ keepMs, folders }),
     (error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)),

@@ -13,7 +13,7 @@ import {
 } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { diskFault } from './disk.ts';
 import {
@@ -62,11 +62,11 @@ const policyOf = ({ keep, policy }: Pick<Generation, 'keep' | 'policy'>): Histor
 
 export class BackupRun {
   readonly #client: AgentClient;
-  readonly #context: VerbContext;
+  readonly #context: WorkContext;
   readonly #folder: BackupFolder;
   readonly #options: RunOptions;
 
-  constructor(client: AgentClient, context: VerbContext, folder: BackupFolder, options: RunOptions) {
+  constructor(client: AgentClient, context: WorkContext, folder: BackupFolder, options: RunOptions) {
     this.#client = client;
     this.#context = context;
     this.#folder = folder;

@@ -1,11 +1,7 @@
-/** Records and prints how a run has ended. */
-import { finish } from '#agent/features/storage/objects/public/transfer-output.ts';
+/** Records how a run has ended, and words its report. */
+import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Destination, Failure, Outcome, Place } from './contract.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
@@ -29,15 +25,27 @@ export interface WholeRun {
   readonly record: (outcome: Outcome) => Promise<boolean>;
 }
 
+export interface RunReport {
+  /** The document `store-transfer`. */
+  readonly document: TransferReport;
+  readonly path: string;
+  readonly lines: readonly string[];
+  readonly notes: readonly string[];
+  /** Damage and failures. */
+  readonly findings: readonly string[];
+  readonly isGood: boolean;
+}
+
 export function countKinds(items: readonly SavedItem[]): string {
   const groups = [...Map.groupBy(items, ({ kind }) => kind)];
   return groups.map(([kind, { length }]) => counted(length, kind)).join(', ') || 'no apps or settings';
 }
 
-/** Returns the exit code. */
-export async function reportRun(run: WholeRun, invocation: Invocation, context: VerbContext): Promise<number> {
+export async function reportRun(
+  run: WholeRun,
+  { isScheduled, verifiesAll }: { isScheduled: boolean; verifiesAll: boolean },
+): Promise<RunReport> {
   const { place, folder, mountPoint, known, result, volumes, state, record } = run;
-  const { output } = context;
   const { path } = folder;
   const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
   const offline = volumes?.offline ?? [];
@@ -102,19 +110,20 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
       omitted: [...omitted, ALWAYS_OMITTED],
     },
   };
-  finish(context, document, 'backed up', ` to ${path}`);
-  output.line(
+  const lines: string[] = [];
+  const notes: string[] = [];
+  lines.push(
     `generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`,
   );
   if (volumes !== undefined)
-    output.line(
+    lines.push(
       `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
     );
-  if (state !== undefined) output.line(printable(countKinds(state.items)));
-  for (const text of document.backup.omitted) output.line(printable(`not in the backup: ${text}`));
+  if (state !== undefined) lines.push(countKinds(state.items));
+  for (const text of document.backup.omitted) lines.push(`not in the backup: ${text}`);
   const mostGenerations = Math.max(rest.generations, (await folder.mesh().numbers()).length);
   if (mostGenerations > policy.keep && !(await folder.storage.canDelete()))
-    output.note(printable(`${path} refuses deletes, so it keeps all generations`));
+    notes.push(`${path} refuses deletes, so it keeps all generations`);
   // This run clears it, and it may not have been seen.
   const earlier = known?.schedule == null ? undefined : findingOf(known);
   const findings = [
@@ -135,14 +144,11 @@ export async function reportRun(run: WholeRun, invocation: Invocation, context: 
       : []),
     ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
   ];
-  if (!output.json) for (const text of findings) output.complain(printable(text));
   if (known === null)
-    output.note('the backup is encrypted: keep the recovery key somewhere else; `robonet backup key` names its file');
+    notes.push('the backup is encrypted: keep the recovery key somewhere else; `robonet backup key` names its file');
   // A schedule would repeat a run that is complete.
-  const hasLost =
-    (lost.vanished > 0 && !invocation.flag('scheduled')) ||
-    (invocation.flag('verify') && lost.lostVersions + lost.lostGenerations > 0);
-  return failure !== undefined || hasLost ? EXIT.partlyFailed : EXIT.ok;
+  const hasLost = (lost.vanished > 0 && !isScheduled) || (verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
+  return { document, path, lines, notes, findings, isGood: failure === undefined && !hasLost };
 }
 
 function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {

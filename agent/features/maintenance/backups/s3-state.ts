@@ -5,7 +5,7 @@ import type { KeptAttributes } from '#agent/features/storage/objects/contract.ts
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { VERSIONS_PER_CALL } from './contract.ts';
 import type { Bucket } from './generations.ts';
@@ -20,7 +20,7 @@ function ignoreUnsupported(error: unknown): [] {
 export async function attributesOf(
   client: AgentClient,
   objects: readonly { readonly version: string }[],
-  context: VerbContext,
+  context: WorkContext,
 ): Promise<Map<string, KeptAttributes>> {
   const found = new Map<string, KeptAttributes>();
   for (const batch of batchesOf(objects, VERSIONS_PER_CALL)) {
@@ -32,7 +32,7 @@ export async function attributesOf(
   return found;
 }
 
-export function bucketsOf(client: AgentClient, context: VerbContext): Promise<Bucket[]> {
+export function bucketsOf(client: AgentClient, context: WorkContext): Promise<Bucket[]> {
   return client.call('backups.buckets', {}, patient(context)).catch(ignoreUnsupported);
 }
 
@@ -41,7 +41,7 @@ export async function restoreBuckets(
   client: AgentClient,
   buckets: readonly Bucket[],
   isDryRun: boolean,
-  context: VerbContext,
+  context: WorkContext,
 ): Promise<{ readonly restored: string[]; readonly failed: TransferReport['failed'] }> {
   const restored = [] as string[];
   const failed = [] as TransferReport['failed'];

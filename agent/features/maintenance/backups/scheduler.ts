@@ -1,7 +1,6 @@
 /** Runs the schedules of this node. */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
@@ -9,13 +8,12 @@ import { isRemoteAddress } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
-import { startOwnCommand } from './own-command.ts';
+import { runWorker } from './start-worker.ts';
+import type { WorkerEvent } from './worker-protocol.ts';
 import { ageOf } from './report.ts';
 import { ANY_NODE, secretOf } from './keys.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 
-/** Enough for an error document. The report of a run can be long. */
-const OUTPUT_CHARACTERS_MAX = 20_000;
 /** A smaller change of the clock is drift. */
 const CLOCK_STEP_MS_MIN = MINUTE;
 
@@ -168,13 +166,13 @@ export class Scheduler {
   }
 
   async #run(schedule: Schedule, attempts: Attempts): Promise<void> {
-    const { authority, clock, signal } = this.#platform;
+    const { clock, signal } = this.#platform;
     const startedAt = clock.now().mono;
     const isDue = startedAt >= attempts.dueAt;
     Object.assign(attempts, { isRunning: true, hasReported: false, isDueByDate: false, nextAt: Infinity });
-    const cause = await authority
-      .withAgentToken('backups', (token) => this.#execute(schedule, attempts, isDue, token))
-      .catch((error: unknown) => unexplained(messageOf(error)));
+    const cause = await this.#execute(schedule, attempts, isDue).catch((error: unknown) =>
+      unexplained(messageOf(error)),
+    );
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
     attempts.awaitsLock =
@@ -208,47 +206,28 @@ export class Scheduler {
   }
 
   /** Returns why it failed. */
-  async #execute(
-    schedule: Schedule,
-    attempts: Attempts,
-    isDue: boolean,
-    token: string,
-  ): Promise<RunFailure | undefined> {
-    const { path, systemDisk, parts, bytesPerSecond = 0 } = schedule;
-    const options = [
-      ...['--scheduled', '--json'],
-      ...(isDue ? [] : ['--extra']),
-      ...(systemDisk ? ['--system-disk'] : []),
-      ...['--include', parts?.join() || 'none'],
-      ...['none', ...(schedule.excludes ?? [])].map((excluded) => `--exclude=${excluded}`),
-      ...(bytesPerSecond > 0 ? ['--bandwidth', `${bytesPerSecond}B`] : []),
-      ...(attempts.wantsDrill || this.#isDrillDue(schedule) ? ['--drill'] : []),
-    ];
+  async #execute(schedule: Schedule, attempts: Attempts, isDue: boolean): Promise<RunFailure | undefined> {
+    const { path, systemDisk, parts = [], excludes = [], bytesPerSecond, author } = schedule;
+    const drill = attempts.wantsDrill || this.#isDrillDue(schedule);
+    const settings = { keep: undefined, isDue, systemDisk, parts, excludes, drill };
+    const input = { ...settings, target: path, verifiesAll: false, allowsShrink: false, isScheduled: true };
+    const stopping = new AbortController();
     attempts.wantsDrill = false;
-    const { kind, name } = schedule.author;
-    const run = await startOwnCommand(this.#platform, {
+    attempts.stop = () => stopping.abort();
+    const events: WorkerEvent[] = [];
+    const spec = {
       name: path,
-      principal: { kind, name, via: 'scheduled backup' },
-      words: ['run', path, ...options],
-      token,
+      task: { kind: 'backup', input, bytesPerSecond },
+      by: () => this.#platform.authority.ofAgent('backups'),
+      owner: { kind: author.kind, name: author.name, via: 'scheduled backup' },
       timeoutMs: LIMITS.runMsMax,
+      signal: stopping.signal,
+    } as const;
+    const exit = await runWorker(this.#platform, spec, (event) => {
+      if (event.kind === 'end' || event.kind === 'backed-up') events.push(event);
     });
-    attempts.stop = () => run.stop();
-    const timer = systemClock.after(LIMITS.runMsMax, () => run.stop()).unref();
-    let printed = '';
-    run.stdout.setEncoding('utf8').on('data', (text: string) => {
-      printed = (printed + text).slice(-OUTPUT_CHARACTERS_MAX);
-    });
-    const code = await run.exited.finally(() => clearTimeout(timer));
-    return code === 0 ? undefined : (errorIn(printed) ?? unexplained(`the command ${run.describeExit()}`));
-  }
-}
-
-function errorIn(documents: string): Fault | undefined {
-  try {
-    const { error } = JSON.parse(documents.trimEnd().split('\n').at(-1) ?? '') as { error?: unknown };
-    return error === undefined ? undefined : faultFromReport(error);
-  } catch {
-    return undefined; // it was killed, or has printed a long report
+    const [first] = events;
+    if (first?.kind === 'backed-up') return first.report.isGood ? undefined : unexplained('the run is incomplete');
+    return first?.kind === 'end' ? faultFromReport(first.error) : unexplained(`its process ${exit}`);
   }
 }

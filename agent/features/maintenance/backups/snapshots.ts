@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Failure } from './contract.ts';
@@ -40,14 +40,14 @@ export class Snapshots {
   /** The paths whose last snapshot had lost a part, and that were copied again. */
   readonly repaired: string[] = [];
   readonly #client: AgentClient;
-  readonly #context: VerbContext;
+  readonly #context: WorkContext;
   readonly #folder: BackupFolder;
   readonly #options: SnapshotOptions;
   /** In this run. No generation may list them yet. */
   readonly #made: Entry[] = [];
   #verified: Promise<void> | undefined;
 
-  constructor(client: AgentClient, context: VerbContext, folder: BackupFolder, options: SnapshotOptions) {
+  constructor(client: AgentClient, context: WorkContext, folder: BackupFolder, options: SnapshotOptions) {
     this.writer = new RepositoryWriter(folder.repository, context.signal);
     this.#client = client;
     this.#context = context;

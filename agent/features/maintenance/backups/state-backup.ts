@@ -4,7 +4,7 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
@@ -51,7 +51,7 @@ export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted
 export async function stateOfMesh(
   client: AgentClient,
   parts: readonly OptionalPart[],
-  { signal }: VerbContext,
+  { signal }: WorkContext,
 ): Promise<Listing | undefined> {
   const listing: Listing = { items: [], omitted: [], unlisted: [] };
   try {
@@ -77,7 +77,7 @@ export class StateBackup {
   /** Those that were given, or else those of the last run. */
   readonly excludes: readonly string[];
   readonly #client: AgentClient;
-  readonly #context: VerbContext;
+  readonly #context: WorkContext;
   readonly #series: ChunkSeries;
   readonly #earlier: Manifest | undefined;
   /** By name, the blobs of the next generation. */
@@ -85,7 +85,7 @@ export class StateBackup {
 
   private constructor(
     client: AgentClient,
-    context: VerbContext,
+    context: WorkContext,
     series: ChunkSeries,
     earlier: Manifest | undefined,
     excludes: readonly string[] | undefined,
@@ -100,7 +100,7 @@ export class StateBackup {
   /** Call it before the volumes are copied, so that a loss of their folder is noticed. */
   static async open(
     client: AgentClient,
-    context: VerbContext,
+    context: WorkContext,
     backup: BackupFolder,
     options: SeriesOptions,
     excludes?: readonly string[],

@@ -5,7 +5,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readKey, readText, parseKey } from '#agent/features/storage/objects/public/read-key.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { grouped, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
-import { recoveryFileOfMesh } from './recovery-key.ts';
+import { recoveryFileOfMesh } from './key-command.ts';
 
 /** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
 const DATA_KEY_LABEL = '# data key:';

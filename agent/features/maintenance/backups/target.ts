@@ -2,12 +2,9 @@
 import { hostname } from 'node:os';
 import { join, posix, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
-import { clientFor } from '#agent/cli/connection.ts';
 import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { type Address, addressOf } from './storage/address.ts';
 import { badCredentials, type Credentials, credentialsSchema } from './storage/credentials.ts';
@@ -16,6 +13,7 @@ import { LocalStorage } from './storage/local-storage.ts';
 import { nodeStorage } from './storage/node-storage.ts';
 import { installRclone } from './storage/programs.ts';
 import type { Storage } from './storage/storage.ts';
+import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 import type { Place } from './contract.ts';
 
 export interface Target {
@@ -25,6 +23,17 @@ export interface Target {
   readonly isNested: boolean;
   /** The credentials that a restore needs, for the recovery file. */
   readonly toKeep: RecoveryFile['targets'];
+}
+
+/** How a process reaches a target. */
+export interface TargetAccess {
+  readonly client: AgentClient;
+  readonly env: Environment;
+  readonly signal: AbortSignal;
+  /** The process is a node's worker: it may install rclone, and it needs its agent. */
+  readonly isWorker: boolean;
+  readonly credentialsFile?: string | undefined;
+  readonly bytesPerSecond?: number | undefined;
 }
 
 /** An address, or a folder of this computer, which is either the agent's node or an operator's. */
@@ -38,24 +47,23 @@ export async function placeOf(client: AgentClient, typed: string): Promise<Place
 export async function openTarget(
   typed: string,
   keys: RecoveryFile,
-  invocation: Invocation,
-  context: VerbContext,
+  access: TargetAccess,
   limited: 'uploads' | 'both' = 'both',
 ): Promise<Target> {
   const address = addressOf(typed);
-  if (address !== undefined && invocation.flag('scheduled')) await installRclone();
-  const own = address && (await credentialsOf(address, keys, invocation, context));
+  if (address !== undefined && access.isWorker) await installRclone();
+  const own = address && (await credentialsOf(address, keys, access));
   const toKeep = address === undefined || own === undefined ? {} : { [address.text]: JSON.stringify(own) };
   return identify(keys, toKeep, async (subfolder) => {
     if (address === undefined) return new LocalStorage(subfolder === undefined ? typed : join(typed, subfolder));
     const { RemoteStorage } = await import('./storage/remote-storage.ts');
     return RemoteStorage.open({
       address: subfolder === undefined ? address : { ...address, path: `${address.path}/${subfolder}` },
-      credentials: own ?? (await personalSshKey(address, context.env)),
-      bytesPerSecond: invocation.number('bandwidth'),
+      credentials: own ?? (await personalSshKey(address, access.env)),
+      bytesPerSecond: access.bytesPerSecond,
       limited,
-      env: { PATH: process.env['PATH'], ...context.env },
-      signal: context.signal,
+      env: { PATH: process.env['PATH'], ...access.env },
+      signal: access.signal,
     });
   });
 }
@@ -65,8 +73,7 @@ export function openOnNode(
   node: string,
   path: string,
   keys: RecoveryFile,
-  client: AgentClient,
-  { signal }: VerbContext,
+  { client, signal }: TargetAccess,
 ): Promise<Target> {
   return identify(keys, {}, (subfolder) => {
     const prefix = subfolder === undefined ? '' : `${subfolder}/`;
@@ -105,13 +112,12 @@ export async function identify(
 export async function credentialsOf(
   address: Address,
   keys: RecoveryFile,
-  invocation: Invocation,
-  context: VerbContext,
+  access: TargetAccess,
 ): Promise<Credentials | undefined> {
-  const env = { PATH: process.env['PATH'], ...context.env };
-  const file = invocation.text('credentials');
+  const env = { PATH: process.env['PATH'], ...access.env };
+  const file = access.credentialsFile;
   if (file !== undefined) return credentialsInFile(address, file, env);
-  const stored = keys.targets[address.text] ?? (await secretOfMesh(address, invocation));
+  const stored = keys.targets[address.text] ?? (await secretOfMesh(address, access));
   if (stored === null) return address.kind === 'sftp' ? undefined : credentialsInEnvironment(address, env);
   try {
     return credentialsSchema.parse(JSON.parse(stored));
@@ -121,8 +127,8 @@ export async function credentialsOf(
 }
 
 /** A backup can be listed with its key and without an agent. */
-function secretOfMesh({ text: path }: Address, invocation: Invocation): Promise<string | null> {
-  return clientFor(invocation)
+function secretOfMesh({ text: path }: Address, { client, isWorker }: TargetAccess): Promise<string | null> {
+  return client
     .call('backups.credentials', { path })
-    .catch((error: unknown) => (isFault(error) && !invocation.flag('scheduled') ? null : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error) && !isWorker ? null : Promise.reject(error)));
 }

@@ -2,7 +2,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { VERSIONS_PER_CALL } from './contract.ts';
 import type { Entry } from './generations.ts';
 
@@ -10,7 +10,7 @@ import type { Entry } from './generations.ts';
 export async function unknownVersions(
   client: AgentClient,
   entries: readonly Entry[],
-  context: VerbContext,
+  context: WorkContext,
 ): Promise<Set<string> | undefined> {
   const unknown = new Set<string>();
   try {

@@ -11,8 +11,6 @@ import { VolumeBackup } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 
-vi.mock('#agent/cli/connection.ts', () => ({ clientFor: (invocation) => invocation.client }));
-
 let folder, contents, removed;
 beforeEach(() => {
   folder = new BackupFolder(
@@ -85,10 +83,9 @@ test('a volume leaves the backup only with a record of its removal, or by choice
 test('a restore fails for a volume whose holder has left, and leaves the other one as it is', async () => {
   await run();
   const volumes = ['data', 'files'].map((name) => ({ service: 'db', name, isOrphaned: name === 'data' }));
-  const invocation = { client: { call: async () => ({ volumes }) }, text: vi.fn() };
   const context = { signal: new AbortController().signal, output: { note: vi.fn() } };
   const failed = [];
-  const restore = new VolumeRestore(folder, invocation, context, failed);
+  const restore = new VolumeRestore({ call: async () => ({ volumes }) }, context, folder, failed);
   await restore.choose(undefined, undefined);
   await restore.restoreAbsent();
   expect(failed).toEqual([{ name: 'volume db/data', error: expect.stringContaining('--app db') }]);
@@ -131,9 +128,8 @@ async function restoreOnOldAgent(volumes) {
     if (body !== undefined) imported.push(`${volume} ${await Array.fromAsync(body)}`);
     return { volumes, undo: null };
   };
-  const invocation = { client: { call }, flag: vi.fn(), text: vi.fn(), number: vi.fn() };
   const context = { signal: new AbortController().signal, output: { note: vi.fn(), line: vi.fn() } };
-  const restore = new VolumeRestore(folder, invocation, context, []);
+  const restore = new VolumeRestore({ call }, context, folder, []);
   await restore.choose(undefined, undefined);
   return { imported, restore };
 }

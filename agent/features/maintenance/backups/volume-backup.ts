@@ -8,7 +8,7 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Failure } from './contract.ts';
@@ -41,7 +41,7 @@ interface ServiceCopy {
 export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
   `${service}/${name}`;
 
-export async function volumesOfMesh(client: AgentClient, context: VerbContext): Promise<MeshVolumes> {
+export async function volumesOfMesh(client: AgentClient, context: WorkContext): Promise<MeshVolumes> {
   return client.call('volumes.inventory', {}, patient(context)).catch((error: unknown) => {
     if (isFault(error, 'RN-AGENT-008')) return { volumes: [], removed: [] }; // an agent from before volumes
     throw error;
@@ -50,12 +50,12 @@ export async function volumesOfMesh(client: AgentClient, context: VerbContext): 
 
 export class VolumeBackup {
   readonly #client: AgentClient;
-  readonly #context: VerbContext;
+  readonly #context: WorkContext;
   readonly #folder: BackupFolder;
   readonly #excludes: readonly string[];
   #series: ChunkSeries | undefined;
 
-  constructor(client: AgentClient, context: VerbContext, backup: BackupFolder, excludes: readonly string[] = []) {
+  constructor(client: AgentClient, context: WorkContext, backup: BackupFolder, excludes: readonly string[] = []) {
     this.#excludes = excludes;
     this.#client = client;
     this.#context = context;

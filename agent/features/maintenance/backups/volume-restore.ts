@@ -1,14 +1,13 @@
 /** Restores volumes from a backup, by importing their archives. */
 import { nextForOrphaned } from '#agent/features/deploy/volumes/public/errors.ts';
-import { clientFor } from '#agent/cli/connection.ts';
+import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { localFault, patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { type Entry, totalBytes } from './generations.ts';
@@ -22,6 +21,12 @@ import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/
 type Failures = TransferReport['failed'];
 type Archive = readonly [volume: string, entries: readonly Entry[]];
 
+interface VolumeOptions {
+  /** The node that gets new volumes. */
+  readonly on?: string | undefined;
+  readonly isDryRun?: boolean;
+}
+
 const serviceOf = (volume: string): string => volume.slice(0, volume.indexOf('/'));
 const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOCAL;
 const describeArchives = (archives: readonly Archive[]): { name: string; isLocal: boolean }[] =>
@@ -33,8 +38,9 @@ export class VolumeRestore {
   readonly restored: string[] = [];
   readonly damaged: string[] = [];
   readonly #folder: BackupFolder;
-  readonly #invocation: Invocation;
-  readonly #context: VerbContext;
+  readonly #client: AgentClient;
+  readonly #options: VolumeOptions;
+  readonly #context: WorkContext;
   readonly #failed: Failures;
   readonly #attempted = new Set<string>();
   /** By their name in the mesh, the archives that services will import. */
@@ -49,9 +55,16 @@ export class VolumeRestore {
   /** With `--volume SERVICE`, the volumes that the generation lacks stay as they are. */
   #keepsOthers = false;
 
-  constructor(backup: BackupFolder, invocation: Invocation, context: VerbContext, failed: Failures) {
+  constructor(
+    client: AgentClient,
+    context: WorkContext,
+    backup: BackupFolder,
+    failed: Failures,
+    options: VolumeOptions = {},
+  ) {
     this.#folder = backup.volumes();
-    this.#invocation = invocation;
+    this.#client = client;
+    this.#options = options;
     this.#context = context;
     this.#failed = failed;
   }
@@ -192,7 +205,7 @@ export class VolumeRestore {
   async replace(wanted: string): Promise<void> {
     if (!wanted.includes('/')) return this.#replaceService(wanted);
     await this.#attempt(`volume ${wanted}`, () =>
-      this.#importSingly(serviceOf(wanted), [[wanted, this.#archiveOf(wanted)]], this.#invocation.text('on')),
+      this.#importSingly(serviceOf(wanted), [[wanted, this.#archiveOf(wanted)]], this.#options.on),
     );
   }
 
@@ -212,7 +225,7 @@ export class VolumeRestore {
         name: `generation ${each.number} of volumes`,
         error: `${each.why}; generation ${generation.number} was used instead`,
       });
-    const { volumes } = await volumesOfMesh(clientFor(this.#invocation), this.#context);
+    const { volumes } = await volumesOfMesh(this.#client, this.#context);
     this.#existing = new Set(volumes.map(referenceOf));
     this.#orphaned = new Set(volumes.filter(({ isOrphaned }) => isOrphaned === true).map(referenceOf));
     this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
@@ -232,7 +245,7 @@ export class VolumeRestore {
     return [...this.#existing].some((volume) => namesSet(service, serviceOf(volume)));
   }
 
-  async #importAll(archives: readonly Archive[], on = this.#invocation.text('on')): Promise<void> {
+  async #importAll(archives: readonly Archive[], on = this.#options.on): Promise<void> {
     for (const [service, own] of Map.groupBy(archives, ([volume]) => serviceOf(volume)))
       await this.#attempt(
         own.map(([volume]) => `volume ${volume}`),
@@ -251,7 +264,7 @@ export class VolumeRestore {
     archives: readonly Archive[],
     on: string | undefined,
   ): Promise<{ isLost: boolean } | undefined> {
-    return clientFor(this.#invocation)
+    return this.#client
       .call(
         'volumes.import-all',
         { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
@@ -266,9 +279,9 @@ export class VolumeRestore {
     const checked = await this.#check(service, archives, on);
     if (checked === undefined) return this.#importSingly(service, archives, on);
     await this.#verify(archives, this.#hasVolumes(service) && !checked.isLost);
-    if (this.#invocation.flag('dryRun')) return;
+    if (this.#options.isDryRun === true) return;
     const parts = joinParts(archives.map(([, entries]) => contentOf(this.#folder, entries)));
-    const { node, undo } = await clientFor(this.#invocation).call(
+    const { node, undo } = await this.#client.call(
       'volumes.import-all',
       { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers },
       { ...patient(context), body: withProgress(parts, context, { bytes: 0 }) },
@@ -279,7 +292,7 @@ export class VolumeRestore {
   /** For one volume of several, and for agents of version 0.3. */
   async #importSingly(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
     const context = this.#context;
-    const client = clientFor(this.#invocation);
+    const client = this.#client;
     const { volumes } = await volumesOfMesh(client, context);
     if (archives.length > 1 && volumes.some((volume) => volume.service === service && volume.isInUse))
       throw new Fault('RN-CLI-001', `${service} would start between the restores of its volumes`, {
@@ -288,7 +301,7 @@ export class VolumeRestore {
     for (const [volume] of archives)
       await client.call('volumes.import', { volume, on, dryRun: true }, patient(context));
     await this.#verify(archives, this.#hasVolumes(service));
-    if (this.#invocation.flag('dryRun')) return;
+    if (this.#options.isDryRun === true) return;
     for (const [volume, entries] of archives) {
       const body = withProgress(contentOf(this.#folder, entries), context, { bytes: 0 });
       const input = { volume, on, isLocal: isLocal(entries) };
@@ -299,7 +312,7 @@ export class VolumeRestore {
 
   /** An import stops the service, so damage must show before it. A dry run ends here. */
   async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
-    const isDryRun = this.#invocation.flag('dryRun');
+    const isDryRun = this.#options.isDryRun === true;
     if (isDryRun || mayBeRunning)
       for (const [volume, entries] of archives)
         await verifyContent(this.#folder, entries).catch((error: unknown) => {

@@ -95,26 +95,20 @@ export interface Attempt extends PinnedPlan {
   readonly isImported: boolean;
 }
 
-/** The worker's standard input. Without `attempt` it only plans. */
-export interface WorkerInput {
-  readonly request: RestoreRequest;
-  /** The text of a recovery file. */
-  readonly key: string;
-  readonly verifies?: boolean;
-  readonly attempt?: Attempt;
-}
-
-export type WorkerEvent =
-  | RestoreEvent
-  | { readonly kind: 'pinned'; readonly plan: PinnedPlan }
-  | { readonly kind: 'applied'; readonly item: string };
-
 /** The app whose data it writes. Undefined for a whole restore. */
 export const subjectOf = ({ app, as, volume }: RestoreRequest): string | undefined =>
   as ?? app ?? volume?.split('/')[0];
 
 export const describeRestore = (request: RestoreRequest): string =>
   `the restore of ${subjectOf(request) ?? 'everything'} from ${request.from}`;
+
+/** The node words the steps, so what the client will sign is stated from the data. */
+export function planLines({ steps, operators }: RestoreSummary): string[] {
+  const signed = operators.map(
+    ({ name, role, key }) => `restore operator ${name}, with the role ${role} for the key ${key}`,
+  );
+  return [...new Set([...steps, ...signed])];
+}
 
 /** A last line that was cut off is left out. */
 export async function* parseLines<Value>(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Value> {
