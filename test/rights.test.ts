@@ -73,6 +73,9 @@ function probed(feature) {
     Object.fromEntries(Object.entries(api).map(([method, spec]) => [method, change(spec, method)]));
   const inputs = mapped((spec) => ({
     ...spec,
+    // A probe has no fields to judge. test/effects checks what methods touch and lose.
+    touches: 'unprotected',
+    loses: undefined,
     input: z.union([z.strictObject({ probe: z.literal(true) }), spec.input]),
   }));
   const start = async (platform) => {

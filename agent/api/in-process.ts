@@ -4,7 +4,8 @@ import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { authorize, principalFor } from './roles.ts';
+import { checkCallInDryRun, outsideDryRun } from '#agent/platform/policy/dry-run.ts';
+import { principalFor } from '#agent/platform/policy/roles.ts';
 
 export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {
   const call = async (
@@ -14,14 +15,10 @@ export function inProcessCaller(router: ApiRouter, principalOf: () => Principal,
   ): Promise<unknown> => {
     const route = await router(method);
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
+    checkCallInDryRun(method, route.spec, input);
     const principal = principalFor(principalOf(), method);
-    authorize(principal, route.spec);
-    return route.invoke(validate(route.spec.input, input), {
-      principal,
-      signal,
-      body: body ?? Readable.from([]),
-      hasBody: body !== undefined,
-    });
+    const context = { principal, signal, body: body ?? Readable.from([]), hasBody: body !== undefined };
+    return outsideDryRun(() => route.invoke(validate(route.spec.input, input), context));
   };
   async function* stream(method: string, input: unknown, options?: CallOptions): AsyncIterable<unknown> {
     yield* (await call(method, input, options)) as AsyncIterable<unknown>;

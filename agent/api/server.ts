@@ -11,6 +11,8 @@ import type { Duplex } from 'node:stream';
 import type { Authority } from '#agent/platform/authority/authority.ts';
 import type { ApiRouter } from '#agent/platform/contract/contract.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
+import { isDryRun } from '#agent/platform/policy/dry-run.ts';
+import { authorize } from '#agent/platform/policy/roles.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -30,7 +32,6 @@ import {
   WRITE_HEADER,
   UNKNOWN_METHOD,
 } from './protocol.ts';
-import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
 /** Who may use the agent: its own user and group. */
@@ -151,6 +152,7 @@ async function serve(
     });
   if (isCall && /\?./.test(target))
     throw new Fault('RN-AGENT-008', 'a method takes no query string', { next: 'Send every field in the JSON input.' });
+  // The dispatcher checks the role too, but only after the input has been read.
   authorize(principal, route.spec);
   if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
   if ((request.headers[STREAM_ERRORS_HEADER] ?? 'abort') !== 'abort')
@@ -160,8 +162,7 @@ async function serve(
   const input = validate(route.spec.input, await readInput(request, route.spec.upload === true));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
-  if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true)
-    response.setHeader(WRITE_HEADER, '1');
+  if (route.spec.risk !== 'read' && !isDryRun(input)) response.setHeader(WRITE_HEADER, '1');
   const hasBody =
     INPUT_HEADER in request.headers && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
   const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody });

@@ -18,10 +18,14 @@ import type {
   Handlers,
   OperationContext,
   OperationHandlers,
+  ParsedInputOf,
   Provided,
   RpcContext,
   StreamHandlers,
 } from './contract/contract.ts';
+import type { PolicyContext, Touch } from './contract/effects.ts';
+import type { Policy } from './policy/policy.ts';
+import type { Loss } from '#core/errors/loss.ts';
 import type { StartLoop } from './control/loops.ts';
 import type { DataDisk, DataMover } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
@@ -200,8 +204,30 @@ interface ServiceHooks {
   stop?(): Promise<void> | void;
 }
 
+type Lister<Input, Item> = (input: Input, context: PolicyContext) => Promise<readonly Item[]> | readonly Item[];
+
+/** One function for each method whose declaration matches. */
+type Listers<Specs, Declaration, Item> = {
+  readonly [Method in keyof Specs as Specs[Method] extends Declaration ? Method : never]: Lister<
+    ParsedInputOf<Specs[Method]>,
+    Item
+  >;
+};
+type SectionOf<Name extends keyof Contracts, Section extends string> =
+  Contracts[Name] extends Record<Section, infer Specs> ? Specs : unknown;
+type ListersOf<Name extends keyof Contracts, Declaration, Item> = Listers<SectionOf<Name, 'api'>, Declaration, Item> &
+  Listers<SectionOf<Name, 'rpc'>, Declaration, Item> &
+  Listers<SectionOf<Name, 'streams'>, Declaration, Item>;
+
+/** What each call touches, for the methods that declare `touches: 'computed'`. */
+export type Touches<Name extends keyof Contracts> = ListersOf<Name, { readonly touches: 'computed' }, Touch>;
+/** What each call would lose, for the methods that declare `loses`. */
+export type Losses<Name extends keyof Contracts> = ListersOf<Name, { readonly loses: object }, Loss>;
+
 /** A running feature, with a handler for everything its contract declares. */
 export type Service<Name extends keyof Contracts> = ServiceHooks &
+  ([keyof Touches<Name>] extends [never] ? unknown : { readonly touches: Touches<Name> }) &
+  ([keyof Losses<Name>] extends [never] ? unknown : { readonly losses: Losses<Name> }) &
   (Contracts[Name] extends { api: infer Specs } ? { readonly api: Handlers<Specs, ApiContext> } : unknown) &
   (Contracts[Name] extends { rpc: infer Specs } ? { readonly rpc: Handlers<Specs, RpcContext> } : unknown) &
   (Contracts[Name] extends { streams: infer Specs } ? { readonly streams: StreamHandlers<Specs> } : unknown) &
@@ -213,6 +239,8 @@ export interface AnyService extends ServiceHooks {
   readonly rpc?: Readonly<Record<string, (input: never, context: RpcContext) => unknown>>;
   readonly streams?: Readonly<Record<string, (input: never, context: never) => unknown>>;
   readonly operations?: Readonly<Record<string, (input: never, context: OperationContext) => unknown>>;
+  readonly touches?: Readonly<Record<string, Lister<never, Touch>>>;
+  readonly losses?: Readonly<Record<string, Lister<never, Loss>>>;
   readonly provides?: unknown;
 }
 
@@ -257,6 +285,9 @@ export interface Platform extends AgentEnvironment {
   /** What peers ask of this node, for Sentinel. */
   readonly activity: Activity;
   readonly authority: Authority;
+  readonly policy: Policy;
+  /** What a call of the API would lose, without making it. Throws if the caller may not make it. */
+  lossesOf(method: string, input: unknown, context: PolicyContext): Promise<readonly Loss[]>;
   /** The same platform, whose `api`, `rpc` and `streams` act for this principal. Without it they act as the feature itself, which may call everything. */
   as(principal: Principal): Platform;
   /** For calling what that feature declares, such as its `backup`. */

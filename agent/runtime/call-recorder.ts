@@ -1,9 +1,11 @@
-/** Writes the `timeline` entries that contracts declare. */
+/** Writes the `timeline` and `reveals` entries that contracts declare. */
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import type { Clock } from '#agent/platform/time/clock.ts';
 import { printable } from '#core/terminal/table.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { isDryRun } from '#agent/platform/policy/dry-run.ts';
+import type { RevealRule } from '#agent/platform/contract/effects.ts';
 
 const FIELD_CHARACTERS_MAX = 200;
 const REMEMBERED_MAX = 1_024;
@@ -21,17 +23,28 @@ export class CallRecorder {
 
   /** Call it before the handler, so that a request that fails halfway is recorded too. */
   record(template: string, input: unknown, by: Principal, isFrequent = false): void {
-    const fields = input as Readonly<Record<string, unknown>>;
-    if (fields['dryRun'] === true) return;
+    if (isDryRun(input)) return;
     const who = describePrincipal(by);
     if (isFrequent && (by.kind === 'agent' || !this.#isDue(`${by.kind} ${who} ${template}`))) return;
-    const action = template.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) =>
-      String(fields[field]).slice(0, FIELD_CHARACTERS_MAX),
-    );
+    const action = filledIn(template, input);
     this.#node.record({
       code: 'METHOD_CALLED',
       severity: 'info',
       text: printable(`${who} asked to ${action}${isFrequent ? ' (listed once an hour)' : ''}`),
+      data: { author: by.name, authorKind: by.kind, authorNode: by.node },
+    });
+  }
+
+  /** The agent's own work reads keys often, so it is listed once an hour. */
+  recordReveal({ what, code = 'SECRET_REVEALED' }: RevealRule, input: unknown, by: Principal): void {
+    const secret = filledIn(what, input);
+    const who = describePrincipal(by);
+    const isOwnWork = by.kind === 'agent';
+    if (isOwnWork && !this.#isDue(`${who} ${secret}`)) return;
+    this.#node.record({
+      code,
+      severity: isOwnWork ? 'info' : 'notice',
+      text: printable(`${who} received ${secret}`),
       data: { author: by.name, authorKind: by.kind, authorNode: by.node },
     });
   }
@@ -43,4 +56,11 @@ export class CallRecorder {
     this.#recordedAt.set(key, now);
     return true;
   }
+}
+
+function filledIn(template: string, input: unknown): string {
+  const fields = input as Readonly<Record<string, unknown>>;
+  return template.replaceAll(/\{(\w+)\}/g, (_placeholder, field: string) =>
+    String(fields[field]).slice(0, FIELD_CHARACTERS_MAX),
+  );
 }

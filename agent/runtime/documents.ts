@@ -32,6 +32,10 @@ export const documents = {
       next: text.describe('suggested next step'),
       retry: z.enum(['never', 'later', 'now']),
       exit: count.describe('exit code of the program'),
+      losses: z
+        .array(z.strictObject({ id: text, text }))
+        .optional()
+        .describe('what the refused call would lose; `acceptLosses` takes the ids'),
     }),
   }).describe('any command that fails'),
 } as const;

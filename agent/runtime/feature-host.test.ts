@@ -20,16 +20,35 @@ const errors = defineErrors({
   },
 });
 const full = { code: 'RN-SAMPLE-001', message: 'no room', next: 'Make room.', retry: 'later', exit: 75 };
-const spec = { summary: '', role: 'user', risk: 'read', access: 'read', input: z.object({}), output: z.unknown() };
+const spec = {
+  summary: '',
+  role: 'user',
+  risk: 'read',
+  access: 'read',
+  touches: 'unprotected',
+  input: z.object({}),
+  output: z.unknown(),
+};
+const anything = z.looseObject({});
+const change = { ...spec, risk: 'write', safeguard: 'transient', timeline: 'try it', input: anything };
 const contract = {
   api: {
     'sample.echo': { ...spec, streams: 'bytes' },
     'sample.count': { ...spec, streams: 'items' },
     'sample.fail': spec,
+    'sample.undeclared': { ...spec, touches: undefined },
+    'sample.unguarded': { ...change, safeguard: undefined },
+    'sample.unlisted': { ...change, timeline: undefined },
+    'sample.careless': change,
+    'sample.careless-stream': { ...change, streams: 'items' },
+    'sample.erase': { ...change, loses: { what: 'notes', acceptedBy: 'force' } },
+    'sample.key': { ...spec, input: anything, reveals: { what: 'the key {name}', when: 'withKey', field: 'key' } },
   },
+  streams: { 'sample.open': { ...change, role: undefined, access: 'work', touches: { admin: 'open it' } } },
   rpc: {
     'sample.hello': { ...spec, input: z.object({ text: z.string().max(5) }) },
-    'sample.wait': { ...spec, access: 'work' },
+    'sample.wait': { ...spec, role: undefined, risk: undefined, access: 'work' },
+    'sample.undeclared': { ...spec, touches: undefined },
     'sample.fail': spec,
   },
 };
@@ -37,10 +56,38 @@ const seen: string[] = [];
 const fail = () => {
   throw new Fault(errors['RN-SAMPLE-001'], 'no room');
 };
-function start({ settings }) {
-  seen.push(`start ${settings.name}`);
+const NOTES = [
+  { id: 'notes:a', text: 'the notes of a' },
+  { id: 'notes:b', text: 'the notes of b' },
+];
+/** What a handler that forgets `dryRun` might do. */
+const CHANGES = {
+  put: ({ store }) => store.put('note', 1),
+  delete: ({ store }) => store.delete('note'),
+  transact: ({ store }) => store.transact({ writes: [{ kind: 'put', key: 'note', value: 1 }] }),
+  approval: ({ store }) => store.requestApproval({ writes: [{ kind: 'put', key: 'note', value: 1 }] }, ''),
+  operation: ({ approvals }) => approvals.request({ name: 'images.setup', input: {} }),
+  api: ({ api }) => api.call('kv.put', { key: 'note', value: '1' }),
+  rpc: ({ rpc }) => rpc.call('cellar', 'sample.wait', {}, { timeoutMs: 50 }),
+  stream: ({ streams }) => Array.fromAsync(streams.open('cellar', 'sample.open', {})),
+  object: async ({ use }) => (await (await use('objects')).open()).put('note', [Buffer.from('1')], {}),
+};
+function start(platform) {
+  seen.push(`start ${platform.settings.name}`);
   return {
+    losses: { 'sample.erase': () => NOTES },
+    streams: { 'sample.open': () => Readable.from(['opened']) },
     api: {
+      'sample.undeclared': () => 'ran',
+      'sample.unguarded': () => 'ran',
+      'sample.unlisted': () => 'ran',
+      'sample.careless': ({ how }) => CHANGES[how](platform),
+      async *'sample.careless-stream'() {
+        yield await platform.store.get('note').then(() => 'read');
+        yield await CHANGES.put(platform);
+      },
+      'sample.erase': () => 'erased',
+      'sample.key': ({ name }) => (name === 'absent' ? null : { key: name === 'off' ? null : 'secret' }),
       'sample.echo': (_, { body }) => body,
       'sample.fail': fail,
       async *'sample.count'() {
@@ -51,6 +98,7 @@ function start({ settings }) {
     rpc: {
       'sample.hello': ({ text }, { from, traceId }) => ({ text, from, traceId }),
       'sample.fail': fail,
+      'sample.undeclared': () => 'ran',
       'sample.wait': async (_, { signal, traceId }) => {
         seen.push(`waiting ${traceId}`);
         await once(signal, 'abort');
@@ -137,4 +185,50 @@ test('a database survives a restart and gets only the migrations it lacks', asyn
     .platform('sample')
     .state.database({ migrations: [first, 'ALTER TABLE notes ADD pinned DEFAULT 0'] });
   expect(database.prepare('SELECT * FROM notes').all()).toEqual([{ text: 'kept', pinned: 0 }]);
+});
+
+test('a method that does not declare its effects is refused', async () => {
+  for (const method of ['sample.undeclared', 'sample.unguarded', 'sample.unlisted'])
+    await expect(attic.client.call(method, {})).rejects.toThrow('does not declare its effects');
+  await expect(rpc.call('cellar', 'sample.undeclared', {})).rejects.toThrow('does not declare its effects');
+});
+
+test.each(Object.keys(CHANGES))('a dry run cannot make a change by %s', async (how) => {
+  await expect(attic.client.call('sample.careless', { how, dryRun: true })).rejects.toThrow('a dry run tried to');
+});
+
+test('a streaming dry run can read, but not write', async () => {
+  const items = attic.client.stream('sample.careless-stream', { dryRun: true });
+  expect((await items.next()).value).toBe('read');
+  await expect(items.next()).rejects.toThrow('a dry run tried to');
+  expect(await attic.client.call('sample.careless', { how: 'put' })).toMatchObject({ succeeded: true });
+});
+
+test('a call must accept each of its losses, and the refusal lists what the preview does', async () => {
+  const erase = (input) => attic.client.call('sample.erase', input);
+  expect(await attic.client.call('approvals.losses', { method: 'sample.erase' })).toEqual({ losses: NOTES });
+  await expect(erase({})).rejects.toMatchObject({ code: 'RN-AGENT-043', losses: NOTES, changedNothing: true });
+  await expect(erase({ acceptLosses: ['notes:a'], force: false })).rejects.toMatchObject({
+    message: expect.stringMatching(/else: the notes of b$/),
+    losses: NOTES,
+  });
+  for (const input of [{ acceptLosses: ['notes:b', 'notes:a', 'notes:c'] }, { force: true }, { dryRun: true }])
+    expect(await erase(input)).toBe('erased');
+});
+
+test('each call that returns a key is recorded, and no other', async () => {
+  const revealed = () => attic.node.recentEvents(200).filter(({ text }) => text.includes('received the key'));
+  for (const name of ['absent', 'off']) await attic.client.call('sample.key', { name, withKey: true });
+  await attic.client.call('sample.key', { name: 'door' });
+  expect(revealed()).toEqual([]);
+  for (const name of ['door', 'door']) await attic.client.call('sample.key', { name, withKey: true });
+  expect(revealed()).toMatchObject(Array(2).fill({ code: 'SECRET_REVEALED', text: 'attic received the key door' }));
+});
+
+test("a node judges a stream to itself by its opener, and another node's by what that proves", async () => {
+  const own = mesh.agents[1].platform('sample');
+  const open = ({ streams }, node) => Array.fromAsync(streams.open(node, 'sample.open', {}));
+  expect(await open(own, 'cellar')).toEqual(['opened']);
+  await expect(open(own.as(own.authority.ofClient()), 'cellar')).rejects.toThrow('only an admin may open it');
+  await expect(open(own, 'attic')).rejects.toThrow('only an admin may open it');
 });

@@ -2,16 +2,16 @@
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { inProcessCaller } from '#agent/api/in-process.ts';
-import { accountedTo, Activity } from '#agent/platform/contract/activity.ts';
+import { Activity } from '#agent/platform/contract/activity.ts';
 import { Announcer } from '#agent/platform/peers/announcer.ts';
 import { Authority } from '#agent/platform/authority/authority.ts';
 import type {
   ApiRouter,
   Contract,
+  OperationContext,
+  OperationSpec,
   Provided,
   Route,
-  RpcContext,
-  StreamSpec,
 } from '#agent/platform/contract/contract.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { DataDisk } from '#agent/platform/state/data-disk.ts';
@@ -37,7 +37,13 @@ import { findDeclaration } from './declarations.ts';
 import { CallRecorder } from './call-recorder.ts';
 import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures.ts';
 import { type Stop, stopAll } from './stop-all.ts';
-import { requestingAs } from '#mesh/driver/requester.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { PolicyContext } from '#agent/platform/contract/effects.ts';
+import { outsideDryRun } from '#agent/platform/policy/dry-run.ts';
+import { Policy } from '#agent/platform/policy/policy.ts';
+import { principalFor } from '#agent/platform/policy/roles.ts';
+import type { Loss } from '#core/errors/loss.ts';
+import { type CallContext, Dispatcher, type Method } from './dispatcher.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
@@ -47,7 +53,8 @@ export class FeatureHost {
   readonly #members: Members;
   readonly #quotas: StoreQuotas;
   readonly #activity = new Activity();
-  readonly #calls: CallRecorder;
+  readonly #policy: Policy;
+  readonly #dispatcher: Dispatcher;
   readonly #dataDisk: DataDisk;
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
@@ -78,7 +85,6 @@ export class FeatureHost {
     this.#nodeStarted = new Promise((resolve) => {
       this.#onNodeStarted = resolve;
     });
-    this.#calls = new CallRecorder(node, environment.clock);
     this.#members = new Members(node);
     this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
     this.#dataDisk = new DataDisk(
@@ -87,6 +93,10 @@ export class FeatureHost {
       () => this.#members.self().aid,
     );
     this.authority = new Authority(node, this.#members, environment.clock);
+    const store = new FeatureStore(this.#quotas.for('policy'), '', environment.log);
+    this.#policy = new Policy(store, this.authority, this.#members);
+    const calls = new CallRecorder(node, environment.clock);
+    this.#dispatcher = new Dispatcher({ policy: this.#policy, calls, activity: this.#activity });
     this.#announcer = new Announcer(node, liveSettings);
     this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) =>
       this.#announcer.set('platform', { failed }),
@@ -102,7 +112,7 @@ export class FeatureHost {
     );
     node.streams.onUnknown = async (name) =>
       void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
-    this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
+    this.#operations = new Operations(node, (name) => this.#routeOperation(name), this.#stopping.signal);
     this.#workloads = new WorkloadRegistry({
       ...environment,
       dataDisk: this.#dataDisk,
@@ -150,6 +160,8 @@ export class FeatureHost {
       ...this.#environment,
       ...this.#clients(() => this.authority.ofAgent(feature.name)),
       authority: this.authority,
+      policy: this.#policy,
+      lossesOf: (method, input, context) => this.#lossesOf(method, input, context),
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       platformOf: (other) => this.platformFor(other, signal),
       store,
@@ -205,34 +217,49 @@ export class FeatureHost {
     return { api, rpc: this.#rpc.clientFor(principalOf), streams: this.#streams.clientFor(principalOf) };
   }
 
-  async #route<Section extends 'api' | 'operations' | 'rpc' | 'streams'>(
+  async #route<Section extends Method['section']>(
     section: Section,
-    method: string,
-  ): Promise<Route<NonNullable<Contract[Section]>[string], unknown> | undefined> {
-    const declared = await findDeclaration(this.#environment.features, section, method);
+    name: string,
+  ): Promise<Route<NonNullable<Contract[Section]>[string], CallContext> | undefined> {
+    const declared = await findDeclaration(this.#environment.features, section, name);
     if (declared === undefined) return undefined;
-    const { activity, timeline, isFrequent } = declared.spec as Partial<StreamSpec>;
-    const handle = (service: AnyService, input: unknown, context: unknown): unknown => {
-      const handler = service[section]?.[method];
-      assert(handler !== undefined, 'every declared method has a handler');
-      if (timeline != null) this.#calls.record(timeline, input, (context as RpcContext).principal, isFrequent);
-      const caller = section === 'api' && timeline !== undefined ? (context as RpcContext).principal : undefined;
-      if (caller?.key !== undefined) return requestingAs(caller.name, () => handler(input as never, context as never));
-      if (activity === undefined) return handler(input as never, context as never);
-      const { from, principal } = context as RpcContext;
-      const details = accountedTo(principal);
-      this.#activity.record(from, activity, details);
-      return this.#activity.watch(from, details, () => handler(input as never, context as never));
-    };
+    const { feature, spec } = declared;
+    const method = { section, name, spec } as Method;
+    const dispatcher = this.#dispatcher;
     return {
-      spec: declared.spec,
+      spec,
       invoke: (input, context) => {
-        const started = section === 'rpc' ? this.#started.get(declared.feature) : undefined;
+        dispatcher.admit(method, context.principal);
+        const started = section === 'rpc' ? this.#started.get(feature) : undefined;
         return started === undefined
-          ? this.#service(declared.feature).then((service) => handle(service, input, context))
-          : handle(started, input, context);
+          ? this.#service(feature).then((service) => dispatcher.dispatch(method, service, input, context))
+          : dispatcher.dispatch(method, started, input, context);
       },
     };
+  }
+
+  /** The voters have approved an operation, so it has no principal to judge. */
+  async #routeOperation(name: string): Promise<Route<OperationSpec, OperationContext> | undefined> {
+    const declared = await findDeclaration(this.#environment.features, 'operations', name);
+    if (declared === undefined) return undefined;
+    return {
+      spec: declared.spec,
+      invoke: async (input, context) => {
+        const handler = (await this.#service(declared.feature)).operations?.[name];
+        assert(handler !== undefined, 'every declared operation has a handler');
+        return handler(input as never, context);
+      },
+    };
+  }
+
+  async #lossesOf(name: string, input: unknown, { principal, signal }: PolicyContext): Promise<readonly Loss[]> {
+    const declared = await findDeclaration(this.#environment.features, 'api', name);
+    if (declared === undefined) throw new Fault('RN-AGENT-008', `no method ${name}`);
+    const method = { section: 'api', name, spec: declared.spec } as const;
+    const context = { principal: principalFor(principal, name), signal };
+    this.#dispatcher.admit(method, context.principal);
+    const valid = validate(method.spec.input, input);
+    return this.#dispatcher.lossesOf(method, await this.#service(declared.feature), valid, context);
   }
 
   async #callWire(feature: Feature, name: string, body: Uint8Array, from: string): Promise<Uint8Array> {
@@ -307,7 +334,7 @@ export class FeatureHost {
   #service(feature: Feature): Promise<AnyService> {
     const known = this.#starting.get(feature);
     if (known !== undefined) return known;
-    const starting = this.#start(feature);
+    const starting = outsideDryRun(() => this.#start(feature));
     this.#starting.set(feature, starting);
     starting.catch(() => this.#starting.delete(feature));
     return starting;

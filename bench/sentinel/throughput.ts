@@ -20,6 +20,7 @@ const BODY = new Uint8Array(256);
 const echo = {
   summary: 'Returns its input.',
   access: 'read',
+  touches: 'unprotected',
   input: z.instanceof(Uint8Array),
   output: z.instanceof(Uint8Array),
 } as const;

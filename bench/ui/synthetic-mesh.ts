@@ -78,7 +78,14 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
     events: { recentEvents: () => [], onEvent: () => () => undefined },
     onProblem: () => undefined,
     route: async (method) => ({
-      spec: { summary: '', role: 'viewer', risk: 'read', input: z.unknown(), output: z.unknown() },
+      spec: {
+        summary: '',
+        role: 'viewer',
+        risk: 'read',
+        touches: 'unprotected',
+        input: z.unknown(),
+        output: z.unknown(),
+      },
       invoke: async (input) => answers[method]?.(input as never) ?? client.call(method as 'status', input as never),
     }),
   });

@@ -253,4 +253,12 @@ export const agentFaults = {
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-AGENT-043': {
+    title: 'the request would lose data',
+    why: 'The data that the message names may exist nowhere else, and the request does not accept its loss.',
+    ...NOTHING_CHANGED,
+    next: 'Save the data first. A program accepts the loss by repeating the call with the ids of `losses` in `acceptLosses`.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 } as const satisfies Record<string, FaultEntry>;

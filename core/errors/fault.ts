@@ -5,6 +5,7 @@
 import { catalogue } from '#core/errors/catalogue.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
+import { type Loss, parseLosses } from '#core/errors/loss.ts';
 
 export type FaultCode = keyof typeof catalogue;
 
@@ -32,6 +33,8 @@ export class Fault extends Error {
   readonly changedNothing: boolean;
   readonly next: string;
   readonly exit: ExitCode;
+  /** Of a call that was refused because it does not accept them. */
+  declare readonly losses?: readonly Loss[];
 
   /**
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
@@ -46,6 +49,7 @@ export class Fault extends Error {
       next?: string;
       retry?: FaultEntry['retry'];
       cause?: unknown;
+      losses?: readonly Loss[] | undefined;
     } = {},
   ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });
@@ -58,6 +62,7 @@ export class Fault extends Error {
     this.changedNothing = (particulars.effect === undefined ? entry : particulars).changedNothing ?? false;
     this.next = particulars.next ?? entry.next;
     this.exit = entry.exit;
+    if (particulars.losses !== undefined) this.losses = particulars.losses;
   }
 }
 
@@ -80,7 +85,7 @@ export function ignoreFault(error: unknown): undefined {
 /** The fault of one step, as that of a command whose earlier steps succeeded. */
 export function afterEarlierSteps(fault: Fault): Fault {
   const effect = `The earlier steps of this command stay in effect. In the step that failed, ${fault.effect.charAt(0).toLowerCase()}${fault.effect.slice(1)}`;
-  return new Fault(fault, fault.message, { effect, cause: fault.cause ?? fault });
+  return new Fault(fault, fault.message, { effect, cause: fault.cause ?? fault, losses: fault.losses });
 }
 
 /** Rebuilds a fault from the error report of the agent or of another node. */
@@ -96,12 +101,14 @@ export function faultFromReport(report: unknown): Fault {
   // Agents of release 0.1.0 send no flag.
   const changedNothing =
     typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
+  const losses = parseLosses(fields['losses']);
   if (isFaultCode(code))
-    return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry });
+    return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry, losses });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
     return new Fault(
       { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, retry, exit },
       message,
+      { losses },
     );
   return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${message}`);
 }

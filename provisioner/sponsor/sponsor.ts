@@ -178,11 +178,15 @@ export class Sponsor {
 
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
   async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
-    const reply = await this.#ask(
-      ['node', 'close', aid, '--replaced-by', successor],
-      z.object({ type: z.literal('closed-node') }),
-      signal,
-    ).catch((error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)));
+    const ask = (...flags: readonly string[]): Promise<Reply<unknown> | null> =>
+      this.#ask(
+        ['node', 'close', aid, '--replaced-by', successor, ...flags],
+        z.object({ type: z.literal('closed-node') }),
+        signal,
+      ).catch((error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)));
+    let reply = await ask();
+    // The user has read `onlyCopiesOn` before asking for this. An early agent does not know the flag.
+    if (reply?.kind === 'refused' && reply.code === 'RN-MEMBER-001') reply = await ask('--yes');
     return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 

@@ -67,7 +67,10 @@ export async function leaveMesh(
   if (mesh === null) return checkData();
   await checkData(volumesFault(node.name, await ask(['volume', 'list'], volumeListSchema)));
   if (!dryRun) report({ kind: 'waiting', text: `leaving the mesh ${mesh.name}` });
-  const reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
+  let reply = await ask(dryRun ? ['leave', '--dry-run'] : ['leave'], departureSchema);
+  const loss = onlyCopiesFault(reply);
+  if (loss !== null && !force) throw loss;
+  if (loss !== null) reply = await ask(['leave', '--yes'], departureSchema);
   if (reply.kind === 'reply') {
     const isRecorded = reply.value.unrecorded === undefined;
     return isRecorded ? true : cannotLeave('no voter recorded its departure');

@@ -20,6 +20,7 @@ export interface FakeAgent {
 
 /** A mesh without operators, in which every high-risk command passes its checks. */
 const DEFAULTS: Partial<ApiHandlers> = {
+  'approvals.losses': () => ({ losses: [] }),
   'approvals.operators': () => [],
   'approvals.preview': () => ({ what: '', needed: 1, voters: 1, needsPerson: false, waitingFor: null }),
 };

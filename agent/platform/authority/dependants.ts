@@ -28,6 +28,7 @@ export const dependantsMethod = {
   summary: "What depends on an operator's or a node's rights.",
   role: 'viewer',
   risk: 'read',
+  touches: 'unprotected',
   input: holder,
   output: z.array(dependant),
 } as const satisfies ApiMethodSpec;

@@ -11,6 +11,7 @@ import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperationContext, OperationSpec, Route } from '../contract/contract.ts';
 import { validate } from '../codec/validate.ts';
+import { refuseInDryRun } from '../policy/dry-run.ts';
 
 const POLL_MS = 100;
 
@@ -44,6 +45,7 @@ export class Operations {
 
   /** Resolves with the request's id once it is in the log. */
   async request(request: OperationRequest): Promise<string> {
+    refuseInDryRun(`request ${request.name}`);
     return (await this.#node.approvals.request(await this.#command(request))).request ?? '';
   }
 

@@ -16,6 +16,7 @@ import { pack, unpack } from '../codec/payload.ts';
 import { ANY_VALUE, type Codec, listCodec } from '../codec/plain-payload.ts';
 import type { Principal } from '../contract/principal.ts';
 import { codecOf, validate } from '../codec/validate.ts';
+import { checkCallInDryRun, isInDryRun, outsideDryRun } from '../policy/dry-run.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
@@ -121,6 +122,10 @@ export class PeerRpc {
     const id = this.#nextId();
     const { timeoutMs = TIMEOUT_MS_DEFAULT, signal, traceId = id } = options;
     const { spec, outcomeCodec } = this.#routes.get(method) ?? (await this.#find(method));
+    if (isInDryRun()) {
+      checkCallInDryRun(method, spec, input);
+      return outsideDryRun(() => this.#call(principal, node, method, input, options));
+    }
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
     const body = pack(

@@ -21,12 +21,20 @@ const contract = {
     'demo.scale': {
       summary: '',
       access: 'work',
+      touches: 'unprotected',
       input: z.object({ by: z.number() }),
       upload: z.number(),
       output: z.number(),
     },
-    'demo.echo': { summary: '', access: 'read', input: z.object({}), upload: 'bytes', output: 'bytes' },
-    'demo.stall': { summary: '', access: 'read', input: z.object({}), output: z.string() },
+    'demo.echo': {
+      summary: '',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      upload: 'bytes',
+      output: 'bytes',
+    },
+    'demo.stall': { summary: '', access: 'read', touches: 'unprotected', input: z.object({}), output: z.string() },
   },
   topics: { 'demo.news': { summary: '', access: 'read', message: z.object({ text: z.string() }) } },
 };

@@ -1,4 +1,5 @@
 /** Typed streams between members, as declared in the features' contracts. */
+import { randomUUID } from 'node:crypto';
 import type * as z from 'zod';
 import { systemClock } from '../time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -20,9 +21,12 @@ import type { Members } from '../peers/members.ts';
 import { pack, unpack } from '../codec/payload.ts';
 import type { Principal } from '../contract/principal.ts';
 import { validate } from '../codec/validate.ts';
+import { checkCallInDryRun, outsideDryRun } from '../policy/dry-run.ts';
 
 /** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
 const PROOF = '$proof';
+/** In a stream from a node to itself, the field that refers to the principal that opened it. */
+const OPENER = '$opener';
 
 type Specs = Declared<'streams'>;
 type Format = z.ZodType | 'bytes';
@@ -57,6 +61,7 @@ export class PeerStreams {
   readonly #members: Pick<Members, 'find'>;
   readonly #authority: Authority;
   readonly #route: StreamRouter;
+  readonly #openers = new Map<unknown, Principal>();
 
   constructor(streams: MeshNode['streams'], members: Pick<Members, 'find'>, authority: Authority, route: StreamRouter) {
     this.#streams = streams;
@@ -73,7 +78,7 @@ export class PeerStreams {
   }
 
   async *#open<Name extends keyof Specs>(
-    { proof }: Principal,
+    principal: Principal,
     node: string,
     name: Name,
     input: InputOf<Specs[Name]>,
@@ -81,13 +86,17 @@ export class PeerStreams {
   ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void> {
     const spec = (await this.#route(name))?.spec;
     assert(spec !== undefined, 'a stream is named after the feature that declares it');
+    checkCallInDryRun(name, spec, input);
     const member = this.#members.find(node);
-    const stream = this.#streams.open(
-      member.aid,
-      { name, access: spec.access },
-      pack(proof === undefined ? input : { ...input, [PROOF]: proof }),
-      signal,
-    );
+    const { proof } = principal;
+    const opener = member.self ? randomUUID() : undefined;
+    const request = pack({
+      ...input,
+      ...(proof !== undefined && { [PROOF]: proof }),
+      ...(opener !== undefined && { [OPENER]: opener }),
+    });
+    if (opener !== undefined) this.#openers.set(opener, principal);
+    const stream = outsideDryRun(() => this.#streams.open(member.aid, { name, access: spec.access }, request, signal));
     if (spec.upload !== undefined)
       send(stream, spec.upload, upload ?? []).then(
         () => stream.end(),
@@ -107,6 +116,7 @@ export class PeerStreams {
         yield decode(spec.output, message) as MessageOf<Specs[Name], 'output'>;
       }
     } finally {
+      this.#openers.delete(opener);
       stopWatching();
       stream.cancel();
     }
@@ -118,11 +128,12 @@ export class PeerStreams {
     if (route === undefined) return;
     const { spec } = route;
     this.#streams.serve({ name, access: spec.access }, async (request, stream) => {
-      const { [PROOF]: proof, ...input } = (unpack(request) ?? {}) as Record<string, unknown>;
+      const { [PROOF]: proof, [OPENER]: opener, ...input } = (unpack(request) ?? {}) as Record<string, unknown>;
       const principal = this.#authority.ofPeer(stream.peer, proof);
       const context = {
         from: stream.peer,
         principal,
+        opener: this.#openers.get(opener),
         upload: receive(stream, spec.upload),
         get signal() {
           return stream.signal;

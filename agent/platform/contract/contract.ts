@@ -4,6 +4,7 @@ import type { FaultEntry } from '#core/errors/fault-entry.ts';
 import type { Risk as RiskClass } from '#mesh/approvals/catalogue.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import type { ActivityKind } from './activity.ts';
+import type { Effects, PeerEffects } from './effects.ts';
 import type { Principal, Role } from './principal.ts';
 
 export type { Access, Role };
@@ -35,14 +36,14 @@ export interface Recorded {
 }
 
 /** A method of the local API. Input and output are JSON. */
-export interface ApiMethodSpec extends Recorded {
+export interface ApiMethodSpec extends Recorded, Effects {
   readonly summary: string;
   readonly input: z.ZodType;
   /** Not validated at run time. For a `z.custom<T>()`, the feature's `documents.ts` has the schema. With `streams`, the type of one item. */
   readonly output: z.ZodType;
   readonly role: Role;
   readonly risk: Risk;
-  /** Required with `timeline`, unless the risk is `read`. */
+  /** Unless the risk is `read`, a method without it or without `timeline` is refused. */
   readonly safeguard?: Safeguard;
   /** The response is a sequence of JSON items, or of raw bytes (`output: z.custom<Uint8Array>()`). */
   readonly streams?: 'items' | 'bytes';
@@ -51,7 +52,7 @@ export interface ApiMethodSpec extends Recorded {
 }
 
 /** A method that members call on each other. Both ends validate; use `z.object`, which ignores fields added by newer agents. */
-export interface RpcMethodSpec extends Recorded {
+export interface RpcMethodSpec extends Recorded, PeerEffects {
   readonly summary: string;
   readonly input: z.ZodType;
   readonly output: z.ZodType;
@@ -64,7 +65,7 @@ export interface RpcMethodSpec extends Recorded {
  * A flow-controlled stream between members, of any length. A schema describes one message (at most 2 MiB; both ends validate).
  * `'bytes'` is faster: chunks of any size are split but not copied, so do not reuse a buffer after yielding it.
  */
-export interface StreamSpec extends Recorded {
+export interface StreamSpec extends Recorded, PeerEffects {
   readonly summary: string;
   readonly input: z.ZodType;
   /** What the caller sends after the input, if anything. */
@@ -190,6 +191,8 @@ export interface StreamContext<Upload> {
   readonly from: string;
   /** An operator if the caller proved that when it opened the stream, and otherwise the calling node. */
   readonly principal: Principal;
+  /** For the policy: the principal that opened the stream, if that was on this node. */
+  readonly opener?: Principal | undefined;
   /** Aborted when the stream is over: finished, cancelled or cut off. */
   readonly signal: AbortSignal;
   /** Throws if the upload is cut off. */
@@ -217,7 +220,7 @@ export type ApiHandlers = Handlers<Api, ApiContext>;
 /** A declared method together with the code that runs it. */
 export interface Route<Spec, Context> {
   readonly spec: Spec;
-  /** Returns what the handler returns, which may be a promise. */
+  /** Asks the policy, and returns what the handler returns, which may be a promise. */
   invoke(input: unknown, context: Context): unknown;
 }
 

@@ -10,3 +10,8 @@ export const address = z
   .refine((text) => parseHostPort(text).kind === 'value', { error: 'expected HOST or HOST:PORT' });
 export const requestNumber = z.string().min(1).max(32);
 export const approvalReason = z.string().max(APPROVAL_LIMITS.reasonBytesMax);
+export const acceptLosses = z
+  .array(z.string().min(1).max(1_024))
+  .max(1_000)
+  .optional()
+  .describe('the ids of the losses that the caller accepts, from `approvals.losses` or from a refusal');

@@ -81,6 +81,7 @@ export const revertNodeMethod = {
   summary: "Revert one node's changes since a time.",
   role: 'admin',
   risk: 'write',
+  touches: 'unprotected',
   safeguard: 'undo',
   timeline: 'revert changes of nodes',
   isFrequent: true,

@@ -186,6 +186,8 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
   readonly slots?: Slots;
   /** What the change would lose. It is shown with the plan, before the confirmation. */
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
+  /** `warning` names the method's losses, so the confirmation accepts them. Otherwise the agent refuses a loss. */
+  readonly acceptsLosses?: true;
   /** Required if the method has a required field. */
   input?(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
   answer(
@@ -212,6 +214,7 @@ export interface AnyFrame extends FrameWords {
   readonly slots?: Readonly<Record<string, FrameSlot>>;
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
   warning?(slots: Readonly<Record<string, unknown>>, api: ApiCaller): Promise<string | undefined>;
+  readonly acceptsLosses?: true;
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;

@@ -1,28 +1,32 @@
 /** The services whose definition and data need an admin's key or an approval (docs/internals/authority.md#protected-services). */
 import { Fault } from '#core/errors/fault.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
-import type { Platform } from '../feature.ts';
+import { USE_ADMIN_KEY } from '../policy/touches.ts';
+import type { FeatureStore } from '../store/store.ts';
 import { pack, unpack } from '../codec/payload.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
+
+interface WithStore {
+  readonly store: FeatureStore;
+}
 
 /** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
 export const PROTECTED_KEYS = 'trusted/protected/';
 
-export const USE_ADMIN_KEY =
-  "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
+export { USE_ADMIN_KEY };
 
 /** The volumes `SERVICE@NODE` share the mark of their service. */
 const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service.replace(/@.*/, '')}`;
 
-export function isProtected({ store }: Pick<Platform, 'store'>, service: string): boolean {
+export function isProtected({ store }: WithStore, service: string): boolean {
   return store.raw.local.get(keyOf(service)) !== undefined;
 }
 
-export function protectedServices({ store }: Pick<Platform, 'store'>): readonly string[] {
+export function protectedServices({ store }: WithStore): readonly string[] {
   return store.raw.local.list(keyOf('')).entries.map(({ key }) => key.slice(keyOf('').length));
 }
 
-export async function protect(platform: Pick<Platform, 'store'>, service: string): Promise<void> {
+export async function protect(platform: WithStore, service: string): Promise<void> {
   if (!isProtected(platform, service)) await platform.store.raw.put(keyOf(service), pack(true));
 }
 
@@ -32,24 +36,24 @@ interface PairedDevice {
 }
 
 /** How an operator's key was paired with the web page. It is still known after a revocation. */
-export function deviceOf({ store }: Pick<Platform, 'store'>, key: string | undefined): PairedDevice | undefined {
+export function deviceOf({ store }: WithStore, key: string | undefined): PairedDevice | undefined {
   if (key === undefined) return undefined;
   const entry = store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`);
   return entry && (unpack(entry.value) as PairedDevice);
 }
 
 /** Whether an admin has closed the app to managers. */
-export function isReserved({ store }: Pick<Platform, 'store'>, service: string): boolean {
+export function isReserved({ store }: WithStore, service: string): boolean {
   return store.raw.local.get(`ui/approved/reserved/${service.replace(/@.*/, '')}`) !== undefined;
 }
 
-export function checkReservation(platform: Pick<Platform, 'store'>, service: string, by: Principal): void {
+export function checkReservation(platform: WithStore, service: string, by: Principal): void {
   if (by.isManager === true && isReserved(platform, service))
     throw new Fault('RN-MESH-131', `an admin has reserved ${service}`, { next: 'Ask an admin to do this.' });
 }
 
 /** For a request from another node, which does not carry `isManager`. */
-export function isPairedManager(platform: Pick<Platform, 'store'>, { key, role, via }: Principal): boolean {
+export function isPairedManager(platform: WithStore, { key, role, via }: Principal): boolean {
   return role === 'user' && via === undefined && deviceOf(platform, key)?.role === 'manager';
 }
 

@@ -11,6 +11,7 @@ import { chargeOf } from '#mesh/store/rules.ts';
 import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import type { Health } from '../health/health.ts';
 import { type Advice, advise, remedy } from '../health/remedy.ts';
+import { outsideDryRun, refuseInDryRun } from '../policy/dry-run.ts';
 
 const KIB = 1_024;
 
@@ -90,9 +91,12 @@ export class StoreQuotas {
     const store = this.#store;
     return {
       local: store.local,
-      get: (key) => store.get(key),
-      list: (prefix, options) => store.list(prefix, options),
-      delete: (key, options) => store.delete(key, options),
+      get: (key) => outsideDryRun(() => store.get(key)),
+      list: (prefix, options) => outsideDryRun(() => store.list(prefix, options)),
+      delete: async (key, options) => {
+        refuseInDryRun('write to the store');
+        return store.delete(key, options);
+      },
       watch: (prefix, options) => store.watch(prefix, options),
       onChange: (prefix, listener) => store.onChange(prefix, listener),
       recentChanges: (prefix, after) => store.recentChanges(prefix, after),
@@ -103,7 +107,9 @@ export class StoreQuotas {
         ),
       transact: (transaction) => this.#admit(feature, transaction, () => store.transact(transaction)),
       requestApproval: (transaction, reason, unattended) =>
-        this.#admit(feature, transaction, () => store.requestApproval(transaction, reason, unattended)),
+        this.#admit(feature, { writes: transaction.writes }, () =>
+          store.requestApproval(transaction, reason, unattended),
+        ),
       budget: () => this.#limit(feature) - (STORE_QUOTAS[feature]?.headroomBytes ?? 0),
     };
   }
@@ -121,6 +127,7 @@ export class StoreQuotas {
     { writes, dryRun = false }: Transaction,
     submit: () => Promise<Result>,
   ): Promise<Result> {
+    if (!dryRun) refuseInDryRun('write to the store');
     const bytes = Math.max(0, this.#growthOf(writes));
     const inFlight = (): number => this.#inFlight.get(feature) ?? 0;
     this.#inFlight.set(feature, inFlight() + bytes);
@@ -131,7 +138,7 @@ export class StoreQuotas {
           next: this.#advice(feature).next,
         });
       }
-      return await submit();
+      return await outsideDryRun(submit);
     } catch (error) {
       if (isFault(error, STORE_ERRORS.quota) && !dryRun) this.#report(feature, bytes, error);
       throw error;

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { printable } from '#core/terminal/table.ts';
 import type { Holding, WorkloadIdentity, WorkloadKind } from './workloads.ts';
+import type { Loss } from '#core/errors/loss.ts';
 
 export const holdingSchema = z.object({
   kind: z.string(),
@@ -42,6 +43,14 @@ export function holdingsOf(workloads: readonly WorkloadIdentity[], added: readon
 /** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
 export function mayBeOnlyCopy({ kind, folder }: Pick<Holding, 'kind' | 'folder'>): boolean {
   return ['volume', 'objects', 'unknown'].includes(kind) || folder !== undefined;
+}
+
+export function lossOf({ kind, name, text }: Holding, node: string): Loss {
+  return { id: `${kind}:${name}@${node}`, text };
+}
+
+export function onlyCopiesAmong(holdings: readonly Holding[], node: string): readonly Loss[] {
+  return holdings.filter(mayBeOnlyCopy).map((holding) => lossOf(holding, node));
 }
 
 export function describeOnlyCopies(node: string, copies: readonly Pick<Holding, 'text'>[]): string {

@@ -29,7 +29,15 @@ const payload = z.strictObject({
   readings: z.array(z.strictObject({ at: z.int(), sensor: z.string(), celsius: z.number(), ok: z.boolean() })),
 });
 const contract: Contract = {
-  rpc: { 'bench.echo': { summary: 'Returns its input.', access: 'read', input: payload, output: payload } },
+  rpc: {
+    'bench.echo': {
+      summary: 'Returns its input.',
+      access: 'read',
+      touches: 'unprotected',
+      input: payload,
+      output: payload,
+    },
+  },
 };
 const bench: Feature = {
   name: 'bench',

@@ -3,6 +3,7 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
+import type { Loss } from '#core/errors/loss.ts';
 
 /** An error as the socket and other nodes receive it. Without `changedNothing`, it is the error document's inner object. */
 export interface ErrorReport {
@@ -13,13 +14,14 @@ export interface ErrorReport {
   readonly next: string;
   readonly retry: string;
   readonly exit: ExitCode;
+  readonly losses?: readonly Loss[];
 }
 
 /** The reportable fields of any error. */
 export function errorReport(error: unknown): ErrorReport {
   const fault = isFault(error) ? error : new Fault('RN-CLI-002', `unexpected: ${messageOf(error)}`, { cause: error });
-  const { code, message, effect, changedNothing, next, retry, exit } = fault;
-  return { code, message, effect, changedNothing, next, retry, exit };
+  const { code, message, effect, changedNothing, next, retry, exit, losses } = fault;
+  return { code, message, effect, changedNothing, next, retry, exit, ...(losses !== undefined && { losses }) };
 }
 
 /** Print an error the way the output mode asks for and return the exit code that belongs to it. */

@@ -99,7 +99,7 @@ export const ACTIONS = {
     await sleep(NOTICE_MS);
     end();
     if (world.members.length === 1) await owner.run(`node take-over ${machine.name} --yes`);
-    if (await owner.run(`node forget ${machine.name}`)) await owner.addNode();
+    if (await owner.run(`node forget ${machine.name} --yes`)) await owner.addNode();
   },
   async 'change-disk'({ world, owner, machine, afterwards }) {
     if (await owner.changeDisk(machine)) return;

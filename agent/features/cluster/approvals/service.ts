@@ -18,6 +18,9 @@ export function start(platform: Platform): Service<'approvals'> {
         if (command.kind === 'operation') return approvals.preview(command.operation);
         return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
       },
+      'approvals.losses': async ({ method, input }, context) => ({
+        losses: await platform.lossesOf(method, input, context),
+      }),
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
       'approvals.entry': async ({ request }) => {
         const entry = await node.approvals.entry(request);

@@ -30,6 +30,7 @@ export const contract = {
       summary: "What is written to each of a node's disks in a day, and by which apps.",
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference }),
       output: z.array(diskWrites),
     },
@@ -38,6 +39,7 @@ export const contract = {
     'hardware.own-disk-writes': {
       summary: "The daily writes to this node's disks.",
       access: 'read',
+      touches: 'unprotected',
       input: z.object({}),
       output: z.array(diskWrites),
     },

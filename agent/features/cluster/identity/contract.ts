@@ -1,12 +1,13 @@
 /** What the identity feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { acceptLosses, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import type { NextKeyWhere } from '#mesh/driver/identity-keeper.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
 import type { ClosedView, Ordered } from '#mesh/node/state/views.ts';
+import { LOSES_ONLY_COPIES } from '#agent/features/cluster/members/public/errors.ts';
 
 /** This node's own identity, safe to print. */
 export interface IdentityView {
@@ -42,6 +43,7 @@ export const contract = {
       summary: 'The identity of this node.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: nothing,
       output: z.custom<IdentityView>(),
     },
@@ -49,6 +51,7 @@ export const contract = {
       summary: 'Rotate or recover the node key.',
       role: 'local',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'replace the key of this node',
       input: z.strictObject({
@@ -63,6 +66,7 @@ export const contract = {
       summary: 'The public document of an identity.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference.nullable().default(null) }),
       output: z.custom<IdentityDocument>(),
     },
@@ -70,6 +74,8 @@ export const contract = {
       summary: 'The identity document with the secret next key.',
       role: 'local',
       risk: 'read',
+      touches: 'unprotected',
+      reveals: { what: "this node's next key" },
       input: nothing,
       output: z.custom<IdentityDocument>(),
     },
@@ -77,6 +83,7 @@ export const contract = {
       summary: 'Delete the local copy of the next key.',
       role: 'local',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'delete the next key of this node',
       input: z.strictObject({
@@ -90,15 +97,18 @@ export const contract = {
       summary: 'Ban an identity.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
+      loses: LOSES_ONLY_COPIES,
       safeguard: 'approval',
       timeline: 'ban {node}',
-      input: z.strictObject({ node: nodeReference, reason: z.string().min(1).max(160) }),
+      input: z.strictObject({ node: nodeReference, reason: z.string().min(1).max(160), acceptLosses }),
       output: z.custom<Ordered<NamedIdentity>>(),
     },
     unbar: {
       summary: 'Lift a ban.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'lift the ban of {node}',
       input: z.strictObject({ node: nodeReference }),
@@ -108,6 +118,7 @@ export const contract = {
       summary: 'Resolve an identity conflict.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'resolve the identity conflict of {node}',
       input: z.strictObject({ node: nodeReference, copy: z.string().min(3).max(80).nullable() }),

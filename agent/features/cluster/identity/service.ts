@@ -9,10 +9,13 @@ import type { RotationOrder } from '#mesh/driver/mesh-node.ts';
 import { readIdentityDocument } from '#mesh/hcth/identity-document.ts';
 import { parseNextKey } from '#mesh/hcth/next-key.ts';
 import type { RotateRequest } from './contract.ts';
+import { lossesWithNode } from '#agent/features/cluster/members/public/node-losses.ts';
 
-export async function start({ node, settings, liveSettings, binding, use }: Platform): Promise<Service<'identity'>> {
+export async function start(platform: Platform): Promise<Service<'identity'>> {
+  const { node, settings, liveSettings, binding, use } = platform;
   const { presence } = await use('discovery');
   return {
+    losses: { bar: (ban, { signal }) => lossesWithNode(platform, ban.node, { distrust: true, signal }) },
     api: {
       identity: () => {
         const { self, closed } = node.status();

@@ -3,7 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
-import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 import { noteOnlyCopies } from '#agent/features/cluster/members/public/confirm-removal.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
@@ -25,8 +25,8 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
     : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
   // A ban is urgent and can be lifted, so it asks no question.
-  if (node !== null)
-    noteOnlyCopies(node.name, await onlyCopiesOn(client, node, context.signal, { distrust: true }), context);
+  const listed = node === null ? undefined : await lossesOfDeparture(client, 'bar', node, context.signal);
+  noteOnlyCopies(node?.name ?? typed, listed?.losses ?? [], context);
   const hasVote = node !== null && node.voter && !node.self;
   const dependants = await dependantsOf(client, { node: node?.aid ?? typed, isBan: true }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
@@ -38,7 +38,8 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
       `ban ${what} from the mesh: ${reason}; its connections are closed and every member refuses it until \`robonet node unbar\``,
     );
   if (hasVote) await removeVote(client, node, context);
-  const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }), context);
+  const ban = { node: node?.aid ?? typed, reason, ...listed?.acceptance };
+  const barred = await approved(client, await client.call('bar', ban), context);
   context.output.document('barred', { node: barred, reason });
   context.output.line(
     `${printable(barred.name)} (${barred.fingerprint}) is banned: ${printable(reason)}. Every member refuses it from now on.`,

@@ -1,7 +1,7 @@
 /** Sentences about bans. */
 import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
-import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 
 const REASONS = { stolen: 'stolen', lost: 'lost', compromised: 'compromised, hacked' };
 
@@ -17,9 +17,10 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node', isRequired: true, isSingle: true }, reason: { type: { choices: REASONS } } },
       input: ({ node, reason }) => ({ node, reason: reason?.join(', ') ?? 'banned by a sentence' }),
       warning: async ({ node }, api) => {
-        const copies = await onlyCopiesOn(api, { aid: node }, undefined, { distrust: true });
-        return copies.length === 0 ? undefined : describeOnlyCopies(node, copies);
+        const { losses } = await lossesOfDeparture(api, 'bar', { aid: node });
+        return losses.length === 0 ? undefined : describeOnlyCopies(node, losses);
       },
+      acceptsLosses: true,
       answer: (_, { node }) => ({ text: `The ban of ${node} is requested.` }),
     }),
     frame({

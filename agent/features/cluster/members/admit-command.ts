@@ -20,6 +20,7 @@ import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
 import { confirmDeparture } from './public/confirm-removal.ts';
 import { closeForGood } from './public/close-node.ts';
+import type { Acceptance } from './public/only-copies.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 
@@ -136,9 +137,10 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
   const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
   const client = clientFor(invocation);
   const replaces = invocation.text('replaces');
+  let acceptance: Acceptance = {};
   if (replaces !== undefined) {
     const former = findNode(await client.call('status', {}, { signal: context.signal }), replaces);
-    await confirmDeparture(client, former, invocation, context);
+    acceptance = await confirmDeparture(client, 'close', former, invocation, context);
   }
   if (invocation.flag('dryRun')) {
     const status = await checkWritable(client, context);
@@ -151,10 +153,11 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
         : [`permanently close the identity of ${printable(replaces)}, which it replaces`]),
     );
   }
-  const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
+  const isClosed =
+    replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, acceptance, context));
   const request = await client.call(
     'approve',
-    { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) },
+    { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces, ...acceptance }) },
     { signal: context.signal },
   );
   context.output.document('approved', { request });
@@ -170,12 +173,13 @@ async function closedByOthersToo(
   client: AgentClient,
   fingerprint: string,
   replaces: string,
+  acceptance: Acceptance,
   context: VerbContext,
 ): Promise<boolean> {
   const status = await client.call('status', {}, { signal: context.signal });
   const machine = status.requests.find((request) => request.fingerprint === parseFingerprint(fingerprint));
   if (status.nodes.filter(({ voter }) => voter).length < 2 || machine === undefined) return false;
-  await closeForGood(client, findNode(status, replaces), machine.aid, context);
+  await closeForGood(client, findNode(status, replaces), { replacedBy: machine.aid, ...acceptance }, context);
   return true;
 }
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
-import { address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { acceptLosses, address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { HOUR } from '#core/time/time.ts';
@@ -18,7 +18,7 @@ import type {
   NodeView,
   Ordered,
 } from '#mesh/node/state/views.ts';
-import { errors } from './public/errors.ts';
+import { errors, LOSES_ONLY_COPIES } from './public/errors.ts';
 
 const fingerprint = z.string().min(16).max(40);
 const peers = z.array(address).max(64).default([]);
@@ -32,6 +32,7 @@ export const contract = {
     'members.own-holdings': {
       summary: 'The workloads and data on this node.',
       access: 'read',
+      touches: 'unprotected',
       input: z.object({}),
       output: holdings,
     },
@@ -41,6 +42,7 @@ export const contract = {
       summary: 'The workloads and data on a node. For one that does not respond, what the other members know.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({
         node: nodeReference,
         distrust: z.boolean().optional().describe('do not ask the node itself'),
@@ -53,6 +55,7 @@ export const contract = {
       summary: 'Create a mesh.',
       role: 'local',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'create a mesh',
       input: z.strictObject({
@@ -67,6 +70,7 @@ export const contract = {
       summary: 'Join a mesh.',
       role: 'local',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'join a mesh',
       input: z.discriminatedUnion('mode', [
@@ -84,15 +88,19 @@ export const contract = {
       summary: 'Leave the mesh.',
       role: 'local',
       risk: 'write',
+      touches: 'unprotected',
+      loses: LOSES_ONLY_COPIES,
       safeguard: 'own-node',
       timeline: 'leave the mesh',
-      input: z.strictObject({ votersLost: z.boolean().optional() }),
+      input: z.strictObject({ votersLost: z.boolean().optional(), acceptLosses }),
       output: z.custom<StatusAnswer & { readonly unrecorded?: string }>(),
     },
     invite: {
       summary: 'Create an invitation.',
       role: 'admin',
       risk: 'write',
+      touches: 'unprotected',
+      reveals: { what: 'an invitation' },
       safeguard: 'undo',
       timeline: 'create an invitation',
       input: z.strictObject({
@@ -108,6 +116,7 @@ export const contract = {
       summary: 'List invitations without their secrets.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: nothing,
       output: z.custom<readonly InvitationShown[]>(),
     },
@@ -115,6 +124,7 @@ export const contract = {
       summary: 'Revoke an invitation.',
       role: 'admin',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'revoke an invitation',
       input: z.strictObject({ tokenId: z.string().min(1).max(64) }),
@@ -124,15 +134,18 @@ export const contract = {
       summary: 'Admit a waiting machine.',
       role: 'admin',
       risk: 'write',
+      touches: 'computed',
+      loses: LOSES_ONLY_COPIES,
       safeguard: 'undo',
       timeline: 'admit {fingerprint}',
-      input: z.strictObject({ fingerprint, replaces: nodeReference.optional() }),
+      input: z.strictObject({ fingerprint, replaces: nodeReference.optional(), acceptLosses }),
       output: z.custom<AdmissionRequest>(),
     },
     deny: {
       summary: 'Refuse a waiting machine.',
       role: 'admin',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'refuse {fingerprint}',
       input: z.strictObject({ fingerprint, reason: z.string().max(200).default('denied by an operator') }),
@@ -142,24 +155,29 @@ export const contract = {
       summary: 'Remove a member.',
       role: 'admin',
       risk: 'high',
+      touches: 'computed',
+      loses: LOSES_ONLY_COPIES,
       safeguard: 'approval',
       timeline: 'remove the member {node}',
-      input: z.strictObject({ node: nodeReference }),
+      input: z.strictObject({ node: nodeReference, acceptLosses }),
       output: z.custom<Ordered<NodeView>>(),
     },
     close: {
       summary: 'Close an identity whose keys are lost.',
       role: 'admin',
       risk: 'high',
+      touches: 'computed',
+      loses: LOSES_ONLY_COPIES,
       safeguard: 'approval',
       timeline: 'close the identity of {node}',
-      input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.nullable().default(null) }),
+      input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.nullable().default(null), acceptLosses }),
       output: z.custom<Ordered<ClosedView>>(),
     },
     trust: {
       summary: 'Explain the trust score of a member.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference }),
       output: z.custom<TrustExplanation>(),
     },
@@ -167,6 +185,7 @@ export const contract = {
       summary: 'Measure the round trip to a member.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference }),
       output: z.custom<{ readonly rttMs: number }>(),
     },

@@ -260,8 +260,8 @@ export async function leaveMesh(
   if (!invocation.flag('dryRun'))
     for (const service of movable)
       for (const { moveVolumes } of features) await moveVolumes?.(invocation, service, context);
-  if (before.state === 'member' || before.nodes.length > 1)
-    await confirmDeparture(client, before.self, invocation, context);
+  const isInMesh = before.state === 'member' || before.nodes.length > 1;
+  const acceptance = isInMesh ? await confirmDeparture(client, 'leave', before.self, invocation, context) : {};
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return sayWould(
@@ -278,7 +278,7 @@ export async function leaveMesh(
     return undefined;
   }
   const leave = (): Promise<StatusAnswer & { readonly unrecorded?: string }> =>
-    client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
+    client.call('leave', { votersLost, ...acceptance }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
   const status = await (votersLost ? leave() : withoutVote(client, context, leave));
   context.output.line(`Left the mesh ${printable(name ?? '')}.`);
   if (!votersLost && status.unrecorded !== undefined) context.output.note(`This node ${printable(status.unrecorded)}.`);

@@ -198,7 +198,7 @@ function conditionLine(condition: Condition, now: number): string {
 export async function forgetNode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = await clientOfOtherMember(invocation, context.signal);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
-  await confirmDeparture(client, node, invocation, context);
+  const acceptance = await confirmDeparture(client, 'forget', node, invocation, context);
   const folders = (await holdingsOn(client, node, context.signal)).filter(({ folder }) => folder !== undefined);
   const dependants = await dependantsOf(client, { node: node.aid }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
@@ -211,7 +211,7 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
       ...wouldLeave(folders, node.name),
     );
   if (node.voter && !node.self) await removeVote(client, node, context);
-  const forgotten = await approved(client, await client.call('forget', { node: node.aid }), context);
+  const forgotten = await approved(client, await client.call('forget', { node: node.aid, ...acceptance }), context);
   context.output.document('node', { ...forgotten, ...(folders.length > 0 && { leftBehind: folders }) });
   context.output.line(
     `${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`,
@@ -229,7 +229,7 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
   const node = findNode(status, invocation.argument(0) ?? '');
   const replacedBy = invocation.text('replacedBy');
   const successor = replacedBy === undefined ? null : findNode(status, replacedBy);
-  await confirmDeparture(client, node, invocation, context);
+  const acceptance = await confirmDeparture(client, 'close', node, invocation, context);
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
@@ -240,7 +240,7 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
       ...(node.voter ? [`remove the vote of ${node.name}`] : []),
       `permanently close the identity of ${node.name} (${node.fingerprint}) on every node${successor === null ? '' : `, replaced by ${successor.name} (${successor.fingerprint})`}`,
     );
-  const closed = await closeForGood(client, node, successor?.aid ?? null, context);
+  const closed = await closeForGood(client, node, { replacedBy: successor?.aid ?? null, ...acceptance }, context);
   context.output.document('closed-node', closed);
   context.output.line(`${closedWords(closed)}.`);
   context.output.note('Every node refuses this identity from now on.');

@@ -3,13 +3,14 @@ import { recordIfUnsigned } from './public/unsigned-admissions.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import type { Holding } from '#agent/platform/workloads/workloads.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 import { revertAdmissions } from './undo.ts';
+import { holdingsOfNode } from './public/node-losses.ts';
+import { lossesOf, touchesOf } from './rights.ts';
 
 export async function start(platform: Platform): Promise<Service<'members'>> {
-  const { node, settings, liveSettings, api, use, fatal, members, rpc, workloads } = platform;
+  const { node, settings, liveSettings, api, use, fatal, members, workloads } = platform;
   const { presence } = await use('discovery');
   // After creating, joining or leaving a mesh, different rules apply.
   const changed = (): Promise<StatusAnswer> => {
@@ -22,27 +23,14 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
     }
     return api.call('status', {});
   };
-  const known = async (aid: string): Promise<{ holdings: readonly Holding[] }> => ({
-    holdings: await workloads.holdings(aid),
-  });
   return {
-    rpc: { 'members.own-holdings': () => known(members.self().aid) },
+    touches: touchesOf(platform),
+    losses: lossesOf(platform),
+    rpc: { 'members.own-holdings': async () => ({ holdings: await workloads.holdings(members.self().aid) }) },
     api: {
-      'members.holdings': async ({ node: reference, distrust = false }, { signal }) => {
-        const { aid, self, liveness } = members.find(reference);
-        if (self || distrust || liveness !== 'up') return known(aid);
-        try {
-          const [own, seen] = await Promise.all([rpc.call(aid, 'members.own-holdings', {}, { signal }), known(aid)]);
-          // An older agent, or one without the store's key, does not report its stored files.
-          const unreported = seen.holdings.filter(
-            ({ kind }) => kind === 'objects' && !own.holdings.some((each) => each.kind === kind),
-          );
-          return { holdings: [...own.holdings, ...unreported] };
-        } catch (error) {
-          if (!isFault(error)) throw error;
-          return known(aid); // it has just gone, or its agent is too old
-        }
-      },
+      'members.holdings': async ({ node: reference, distrust }, { signal }) => ({
+        holdings: await holdingsOfNode(platform, reference, { distrust, signal }),
+      }),
       // An invitation does not record who made it or saw it.
       'members.dependants': async () =>
         (await node.invitations())

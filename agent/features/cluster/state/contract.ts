@@ -10,6 +10,7 @@ export const contract = {
       summary: 'Stop reporting the files that a node has lost. Deletes nothing.',
       role: 'admin',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'dismiss the report of lost files',
       input: z.strictObject({ node: nodeReference.optional(), dryRun: z.boolean().default(false) }),
@@ -20,6 +21,7 @@ export const contract = {
     'state.dismiss-here': {
       summary: 'The same on this node.',
       access: 'work',
+      touches: 'unprotected',
       input: z.object({ dryRun: z.boolean() }),
       output: dismissed,
     },

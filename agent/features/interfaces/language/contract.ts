@@ -68,6 +68,7 @@ export const contract = {
       summary: 'Parse a sentence into a plan, choices or a refusal. Nothing runs.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({
         sentence,
         previous: sentence.optional().describe('the sentence that this one may correct'),
@@ -79,6 +80,7 @@ export const contract = {
         "Run a sentence with the caller's role. A change needs its plan id in `confirm`, and still needs the voters' approval.",
       role: 'viewer',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'run sentences',
       isFrequent: true,
@@ -89,6 +91,7 @@ export const contract = {
       summary: 'Phrase templates and word lists for a speech recogniser.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: nothing,
       output: z.custom<SpeechGrammar>(),
     },

@@ -44,7 +44,10 @@ export async function callByName(
   try {
     return await collect(api, method, namesAsker ? { ...input, by: await nameOfAsker() } : input, intent);
   } catch (error) {
-    if (isFault(error) && error.code === intent.frame?.ifFault?.code) return error;
+    if (!isFault(error)) throw error;
+    if (error.code === intent.frame?.ifFault?.code) return error;
+    if (error.losses !== undefined && intent.frame?.acceptsLosses === true)
+      return collect(api, method, { ...(input as object), acceptLosses: error.losses.map(({ id }) => id) }, intent);
     throw error;
   }
 }

@@ -15,7 +15,7 @@ import { DEVICE_METHODS, operatorRoleOf } from './device-roles.ts';
 import type { Devices } from './devices.ts';
 import type { Browser } from './jobs.ts';
 import type { Decision, Session } from './session.ts';
-import { principalFor } from '#agent/api/roles.ts';
+import { principalFor } from '#agent/platform/policy/roles.ts';
 
 export class DeviceSession implements Session {
   readonly client: ApiCaller = {

@@ -1,7 +1,7 @@
 /** Loads the panels of all features and turns their blocks into what the browser gets. */
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import { hash } from 'node:crypto';
-import { authorize } from '#agent/api/roles.ts';
+import { authorize } from '#agent/platform/policy/roles.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/public/read-status.ts';
 import type { ApiCaller, ApiMethodSpec } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';

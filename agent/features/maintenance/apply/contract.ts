@@ -10,6 +10,7 @@ export const contract = {
       summary: "How a node's packages and files differ from these.",
       role: 'admin',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, ...machineState.shape }),
       output: machineDifference,
     },
@@ -18,6 +19,8 @@ export const contract = {
     'apply.compare': {
       summary: 'How the packages and files here differ from these.',
       access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
       input: machineState,
       output: machineDifference,
     },

@@ -3,7 +3,6 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
-import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
 import { noteOnlyCopies } from '#agent/features/cluster/members/public/confirm-removal.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -27,7 +26,7 @@ export async function restoreNode(
   const plan = await planReplacement(api, invocation.argument(0) ?? '');
   const { board, former } = plan;
   const steps = plan.steps.map(printable);
-  if (former !== undefined) noteOnlyCopies(former.name, await onlyCopiesOn(api, former, signal), context);
+  if (former !== undefined) noteOnlyCopies(former.name, plan.losses, context);
   if (invocation.flag('dryRun')) return sayWould(context, ...steps);
   let delivery: object = { change: null, current: [], pending: [], conflicts: [] };
   let reverted: Fault | undefined;

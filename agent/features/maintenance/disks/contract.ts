@@ -30,13 +30,20 @@ export const contract = {
     },
   },
   rpc: {
-    'disks.report': { summary: 'The disks of this node.', access: 'read', input: z.object({}), output: nodeDisks },
+    'disks.report': {
+      summary: 'The disks of this node.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: nodeDisks,
+    },
   },
   api: {
     'disks.list': {
       summary: "A node's data disk, its move, and the disks that are plugged in.",
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference.optional() }),
       output: nodeDisks,
     },
@@ -44,6 +51,7 @@ export const contract = {
       summary: "Check a move of this node's data to a mounted disk. `objects.move` carries it out.",
       role: 'local',
       risk: 'read',
+      touches: 'unprotected',
       input: moveRequest,
       output: movePlan,
     },

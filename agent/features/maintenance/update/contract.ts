@@ -13,6 +13,7 @@ export const contract = {
     'update.download': {
       summary: 'The release that this node offers, from an offset.',
       access: 'read',
+      touches: 'unprotected',
       input: z.object(range),
       output: 'bytes',
     },
@@ -22,6 +23,7 @@ export const contract = {
       summary: 'Stream a release from a member.',
       role: 'admin',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, ...range }),
       output: z.custom<Uint8Array>(),
       streams: 'bytes',
@@ -30,6 +32,7 @@ export const contract = {
       summary: 'Upgrade members one at a time.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'upgrade agents',
       input: z.strictObject({
@@ -42,6 +45,7 @@ export const contract = {
       summary: 'Raise the mesh version, which ends the rollback window.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: {
         none: 'It changes only a mesh of release 0.1, which has no admins, and would do it by itself within a day.',
       },
@@ -53,6 +57,7 @@ export const contract = {
       summary: 'List the releases that members offer.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ arch: z.string().max(16) }),
       output: z.custom<readonly OfferBy[]>(),
     },
@@ -60,6 +65,7 @@ export const contract = {
       summary: 'Read part of a release, as base64.',
       role: 'admin',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({
         node: nodeReference,
         digest: z.string().regex(/^[0-9a-f]{128}$/),

@@ -61,6 +61,7 @@ export const contract = {
         "The newest matching lines of all nodes, in order and in this node's time. Lines of a dead node come from its peers.",
       role: 'user',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ ...period, ...filter, nodes, limit: limit.default(100) }),
       output: found,
     },
@@ -69,6 +70,7 @@ export const contract = {
         'The last `limit` matching lines of all nodes, then new ones, and the names of nodes that stop answering.',
       role: 'user',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ from: period.from, ...filter, nodes, limit: limit.default(100) }),
       output: z.union([line, z.object({ unreachable: z.string() })]),
       streams: 'items',
@@ -77,6 +79,7 @@ export const contract = {
       summary: "The newest lines of a systemd unit's journal on each node, with that node's times.",
       role: 'user',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ ...unitQuery, nodes, follow: z.boolean().default(false) }),
       output: unitLine.extend({
         node: z.string(),
@@ -88,6 +91,7 @@ export const contract = {
       summary: "The events and warnings of all nodes in one order, corrected for the nodes' clocks.",
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ ...period, nodes, limit: limit.default(200) }),
       output: found.extend({
         gaps: z
@@ -100,21 +104,30 @@ export const contract = {
       summary: 'The steps of a task, an approval or a request to another mesh.',
       role: 'user',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ id: traceId }),
       output: z.object({ id: z.string(), steps: z.array(step), unreachable }),
     },
   },
   rpc: {
-    'logs.clock': { summary: 'The wall clock of this node.', access: 'read', input: z.object({}), output: z.number() },
+    'logs.clock': {
+      summary: 'The wall clock of this node.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: z.number(),
+    },
     'logs.copy': {
       summary: "Keep copies of the caller's latest lines.",
       access: 'read',
+      touches: 'unprotected',
       input: z.object({ now: z.number(), lines: z.array(line).max(LIMITS.copiedMax) }),
       output: z.null(),
     },
     'logs.spans': {
       summary: 'The steps of a command on this node.',
       access: 'read',
+      touches: 'unprotected',
       input: z.object({ id: traceId }),
       output: z.array(span),
     },
@@ -123,12 +136,15 @@ export const contract = {
     'logs.scan': {
       summary: 'The matching lines that are held here, newest first.',
       access: 'read',
+      touches: 'unprotected',
       input: scan,
       output: z.array(line),
     },
     'logs.journal': {
       summary: "The matching lines of a unit's journal on this node, after a cursor.",
       access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
       input: z.object({
         ...unitQuery,
         after: z
@@ -141,6 +157,7 @@ export const contract = {
     'logs.tail': {
       summary: 'The new lines of this node that match.',
       access: 'read',
+      touches: 'unprotected',
       input: z.object(filter),
       output: line,
     },

@@ -41,6 +41,7 @@ export const contract = {
     'drills.observe': {
       summary: 'Measure the drill that is about to begin on the caller.',
       access: 'read',
+      touches: 'unprotected',
       input: z.object({ id, fault }),
       output: z.null(),
     },
@@ -50,6 +51,7 @@ export const contract = {
       summary: 'What a drill would affect, and the times that the mesh promises.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ fault, node: nodeReference.optional() }),
       output: plan,
     },
@@ -57,6 +59,7 @@ export const contract = {
       summary: 'The report of the latest drill.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({}),
       output: z.object({ report: report.nullable() }),
     },

@@ -29,6 +29,7 @@ export const contract = {
       summary: 'All secrets, without their values.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({}),
       output: z.array(secretView),
     },
@@ -36,6 +37,7 @@ export const contract = {
       summary: 'The public keys to encrypt a secret for: of the named nodes, of all, or else of its current readers.',
       role: 'admin',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({
         name,
         nodes: z.array(nodeReference).max(READERS_MAX).default([]),
@@ -47,6 +49,7 @@ export const contract = {
       summary: 'Store an encrypted secret.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'set the secret {name}',
       input: z.strictObject({
@@ -60,6 +63,7 @@ export const contract = {
       summary: 'Delete a secret.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'delete the secret {name}',
       input: z.strictObject({ name }),
@@ -70,6 +74,8 @@ export const contract = {
     'secrets.key': {
       summary: "This node's public key for secrets, and whether it trusts the caller with secrets.",
       access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
       input: z.object({}),
       output: z.object({ key, trustsCaller: z.boolean() }),
     },

@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { revertReport, type RevertReport } from '#agent/platform/contract/revert.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -40,9 +40,9 @@ export async function ban(
     try {
       const node = findNode(await client.call('status', {}, { signal: context.signal }), aid);
       // The bans before this one may have left it with the last copy.
-      const copies = await onlyCopiesOn(client, node, context.signal, { distrust: true });
-      if (copies.length > 0) {
-        const error = `${describeOnlyCopies(name, copies)}. To ban it anyway, run \`robonet node bar ${name}\``;
+      const { losses } = await lossesOfDeparture(client, 'bar', node, context.signal);
+      if (losses.length > 0) {
+        const error = `${describeOnlyCopies(name, losses)}. To ban it anyway, run \`robonet node bar ${name}\``;
         failures.push({ feature: 'members', name, error });
         continue;
       }

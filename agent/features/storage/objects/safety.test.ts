@@ -251,7 +251,7 @@ test('removing a holder rotates the key for new data, and the recovery key then 
   await c.stop();
   // If c was leading, the command says to try again until another voter is elected.
   await eventually(async () => {
-    const { code, err } = await a.robonet(['node', 'forget', 'c']);
+    const { code, err } = await a.robonet(['node', 'forget', 'c', '--yes']);
     expect(code, err).toBe(0);
   });
   await eventually(async () =>

@@ -15,6 +15,7 @@ export const contract = {
       summary: 'Run an action on nodes, one at a time.',
       role: 'admin',
       risk: 'high',
+      touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'run the action {action}',
       input: z.strictObject({

@@ -13,6 +13,7 @@ export const contract = {
       summary: 'The queries that plugins add.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: nothing,
       output: z.custom<readonly Question[]>(),
     },
@@ -20,6 +21,7 @@ export const contract = {
       summary: 'Query the selected nodes.',
       role: 'viewer',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({
         question: z.string().min(1).max(32),
         needs: z.string().max(1_000).default(''),

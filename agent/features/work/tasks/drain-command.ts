@@ -5,7 +5,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { approved, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
-import { onlyCopiesOn, type OnlyCopy } from '#agent/features/cluster/members/public/only-copies.ts';
+import { lossesOfDeparture, onlyCopiesOn, type OnlyCopy } from '#agent/features/cluster/members/public/only-copies.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -114,7 +114,10 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
     (await onlyCopiesOn(client, node, signal)).filter(({ kind }) => kind !== 'objects'),
   );
   const dependants = await dependantsOf(client, { node: node.aid }, context);
-  output.document('node', await approved(client, await client.call('forget', { node: node.aid }), context));
+  const { acceptance } = await lossesOfDeparture(client, 'forget', node, signal);
+  const acceptLosses = (acceptance.acceptLosses ?? []).filter((id) => id.startsWith('objects:'));
+  const removal = { node: node.aid, ...(acceptLosses.length > 0 && { acceptLosses }) };
+  output.document('node', await approved(client, await client.call('forget', removal), context));
   output.line(`${name} is no longer a member, and is safe to unplug. Its disks were not erased.`);
   noteDependants(dependants, context);
   return undefined;

@@ -44,6 +44,7 @@ export const contract = {
         'Run a shell on a node. The body is its input, as lines of JSON: `{data}` in base64, or `{rows, columns}`.',
       role: 'user',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'open a shell on {node}',
       upload: true,
@@ -55,6 +56,7 @@ export const contract = {
       summary: 'Connect the body and the response to a TCP port on the loopback address of a node.',
       role: 'user',
       risk: 'write',
+      touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'forward ports',
       isFrequent: true,
@@ -67,6 +69,7 @@ export const contract = {
       summary: 'Whether a TCP port on the loopback address of a node accepts a connection.',
       role: 'user',
       risk: 'read',
+      touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, port }),
       output: z.boolean(),
     },
@@ -75,6 +78,8 @@ export const contract = {
     'terminal.probe': {
       summary: 'Whether a local TCP port accepts a connection.',
       access: 'work',
+      touches: 'unprotected',
+      risk: 'read',
       input: z.object({ port }),
       output: z.boolean(),
     },
@@ -83,6 +88,7 @@ export const contract = {
     'terminal.shell': {
       summary: 'Run a shell here.',
       access: 'work',
+      touches: 'unprotected',
       activity: 'tasks',
       input: z.object(shell),
       upload: terminalInput,
@@ -91,6 +97,7 @@ export const contract = {
     'terminal.connect': {
       summary: 'Connect to a local TCP port.',
       access: 'work',
+      touches: 'unprotected',
       input: z.object({ port }),
       upload: 'bytes',
       output: 'bytes',

@@ -8,16 +8,19 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './errors.ts';
-import { onlyCopiesOn, type OnlyCopy } from './only-copies.ts';
+import { type Acceptance, type Departure, lossesOfDeparture } from './only-copies.ts';
+import type { Loss } from '#core/errors/loss.ts';
 
-export function noteOnlyCopies(node: string, copies: readonly OnlyCopy[], { output }: VerbContext): void {
+export function noteOnlyCopies(node: string, copies: readonly Pick<Loss, 'text'>[], { output }: VerbContext): void {
   if (copies.length > 0) output.complain(`${describeOnlyCopies(node, copies)}.`);
 }
 
 export interface Removal {
   readonly node: string;
-  readonly copies: readonly OnlyCopy[];
-  /** The command erases the data. Otherwise it stays on the node's disks, and a script is only warned. */
+  readonly copies: readonly Pick<Loss, 'text'>[];
+  /** The same as the agent lists them, for `--json`. */
+  readonly losses?: readonly Loss[];
+  /** The command erases the data. Otherwise it stays on the node's disks. */
   readonly deletes: boolean;
   /** How to keep the data. */
   readonly advice: string;
@@ -25,29 +28,35 @@ export interface Removal {
 
 /** Names the data, and throws unless the user accepts its loss. */
 export async function confirmRemoval(
-  { node, copies, deletes, advice }: Removal,
+  { node, copies, losses, deletes, advice }: Removal,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<void> {
   if (copies.length === 0) return;
   const refusal = (override: string): Fault =>
-    new Fault(errors['RN-MEMBER-001'], describeOnlyCopies(node, copies), { next: printable(`${advice} ${override}`) });
+    new Fault(errors['RN-MEMBER-001'], describeOnlyCopies(node, copies), {
+      next: printable(`${advice} ${override}`),
+      losses,
+    });
   if (invocation.flag('ifCopied')) throw refusal('To go on without the data, run the command without --if-copied.');
   const needsAnswer = !invocation.flag('yes') && !invocation.flag('dryRun');
-  if (needsAnswer && deletes && !process.stdin.isTTY) throw refusal('To delete the data, add --yes.');
+  if (needsAnswer && !process.stdin.isTTY)
+    throw refusal(`To ${deletes ? 'delete' : 'go on without'} the data, add --yes.`);
   noteOnlyCopies(node, copies, context);
   context.output.note(printable(`${deletes ? 'This deletes it for good.' : 'The mesh loses it.'} ${advice}`));
-  if (needsAnswer && process.stdin.isTTY) await confirm(context.signal);
+  if (needsAnswer) await confirm(context.signal);
 }
 
 /** For a command that ends a membership without moving data. */
 export async function confirmDeparture(
   client: AgentClient,
+  method: Departure,
   node: Pick<NodeView, 'aid' | 'name'>,
   invocation: Invocation,
   context: VerbContext,
-): Promise<void> {
-  const copies = await onlyCopiesOn(client, node, context.signal);
+): Promise<Acceptance> {
+  const { losses, acceptance } = await lossesOfDeparture(client, method, node, context.signal);
   const advice = `If the node still works, first run \`robonet node drain ${node.name}\`, and back up what cannot move.`;
-  await confirmRemoval({ node: node.name, copies, deletes: false, advice }, invocation, context);
+  await confirmRemoval({ node: node.name, copies: losses, losses, deletes: false, advice }, invocation, context);
+  return acceptance;
 }

@@ -7,8 +7,11 @@ export const errors = defineErrors({
     why: 'No other node is known to have a complete copy of the volumes or files that the message names.',
     effect: 'Nothing was changed.',
     changedNothing: true,
-    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet backup run`.',
+    next: 'Move the data with `robonet node drain NODE`, or save it with `robonet backup run`. To go on without it, a program repeats the call with the ids of `losses` in `acceptLosses`.',
     retry: 'never',
     exit: EXIT.failed,
   },
 });
+
+/** The declaration of a method that ends a membership. */
+export const LOSES_ONLY_COPIES = { what: 'the data that only the node has', error: errors['RN-MEMBER-001'] };

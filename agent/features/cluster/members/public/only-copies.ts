@@ -1,26 +1,63 @@
-/** The check before any command that removes a node or its data: what may exist on no other node. */
+/** Asks the agent what a node's removal would lose. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import { mayBeOnlyCopy, onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Loss } from '#core/errors/loss.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+
+/** The part of a call's input that accepts its losses. It is empty for an older agent, which refuses none. */
+export interface Acceptance {
+  readonly acceptLosses?: readonly string[];
+}
+
+export interface ListedLosses {
+  readonly losses: readonly Loss[];
+  readonly acceptance: Acceptance;
+}
+
+export type Departure = 'bar' | 'close' | 'forget' | 'leave';
+
+/** Throws if the caller may not make that call. */
+export async function lossesOfDeparture(
+  client: ApiCaller,
+  method: Departure,
+  { aid }: Pick<NodeView, 'aid'>,
+  signal?: AbortSignal,
+): Promise<ListedLosses> {
+  const input = { leave: {}, bar: { node: aid, reason: 'preview' }, close: { node: aid }, forget: { node: aid } }[
+    method
+  ];
+  const options = signal && { signal };
+  const listed = await client.call('approvals.losses', { method, input }, options).catch(ifUnsupported(undefined));
+  if (listed !== undefined) {
+    const { losses } = listed;
+    return { losses, acceptance: losses.length === 0 ? {} : { acceptLosses: losses.map(({ id }) => id) } };
+  }
+  // An agent up to 0.5 lists only holdings, and one up to 0.3 always asks the node itself.
+  const ask = (more: { readonly distrust?: true }): Promise<{ readonly holdings: readonly Holding[] }> =>
+    client.call('members.holdings', { node: aid, ...more }, options);
+  const distrusted = method === 'bar' ? await ask({ distrust: true }).catch(ifUnsupported(undefined)) : undefined;
+  const { holdings } = distrusted ?? (await ask({}).catch(ifUnsupported({ holdings: [UNKNOWN] })));
+  return { losses: onlyCopiesAmong(holdings, aid), acceptance: {} };
+}
+
+const UNKNOWN: Holding = { kind: 'unknown', name: '', text: 'what it holds cannot be determined', blocks: true };
 
 export type OnlyCopy = Pick<Holding, 'folder' | 'kind' | 'text'> & { readonly name?: string };
 
-/** With `distrust` the node itself is not asked, so it cannot delay or prevent its ban. */
+/** The same data with its kinds and folders, for a command that moves or erases it. */
 export async function onlyCopiesOn(
   client: ApiCaller,
   { aid }: Pick<NodeView, 'aid'>,
   signal: AbortSignal | undefined,
-  options: { readonly distrust?: true } = {},
 ): Promise<readonly OnlyCopy[]> {
   try {
-    const { holdings } = await client.call('members.holdings', { node: aid, ...options }, signal && { signal });
+    const { holdings } = await client.call('members.holdings', { node: aid }, signal && { signal });
     return holdings.filter(mayBeOnlyCopy);
   } catch (error) {
     if (!isFault(error) || signal?.aborted === true) throw error;
-    // An agent up to 0.3 does not know that option.
-    if (options.distrust === true && error.code === 'RN-AGENT-008') return onlyCopiesOn(client, { aid }, signal);
-    return [{ kind: 'unknown', text: `what it holds cannot be determined: ${error.message}` }];
+    return [{ ...UNKNOWN, text: `${UNKNOWN.text}: ${error.message}` }];
   }
 }

@@ -1,7 +1,7 @@
 /** The buttons that change a node through approvals. Each shows its plan first. */
 import { createHash } from 'node:crypto';
 import { findNode } from '#agent/cli/find-node.ts';
-import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
+import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 import { planOnNode, runFromPage } from '#agent/features/maintenance/backups/public/follow-restore.ts';
 import { planReplacement, replace } from '#agent/features/maintenance/backups/public/replacement.ts';
 import type { Performer } from '#agent/features/maintenance/backups/public/replacement-parts.ts';
@@ -10,9 +10,10 @@ import { preparationRequests, requireReaders } from '#agent/features/deploy/serv
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
-import { describeOnlyCopies, mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Loss } from '#core/errors/loss.ts';
 
 type Caller = ActionContext['api'];
 
@@ -78,12 +79,13 @@ export function takeOverAction(api: ApiCaller, node: string): Action {
 export function forgetAction(api: ApiCaller, name: string): Action {
   const steps = planned(api, async (caller) => {
     const node = findNode(await caller.call('status', {}), name);
+    const { losses, acceptance } = await lossesOfDeparture(caller, 'forget', node);
     return {
       steps: [`Permanently remove ${node.name} (${node.fingerprint}) from the mesh. Its identity cannot rejoin.`],
-      warnings: await lossesWith(caller, node),
+      warnings: await lossesWith(caller, node, losses),
       async apply(context) {
         await removeVote(context, node);
-        await context.callApproved('forget', { node: node.aid });
+        await context.callApproved('forget', { node: node.aid, ...acceptance });
         return { message: `${node.name} is no longer a member.` };
       },
     };
@@ -95,12 +97,11 @@ export function forgetAction(api: ApiCaller, name: string): Action {
 export function restoreAction(api: ApiCaller, restore: string): Action {
   const steps = planned(api, async (caller) => {
     const plan = await planReplacement(caller, restore);
-    const { board, former } = plan;
-    const copies = former === undefined ? [] : await onlyCopiesOn(caller, former, undefined);
+    const { board, losses } = plan;
     return {
       steps: plan.steps.map((step) => `This will ${step}.`),
       warnings: [
-        ...(copies.length > 0 ? [`${describeOnlyCopies(board.name, copies)}.`] : []),
+        ...(losses.length > 0 ? [`${describeOnlyCopies(board.name, losses)}.`] : []),
         'Go on only if you have re-flashed it yourself. Any device can claim to be that board.',
       ],
       async apply(context) {
@@ -127,12 +128,14 @@ export function restoreAction(api: ApiCaller, restore: string): Action {
   return { label: 'Restore its place', method: 'config.change', input: { restore }, primary: true, form, ...steps };
 }
 
-async function lossesWith(api: Caller, { aid: node, name }: NodeView): Promise<readonly string[]> {
-  const { holdings } = await api.call('members.holdings', { node });
+async function lossesWith(
+  api: Caller,
+  { aid: node, name }: NodeView,
+  losses: readonly Loss[],
+): Promise<readonly string[]> {
   const dependants = await api.call('approvals.all-dependants', { node }, { timeoutMs: 0 });
-  const copies = holdings.filter(mayBeOnlyCopy);
   return [
-    ...(copies.length > 0 ? [`${describeOnlyCopies(name, copies)}. The mesh loses it.`] : []),
+    ...(losses.length > 0 ? [`${describeOnlyCopies(name, losses)}. The mesh loses it.`] : []),
     ...dependants.map(({ what, ends }) => `${ends ? 'This stops' : 'You must still change this'}: ${what}.`),
   ];
 }

@@ -53,7 +53,7 @@ test.each([
   ['forget', { node: 'a' }, ['forget']],
   ['config.change', { restore: 'new' }, ['close', 'config.change']],
 ])('%s names the data that is lost, and refuses if the person has not read that', async (method, input, calls) => {
-  const holdings = [];
+  const losses = [];
   const results = {
     status: {
       nodes: [
@@ -62,12 +62,13 @@ test.each([
       ].slice(0, calls.length),
       requests: [],
     },
-    'members.holdings': { holdings },
+    'approvals.losses': { losses },
     'approvals.all-dependants': [],
     'config.change': { change: null },
     'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
     'backups.dependants': [],
     'ingress.dependants': [],
+    'ingress.list': [],
     'secrets.list': [],
     'volumes.list': [],
     'services.definitions': [],
@@ -77,10 +78,11 @@ test.each([
   const context = { api: { call: async (name) => results[name] }, callApproved: vi.fn(), progress: vi.fn() };
   const [{ preview, run }] = buttonsOf(method, input, context.api);
   const stale = await preview();
-  holdings.push({ kind: 'volume', name: 'wiki', folder: 'wiki', text: 'the volumes of wiki' });
+  losses.push({ id: 'volume:wiki@old', text: 'the volumes of wiki' });
   expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
   const { id, warnings } = await preview();
   expect(warnings).toContainEqual(expect.stringContaining('the volumes of wiki'));
   await run({ ...context, plan: id });
   expect(context.callApproved.mock.calls.map(([name]) => name)).toEqual(calls);
+  expect(context.callApproved.mock.calls[0][1].acceptLosses).toEqual(['volume:wiki@old']);
 });

@@ -17,11 +17,12 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { type App, appsOf, describeApp, endRecovery, returnApp, useOwnDisk } from './replacement-apps.ts';
 import { type Board, type Caller, type Performer, until } from './replacement-parts.ts';
 import { describeNodeSet, type NodeSet, nodeSetsOf, returnNodeSet } from './replacement-sets.ts';
+import { type ListedLosses, lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
 
 type Name = InputOf<Api['ingress.add']>;
 type Schedule = InputOf<Api['backups.schedule']>;
 
-export interface Replacement {
+export interface Replacement extends ListedLosses {
   readonly board: Board;
   /** Undefined once it is no member. */
   readonly former: NodeView | undefined;
@@ -65,7 +66,8 @@ export async function planReplacement(api: Caller, reference: string): Promise<R
     ...names.map((each) => `let ${each.name}.local lead to port ${each.port} again`),
   ];
   const needsKey = lost.some((each) => appOfSecret(each) !== undefined);
-  return { board, former, apps, sets, names, schedules, steps, needsKey };
+  const listed = former === undefined ? { losses: [], acceptance: {} } : await lossesOfDeparture(api, 'close', former);
+  return { ...listed, board, former, apps, sets, names, schedules, steps, needsKey };
 }
 
 /** The names from `name add` that lead to the former identity, or that it added without a key. */
@@ -100,7 +102,7 @@ async function findBoard(
 export async function replace(performer: Performer, plan: Replacement): Promise<readonly string[]> {
   const { board, apps, sets, names, schedules } = plan;
   const { api, callApproved, progress, signal } = performer;
-  await takeIdentity(performer, board);
+  await takeIdentity(performer, plan);
   const failures: string[] = [];
   const attempt = async (what: string, work: () => Promise<unknown>): Promise<void> => {
     progress(`Restoring ${what}…`);
@@ -150,7 +152,7 @@ export async function replace(performer: Performer, plan: Replacement): Promise<
 const memberOf = async (api: Caller, aid: string): Promise<NodeView | undefined> =>
   (await api.call('status', {})).nodes.find((node) => node.aid === aid);
 
-async function takeIdentity(performer: Performer, board: Board): Promise<void> {
+async function takeIdentity(performer: Performer, { board, acceptance }: Replacement): Promise<void> {
   const { api, callApproved } = performer;
   const { aid, formerAid } = board;
   // The former node may have returned while the owner read the plan.
@@ -164,7 +166,7 @@ async function takeIdentity(performer: Performer, board: Board): Promise<void> {
   const former = await memberOf(api, formerAid);
   if (former?.voter === true)
     await awaitVoteRemoval(api, former, performer, () => callApproved('remove-voter', { node: formerAid }));
-  if (former !== undefined) await callApproved('close', { node: formerAid, replacedBy: aid });
+  if (former !== undefined) await callApproved('close', { node: formerAid, replacedBy: aid, ...acceptance });
 }
 
 /** The mesh may be giving it the vote at the same time, or have given that to another node. */

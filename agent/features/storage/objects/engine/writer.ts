@@ -22,6 +22,7 @@ import {
   type Version,
   writerOf,
 } from '#agent/features/storage/objects/public/version.ts';
+import { refuseInDryRun } from '#agent/platform/policy/dry-run.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);
@@ -246,6 +247,7 @@ export class Writer {
 
   /** Refuses before anything is written. Returns the copies that the write needs. */
   async #admit(kind: Takers, acceptRisk: boolean): Promise<number> {
+    refuseInDryRun('change a stored file');
     const { env, cluster, replicator } = this.#context;
     const needed = cluster.copiesNeeded(acceptRisk);
     if (cluster.peer(env.self).report?.state === 'read-only')

@@ -1,9 +1,17 @@
-/** Checks a principal's role against the role that a method declares. */
+/** Judges what a method declares about its callers. Pure. */
 import type { ApiMethodSpec, Role } from '#agent/platform/contract/contract.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, local: 3 };
+
+type Declaration = Partial<Pick<ApiMethodSpec, 'risk' | 'role' | 'safeguard' | 'timeline' | 'touches'>>;
+
+/** Every method says what it touches. One of the API that changes something also has a safeguard and a timeline entry. */
+export function isDeclared({ touches, role, risk, safeguard, timeline }: Declaration): boolean {
+  if (touches === undefined) return false;
+  return role === undefined || risk === 'read' || (safeguard !== undefined && timeline !== undefined);
+}
 
 /** The principal with which a method runs. A device's own methods raise it by one role. */
 export function principalFor(principal: Principal, method: string): Principal {

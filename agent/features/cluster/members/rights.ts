@@ -1,0 +1,34 @@
+/** What the methods that end a membership touch and lose. */
+import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
+import type { Losses, Platform, Touches } from '#agent/platform/feature.ts';
+import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
+import { lossesWithNode, memberCalled } from './public/node-losses.ts';
+
+export function touchesOf(platform: Platform): Touches<'members'> {
+  /** The voters ask a person before they remove an online member, but remove an offline one by themselves. */
+  const removal = async (reference: string, context: PolicyContext): Promise<readonly Touch[]> => {
+    const member = memberCalled(platform, reference);
+    if (member === undefined || member.self || member.liveness === 'up') return [];
+    const losses = await lossesWithNode(platform, member.aid, context);
+    return losses.length === 0
+      ? []
+      : [{ kind: 'admin', action: 'remove it', reason: describeOnlyCopies(member.name, losses) }];
+  };
+  return {
+    forget: ({ node }, context) => removal(node, context),
+    close: ({ node }, context) => removal(node, context),
+    approve: ({ replaces }, context) => (replaces === undefined ? [] : removal(replaces, context)),
+  };
+}
+
+export function lossesOf(platform: Platform): Losses<'members'> {
+  return {
+    forget: ({ node }, context) => lossesWithNode(platform, node, context),
+    close: ({ node }, context) => lossesWithNode(platform, node, context),
+    approve: ({ replaces }, context) => (replaces === undefined ? [] : lossesWithNode(platform, replaces, context)),
+    leave: (_, context) => {
+      const { state, nodes, self } = platform.node.status();
+      return state === 'member' || nodes.length > 1 ? lossesWithNode(platform, self.aid, context) : [];
+    },
+  };
+}

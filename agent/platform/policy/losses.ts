@@ -1,0 +1,26 @@
+/** Judges what a call would lose. Pure. */
+import type { LossRule } from '../contract/effects.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Loss } from '#core/errors/loss.ts';
+import { printable } from '#core/terminal/table.ts';
+
+type Input = Readonly<Record<string, unknown>>;
+
+export function acceptsEveryLoss({ acceptedBy }: LossRule, input: Input): boolean {
+  return acceptedBy !== undefined && (acceptedBy === 'call' || input[acceptedBy] === true);
+}
+
+/** Undefined if the input accepts each loss. The refusal lists them all, so that its ids make the next call pass. */
+export function lossRefusal(rule: LossRule, input: Input, losses: readonly Loss[]): Fault | undefined {
+  const accepted = (input['acceptLosses'] ?? []) as readonly string[];
+  const unaccepted = losses.filter(({ id }) => !accepted.includes(id));
+  if (unaccepted.length === 0) return undefined;
+  const texts = unaccepted.map(({ text }) => text).join('; ');
+  return new Fault(
+    rule.error ?? 'RN-AGENT-043',
+    printable(`this would lose data that may exist nowhere else: ${texts}`),
+    {
+      losses,
+    },
+  );
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { refusalOf, touchesOf } from './touches.ts';
+
+const facts = {
+  actsAsAdmin: ({ name, isManager }) => name === 'ada' || isManager === true,
+  isProtected: (app) => app === 'vault' || app === 'reserved',
+  isReserved: (app) => app === 'reserved',
+  findNode: (name) => ({ aid: `id-${name}`, name }),
+};
+const CALLERS = {
+  agent: { kind: 'agent', name: 'backups', role: 'local', node: 'id-shed' },
+  admin: { kind: 'operator', name: 'ada', role: 'admin', node: 'id-shed' },
+  manager: { kind: 'operator', name: 'phone', role: 'admin', isManager: true, node: 'id-shed' },
+  member: { kind: 'node', name: 'shed', role: 'local', node: 'id-shed' },
+  // Whatever comes through the only voter acts as an admin.
+  viewer: { kind: 'operator', name: 'ada', role: 'viewer', node: 'id-shed' },
+};
+
+test.each([
+  [{ kind: 'app', name: 'wiki' }, 'agent admin manager member'],
+  [{ kind: 'app', name: 'vault' }, 'agent admin manager'],
+  [{ kind: 'app', name: 'wiki', isProtected: true }, 'agent admin manager'],
+  [{ kind: 'app', name: 'reserved' }, 'agent admin'],
+  [{ kind: 'node', node: 'shed' }, 'agent admin manager member'],
+  [{ kind: 'node', node: 'attic' }, 'agent admin manager'],
+  [{ kind: 'admin' }, 'agent admin manager'],
+  [{ kind: 'admin', excludesManagers: true }, 'agent admin'],
+])('%o is open to: %s', (touch, expected) => {
+  const allowed = Object.keys(CALLERS).filter((who) => refusalOf(CALLERS[who], touch, facts) === undefined);
+  expect(allowed.join(' ')).toBe(expected);
+});
+
+test('a rule takes its subject from the input', () => {
+  const action = 'stop it';
+  expect(touchesOf({ app: 'name', action }, { name: 'wiki' })).toEqual([{ kind: 'app', name: 'wiki', action }]);
+  expect(touchesOf({ node: 'on', action }, { on: 'attic' })).toEqual([{ kind: 'node', node: 'attic', action }]);
+  expect(touchesOf({ node: 'on', action }, {})).toEqual([]);
+  expect(touchesOf({ admin: action }, {})).toEqual([{ kind: 'admin', action }]);
+});

@@ -1,0 +1,60 @@
+/** Judges what a call touches. Pure. */
+import type { Touch, TouchRule } from '../contract/effects.ts';
+import { describePrincipal, type Principal } from '../contract/principal.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+export const USE_ADMIN_KEY =
+  "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
+
+/** What the judging node knows. */
+export interface Facts {
+  /** The principal has an admin's key, is a manager, or came through the only voter. */
+  actsAsAdmin(principal: Principal): boolean;
+  isProtected(app: string): boolean;
+  isReserved(app: string): boolean;
+  /** Throws if there is no such member. */
+  findNode(reference: string): { readonly aid: string; readonly name: string };
+}
+
+export function touchesOf(rule: Exclude<TouchRule, string>, input: Readonly<Record<string, unknown>>): Touch[] {
+  if ('admin' in rule) return [{ kind: 'admin', action: rule.admin }];
+  if ('app' in rule) return [{ kind: 'app', name: String(input[rule.app]), action: rule.action }];
+  const node = input[rule.node];
+  return typeof node === 'string' ? [{ kind: 'node', node, action: rule.action }] : [];
+}
+
+/** Undefined if the principal may. A feature doing its own work may touch everything. */
+export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | undefined {
+  if (by.kind === 'agent') return undefined;
+  if (by.role === 'viewer') return new Fault('RN-MESH-131', `${by.name} may only view the mesh`);
+  if (by.isManager === true) return managerRefusal(touch, facts);
+  if (facts.actsAsAdmin(by)) return undefined;
+  switch (touch.kind) {
+    case 'admin':
+      return onlyAdmins(touch.reason, touch.action, by);
+    case 'app':
+      return touch.isProtected === true || facts.isProtected(touch.name)
+        ? onlyAdmins(`${touch.name} is protected`, touch.action, by)
+        : undefined;
+    case 'node': {
+      const { aid, name } = facts.findNode(touch.node);
+      if (aid === by.node) return undefined;
+      return new Fault('RN-MESH-131', `only an admin may ${touch.action} of ${name} from another node`, {
+        next: `${USE_ADMIN_KEY} On ${name} itself, it needs no key.`,
+      });
+    }
+  }
+}
+
+function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {
+  if (touch.kind === 'app' && facts.isReserved(touch.name))
+    return new Fault('RN-MESH-131', `an admin has reserved ${touch.name}`, { next: 'Ask an admin to do this.' });
+  if (touch.kind === 'admin' && touch.excludesManagers === true)
+    return new Fault('RN-MESH-131', `only an admin may ${touch.action}`, { next: 'Use an admin device.' });
+  return undefined;
+}
+
+function onlyAdmins(reason: string | undefined, action: string, by: Principal): Fault {
+  const rule = `only an admin may ${action}; ${describePrincipal(by)} is none`;
+  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next: USE_ADMIN_KEY });
+}

@@ -1,0 +1,127 @@
+/** Puts the policy in front of every handler (docs/internals/authority.md#the-policy). */
+import { accountedTo, type Activity } from '#agent/platform/contract/activity.ts';
+import type { ApiMethodSpec, RpcMethodSpec, StreamSpec } from '#agent/platform/contract/contract.ts';
+import type { PolicyContext } from '#agent/platform/contract/effects.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { AnyService } from '#agent/platform/feature.ts';
+import { inDryRun, isDryRun, streamInDryRun } from '#agent/platform/policy/dry-run.ts';
+import { acceptsEveryLoss, lossRefusal } from '#agent/platform/policy/losses.ts';
+import type { Policy } from '#agent/platform/policy/policy.ts';
+import { authorize, isDeclared } from '#agent/platform/policy/roles.ts';
+import { touchesOf } from '#agent/platform/policy/touches.ts';
+import { assert } from '#core/errors/assert.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Loss } from '#core/errors/loss.ts';
+import { requestingAs } from '#mesh/driver/requester.ts';
+import type { CallRecorder } from './call-recorder.ts';
+import { hasRevealed } from '#agent/platform/policy/reveals.ts';
+
+export type Method = { readonly name: string } & (
+  | { readonly section: 'api'; readonly spec: ApiMethodSpec }
+  | { readonly section: 'rpc' | 'streams'; readonly spec: RpcMethodSpec | StreamSpec }
+);
+
+type Input = Readonly<Record<string, unknown>>;
+export type CallContext = PolicyContext & { readonly opener?: Principal | undefined };
+
+interface Parts {
+  readonly policy: Policy;
+  readonly calls: CallRecorder;
+  readonly activity: Activity;
+}
+
+export class Dispatcher {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Needs no running service. The node has already checked a peer's access. */
+  admit(method: Method, principal: Principal): void {
+    if (!isDeclared(method.spec))
+      throw new Fault('RN-MESH-131', `${method.name} does not declare its effects, so nobody may call it`, {
+        next: 'This is a bug in roboNet. Please report it.',
+      });
+    if (method.section === 'api') authorize(principal, method.spec);
+  }
+
+  /** For an admitted call. It is recorded first, so that the timeline and Sentinel also see a refused one. */
+  dispatch(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
+    const { timeline, isFrequent } = method.spec;
+    const { principal, from } = context;
+    if (timeline != null) this.#parts.calls.record(timeline, input, principal, isFrequent);
+    if (method.section === 'api')
+      return timeline !== undefined && principal.key !== undefined
+        ? requestingAs(principal.name, () => this.#run(method, service, input as Input, context))
+        : this.#run(method, service, input as Input, context);
+    const kind = method.spec.activity;
+    if (kind === undefined || from === undefined) return this.#run(method, service, input as Input, context);
+    const { activity } = this.#parts;
+    const details = accountedTo(principal);
+    activity.record(from, kind, details);
+    return activity.watch(from, details, () => this.#run(method, service, input as Input, context));
+  }
+
+  /** What an admitted call would lose. Throws if the caller may not make it. */
+  async lossesOf(method: Method, service: AnyService, input: unknown, context: CallContext): Promise<readonly Loss[]> {
+    await this.#checkTouches(method, service, input as Input, context);
+    return method.spec.loses === undefined ? [] : listLosses(method, service, input as Input, context);
+  }
+
+  /** Synchronous, and without allocations, for a call that leaves the policy nothing to judge. */
+  #run(method: Method, service: AnyService, input: Input, context: CallContext): unknown {
+    const { touches, reveals, loses } = method.spec;
+    const isPlain = touches === 'unprotected' && reveals === undefined && loses === undefined && !isDryRun(input);
+    return isPlain ? callHandler(method, service, input, context) : this.#judgeAndRun(method, service, input, context);
+  }
+
+  async #judgeAndRun(method: Method, service: AnyService, input: Input, context: CallContext): Promise<unknown> {
+    await this.#checkTouches(method, service, input, context);
+    if (isDryRun(input)) {
+      const result = await inDryRun(() => callHandler(method, service, input, context));
+      const isStream = method.section === 'api' ? method.spec.streams !== undefined : method.section === 'streams';
+      return isStream ? streamInDryRun(result as AsyncIterable<unknown>) : result;
+    }
+    const { loses, reveals } = method.spec;
+    if (loses !== undefined && !acceptsEveryLoss(loses, input)) {
+      const refusal = lossRefusal(loses, input, await listLosses(method, service, input, context));
+      if (refusal !== undefined) throw refusal;
+    }
+    const result = await callHandler(method, service, input, context);
+    if (reveals !== undefined && hasRevealed(reveals, input, result))
+      this.#parts.calls.recordReveal(reveals, input, callerOf(context));
+    return result;
+  }
+
+  async #checkTouches(method: Method, service: AnyService, input: Input, context: CallContext): Promise<void> {
+    const { policy } = this.#parts;
+    const rule = method.spec.touches;
+    if (rule === 'unprotected') return;
+    const isForManagers = method.section !== 'api' && method.spec.forManagers === true;
+    const principal = isForManagers ? policy.withManagerRights(callerOf(context)) : callerOf(context);
+    if (rule !== 'computed') return policy.check(principal, touchesOf(rule, input));
+    const compute = service.touches?.[method.name];
+    assert(compute !== undefined, 'a service computes the touches that its contract leaves to it');
+    policy.check(principal, await compute(input as never, context));
+  }
+}
+
+const callerOf = ({ opener, principal }: CallContext): Principal => opener ?? principal;
+
+function callHandler({ section, name }: Method, service: AnyService, input: Input, context: CallContext): unknown {
+  const handler = service[section]?.[name];
+  assert(handler !== undefined, 'every declared method has a handler');
+  return handler(input as never, context as never);
+}
+
+async function listLosses(
+  { name }: Method,
+  service: AnyService,
+  input: Input,
+  context: CallContext,
+): Promise<readonly Loss[]> {
+  const list = service.losses?.[name];
+  assert(list !== undefined, 'a service lists the losses that its contract declares');
+  return list(input as never, context);
+}
