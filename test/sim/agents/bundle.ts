@@ -26,6 +26,16 @@ function changedSource(path: string, changes: readonly SourceChange[]): string {
   return text;
 }
 
+/** The mesh's failure detectors, elections and leases must not count skipped time. `mesh-clock.ts` is the clock of a node. */
+function withMeshTime(path: string, text: string): string {
+  const isDriver = ['mesh/driver/', 'mesh/transport/'].some((folder) => path.startsWith(join(ROOT, folder)));
+  // The agent creates its own clock with this file too.
+  if (!isDriver || path === join(ROOT, 'mesh/driver/clock.ts')) return text;
+  const source = JSON.stringify(join(import.meta.dirname, 'os/time.ts'));
+  const shadows = `import { withoutSkips } from ${source}; const { performance, setInterval, setTimeout } = withoutSkips;`;
+  return shadows + text.replace("import { performance } from 'node:perf_hooks';", '');
+}
+
 export async function bundleSimulator(
   outfile: string,
   changes: readonly SourceChange[],
@@ -33,7 +43,7 @@ export async function bundleSimulator(
 ): Promise<void> {
   const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
     loader: 'ts',
-    contents: changedSource(path, changes)
+    contents: withMeshTime(path, changedSource(path, changes))
       .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
       .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
   });

@@ -27,7 +27,8 @@ import { FACTS_FOLDER } from './os/facts.ts';
 import { endUnsyncedWrites } from './os/files.ts';
 import { type Acceptor, Network, type NetworkHost } from './os/network.ts';
 import { Process } from './os/processes.ts';
-import { now, sleep, Timer } from './os/time.ts';
+import { meshClock } from './mesh-clock.ts';
+import { now, skippedMs, sleep, Timer } from './os/time.ts';
 import { AppProgram } from './program.ts';
 import { quickCrypto } from './quick-crypto.ts';
 import { DISK_USE } from '#agent/features/deploy/services/disk-use.ts';
@@ -60,7 +61,9 @@ export class SimMachine implements NetworkHost, FakeHost {
   onProgramStart: (program: AppProgram) => void = () => undefined;
   readonly #history: History;
   readonly #rng: Rng;
-  readonly #processes: Process[] = [];
+  #processes: Process[] = [];
+  /** When the last call to a port ends. */
+  #busyUntil = 0;
   #processCount = 0;
   #kernel!: Process;
 
@@ -98,6 +101,12 @@ export class SimMachine implements NetworkHost, FakeHost {
     });
   }
 
+  /** No call to a port is in progress, and no command runs. */
+  get isIdle(): boolean {
+    const isCommand = (each: Process): boolean => !each.isKilled && each !== this.#kernel && each !== this.agentProcess;
+    return this.#busyUntil < now() && !this.#processes.some(isCommand);
+  }
+
   /** Those that can write now. */
   programs(service?: string): AppProgram[] {
     const running = this.workloads.manager.processes().flatMap(({ program }) => program ?? []);
@@ -109,8 +118,8 @@ export class SimMachine implements NetworkHost, FakeHost {
 
   spawn(): Process {
     this.#processCount += 1;
-    const process = new Process(this, this.#rng.fork(String(this.#processCount)), now());
-    this.#processes.push(process);
+    const process = new Process(this, this.#rng.fork(String(this.#processCount)), now(), skippedMs());
+    this.#processes = [...this.#processes.filter(({ isKilled }) => !isKilled), process];
     return process;
   }
 
@@ -174,7 +183,7 @@ export class SimMachine implements NetworkHost, FakeHost {
         ...FOLDERS,
         features,
         settings: { ...settingsSchema.parse({}), discovery: false, facts: FACTS_FOLDER, name: this.name, source: null },
-        createNode: (options) => createMeshNode({ ...options, crypto: quickCrypto() }),
+        createNode: (options) => createMeshNode({ ...options, crypto: quickCrypto(), clock: meshClock }),
         transport: Network.current.transport,
         machine: createMachine((port) => this.#open(port)),
         log: (level, text) => process.isKilled || this.#history.detail(`${this.name} ${level}: ${text}`),
@@ -211,7 +220,9 @@ export class SimMachine implements NetworkHost, FakeHost {
   }
 
   async call<Result>(name: string, typicalMs: number, effect: () => Result): Promise<Result> {
-    await sleep(typicalMs * (0.5 + this.#kernel.rng.next()));
+    const delayMs = Math.ceil(typicalMs * (0.5 + this.#kernel.rng.next()));
+    this.#busyUntil = Math.max(this.#busyUntil, now() + delayMs);
+    await sleep(delayMs);
     for (const fault of this.callFaults) {
       const faulty = fault(name, effect);
       if (faulty !== undefined) return faulty as Promise<Result>;

@@ -12,9 +12,10 @@ import { SimMachine } from './machine.ts';
 import { SHARED_FOLDER } from './os/files.ts';
 import { Network } from './os/network.ts';
 import { Process } from './os/processes.ts';
-import { now, sleep } from './os/time.ts';
+import { now, skip, sleep } from './os/time.ts';
 
 const VISIT_MS = 250;
+const IDLE_LOOK_MS = 7;
 /** The owner then presses Ctrl-C, and closes the terminal if that does not help. */
 const PATIENCE_MS = 150_000;
 const KILLED: Printed = { code: 137, out: '', err: 'killed' };
@@ -131,6 +132,14 @@ export class World {
   async until(holds: () => unknown, withinMs = 120_000, everyMs = VISIT_MS): Promise<boolean> {
     for (const end = now() + withinMs; now() <= end; await sleep(everyMs)) if (await holds()) return true;
     return false;
+  }
+
+  /** Skips time from the next idle moment on. Throws if there is none. */
+  async skip(spanMs: number): Promise<void> {
+    const isIdle = (): boolean => this.network.isIdle && this.machines.every((machine) => machine.isIdle);
+    if (!(await this.until(isIdle, PATIENCE_MS, IDLE_LOOK_MS))) throw new Error('the machines are never idle');
+    this.history.detail(`skipping ${spanMs / 1_000} s`);
+    skip(spanMs);
   }
 
   close(): void {

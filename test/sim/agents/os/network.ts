@@ -38,6 +38,7 @@ export class Network {
   readonly #listeners = new Map<string, Acceptor>();
   #lastDatagram: Buffer | undefined;
   #lastPort = 32_768;
+  #busyUntil = 0;
 
   readonly transport: Transport = {
     listen: async ({ port }, accept) => {
@@ -56,6 +57,11 @@ export class Network {
     return from === to || !this.cuts.values().some((isCut) => isCut(from, to));
   }
 
+  /** No segment is on its way between two hosts that reach each other. */
+  get isIdle(): boolean {
+    return this.#busyUntil < now();
+  }
+
   freePort(): number {
     this.#lastPort += 1;
     return this.#lastPort;
@@ -63,6 +69,7 @@ export class Network {
 
   /** Without a delay, after the LAN's latency. */
   later(work: () => void, delayMs = 1 + Math.floor(this.#wire.rng.next() * 3)): void {
+    if (delayMs < RETRANSMIT_MS.first) this.#busyUntil = Math.max(this.#busyUntil, now() + delayMs);
     void new Timer(this.#wire, delayMs, work);
   }
 

@@ -26,11 +26,14 @@ export class Process {
   readonly host: Host;
   readonly rng: Rng;
   readonly startedAt: number;
+  /** The time that the run had skipped by then. */
+  readonly skippedAtStart: number;
 
-  constructor(host: Host, rng: Rng, startedAt: number) {
+  constructor(host: Host, rng: Rng, startedAt: number, skippedAtStart = 0) {
     this.host = host;
     this.rng = rng;
     this.startedAt = startedAt;
+    this.skippedAtStart = skippedAtStart;
   }
 
   run<Result>(work: () => Result): Result {

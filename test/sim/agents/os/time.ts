@@ -11,16 +11,22 @@ const TIMERS_PER_INSTANT_MAX = 200_000;
 const realImmediate = setImmediate;
 
 let time = 0;
+let skipped = 0;
 /** The next timer is last. Those with the same time fire in the order in which they were set. */
 let queue: Timer[] = [];
 
-/** Milliseconds since the run began. */
+/** Milliseconds since the run began, without the skipped ones. */
 export const now = (): number => time;
-export const wallNow = (): number => START_WALL + time + (runningProcess()?.host.wallOffsetMs ?? 0);
+export const skippedMs = (): number => skipped;
+/** What a correct clock shows. */
+export const trueWall = (): number => START_WALL + time + skipped;
+export const wallNow = (): number => trueWall() + (runningProcess()?.host.wallOffsetMs ?? 0);
 
 export class Timer {
   at = 0;
   repeats = false;
+  /** A skip brings it nearer. Any other timer keeps the delay that it has left. */
+  countsSkips = false;
   isQueued = false;
   readonly owner: Process;
   readonly work: () => void;
@@ -71,6 +77,13 @@ export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => void new Timer(currentProcess(), Math.ceil(delayMs), resolve));
 }
 
+/** Advances the wall clock and the monotonic clock at once. A timer that was due meanwhile fires now, and only once. */
+export function skip(spanMs: number): void {
+  skipped += spanMs;
+  const nearer = queue.filter(({ countsSkips }) => countsSkips).reverse();
+  for (const timer of nearer) timer.refresh(Math.max(time, timer.at - spanMs));
+}
+
 /** Runs `work` from time 0 until it settles. `onCrash` gets what a timer throws. */
 export function runInVirtualTime<Result>(
   main: Process,
@@ -78,6 +91,7 @@ export function runInVirtualTime<Result>(
   onCrash: (error: unknown) => void,
 ): Promise<Result> {
   time = 0;
+  skipped = 0;
   queue = [];
   return new Promise((resolve, reject) => {
     let isDone = false;
@@ -135,15 +149,30 @@ function abortableSleep(delayMs: number, value: unknown, { signal }: { signal?: 
   });
 }
 
+function startTimer(work, delayMs: number, input: unknown[]): Timer {
+  return new Timer(currentProcess(), delayMs, input.length === 0 ? work : () => work(...input));
+}
+
+function timerFunctions(countsSkips: boolean) {
+  const start = (repeats: boolean) => (work, delayMs: number, ...input) => {
+    const timer = startTimer(work, delayMs >= 1 && delayMs < 2 ** 31 ? Math.ceil(delayMs) : 1, input);
+    timer.repeats = repeats;
+    timer.countsSkips = countsSkips;
+    return timer;
+  };
+  return { setTimeout: start(false), setInterval: start(true) };
+}
+
+const monoWithoutSkips = (): number => 100 + time - (runningProcess()?.startedAt ?? 0);
+
+/** For code that takes silence for a failure. No heartbeat is sent during a skip, so none may be missed. */
+export const withoutSkips = { ...timerFunctions(false), performance: { now: monoWithoutSkips } };
+
 export function installTime(): void {
-  const start = (work, delayMs: number, input: unknown[]): Timer =>
-    new Timer(currentProcess(), delayMs, input.length === 0 ? work : () => work(...input));
-  const clamp = (delayMs: number): number => (delayMs >= 1 && delayMs < 2 ** 31 ? Math.ceil(delayMs) : 1);
   const cancel = (timer?: Timer): void => timer?.cancel();
   Object.assign(globalThis, {
-    setTimeout: (work, delayMs, ...input) => start(work, clamp(delayMs), input),
-    setInterval: (work, delayMs, ...input) => Object.assign(start(work, clamp(delayMs), input), { repeats: true }),
-    setImmediate: (work, ...input) => start(work, 0, input),
+    ...timerFunctions(true),
+    setImmediate: (work, ...input) => startTimer(work, 0, input),
     clearTimeout: cancel,
     clearInterval: cancel,
     clearImmediate: cancel,
@@ -151,11 +180,12 @@ export function installTime(): void {
   Object.assign(timers, { setTimeout: abortableSleep, setImmediate: () => sleep(0) });
   AbortSignal.timeout = (delayMs) => {
     const controller = new AbortController();
-    setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), delayMs);
+    withoutSkips.setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), delayMs);
     return controller.signal;
   };
   Date.now = wallNow;
-  performance.now = () => 100 + time - (runningProcess()?.startedAt ?? 0);
+  performance.now = () => monoWithoutSkips() + skipped - (runningProcess()?.skippedAtStart ?? 0);
   process.uptime = () => performance.now() / 1_000;
+  // The leases of volumes use it.
   os.uptime = () => (BOOT_MS + time - currentProcess().host.bootedAt) / 1_000;
 }
