@@ -1,7 +1,8 @@
 /** `npm run sim -- --world agents`: whole agents with apps, on simulated machines. */
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { DAY, SECOND } from '#core/time/time.ts';
 import { count, isWrong, readFlags } from '#scripts/words.ts';
-import type { Job, Outcome } from '#test/sim/agents/job.ts';
+import type { Job, Outcome, Sizes } from '#test/sim/agents/job.ts';
 import { Simulator } from '#test/sim/agents/launch.ts';
 
 const HELP = `npm run sim -- --world agents [options]
@@ -12,6 +13,8 @@ Runs one to four agents with several apps in virtual time, under a random owner 
   --seeds N         how many seeds (default 20)
   --steps N[,N…]    only these steps of the seed's plan
   --scenario TEXT   instead, the scripted scenarios whose names contain the text
+  --year            instead, a household for 400 days for each seed (default: one seed)
+  --days N          the same for N days
   --jobs N          processes at once (default 1)
   --no-shrink       do not search for the fewest steps with which the first failure occurs
   --verbose         print each history, with the agents' logs and the commands' output
@@ -20,6 +23,7 @@ Runs one to four agents with several apps in virtual time, under a random owner 
   npm run sim -- --world agents --seeds 1000 --jobs 2
   npm run sim -- --world agents --seed 17 --steps 2,5 --verbose
   npm run sim -- --world agents --scenario failover
+  npm run sim -- --world agents --year --seeds 10
 
 Exit: 0 all checks held · 1 one did not · 64 a wrong option.`;
 
@@ -29,12 +33,15 @@ const FLAGS = {
   seeds: { type: 'string' },
   steps: { type: 'string' },
   scenario: { type: 'string' },
+  year: { type: 'boolean', default: false },
+  days: { type: 'string' },
   jobs: { type: 'string', default: '1' },
   'no-shrink': { type: 'boolean', default: false },
   verbose: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
 const SEEDS_DEFAULT = 20;
+const YEAR_DAYS = '400';
 
 const print = (...lines: readonly string[]): void => void process.stdout.write(`${lines.join('\n')}\n`);
 
@@ -51,11 +58,14 @@ export async function runAgentsWorld(words: readonly string[]): Promise<number> 
     return EXIT.ok;
   }
   const { seed, seeds, steps, scenario, verbose: isVerbose } = values;
-  const numbers = [...(seed?.split(',') ?? []), ...(steps?.split(',') ?? []), seeds ?? '1', values.jobs];
+  const days = values.days ?? (values.year ? YEAR_DAYS : undefined);
+  if (days !== undefined && (steps ?? scenario) !== undefined)
+    return refuse('--year and --days go with neither --steps nor --scenario');
+  const numbers = [...(seed?.split(',') ?? []), ...(steps?.split(',') ?? []), seeds ?? '1', days ?? '1', values.jobs];
   if (numbers.some((text) => count(text) === undefined))
-    return refuse('--seed, --seeds, --steps and --jobs take whole numbers from 1');
+    return refuse('--seed, --seeds, --steps, --days and --jobs take whole numbers from 1');
   const named = seed?.split(',').map(Number) ?? [1];
-  const isRange = seeds !== undefined || (seed === undefined && scenario === undefined);
+  const isRange = seeds !== undefined || (seed ?? scenario ?? days) === undefined;
   const length = Number(seeds ?? SEEDS_DEFAULT);
   const chosen = isRange ? Array.from({ length }, (_, index) => (named[0] ?? 1) + index) : named;
 
@@ -63,9 +73,12 @@ export async function runAgentsWorld(words: readonly string[]): Promise<number> 
   try {
     const names = scenario === undefined ? [undefined] : await simulator.scenarios(scenario);
     if (names.length === 0) return refuse(`no scenario's name contains "${scenario}"`);
-    const jobs = names.flatMap((name) =>
-      chosen.map((each): Job => ({ seed: each, scenario: name, steps: steps?.split(',').map(Number), isVerbose })),
-    );
+    const options = {
+      steps: steps?.split(',').map(Number),
+      days: days === undefined ? undefined : Number(days),
+      isVerbose,
+    };
+    const jobs = names.flatMap((name) => chosen.map((each): Job => ({ seed: each, scenario: name, ...options })));
     const outcomes = await simulator.runAll(jobs, Number(values.jobs), report);
     const failed = outcomes.filter(({ violation }) => violation !== undefined);
     const [first] = failed;
@@ -78,13 +91,29 @@ export async function runAgentsWorld(words: readonly string[]): Promise<number> 
   }
 }
 
-function report({ job, violation, history, virtualMs, trace }: Outcome): void {
+function report({ job, violation, history, virtualMs, trace, sizes }: Outcome): void {
   if (job.isVerbose === true) print(...history);
   const verdict = violation === undefined ? 'ok' : `FAILED ${violation.check}: ${violation.text}`;
-  print(`${job.scenario ?? 'seed'} ${job.seed} (${Math.round(virtualMs / 1_000)} s, trace ${trace}): ${verdict}`);
+  const span = job.days === undefined ? `${Math.round(virtualMs / SECOND)} s` : `${Math.round(virtualMs / DAY)} days`;
+  print(`${job.scenario ?? 'seed'} ${job.seed} (${span}, trace ${trace}): ${verdict}`);
+  for (const [node, own] of Map.groupBy(sizes, (each) => each.node)) print(`  ${node}: ${sizesText(own)}`);
+}
+
+function sizesText(sizes: readonly Sizes[]): string {
+  const series = (value: (each: Sizes) => number): string => sizes.map(value).join(' / ');
+  return [
+    `days ${series(({ day }) => day)}`,
+    `state ${series(({ stateBytes }) => Math.round(stateBytes / 1_024))} KiB`,
+    `images ${series(({ images }) => images)}`,
+    `snapshots ${series(({ snapshots }) => snapshots)}`,
+  ].join(', ');
+}
+
+function optionsOf({ days, scenario, steps }: Job): string {
+  if (days !== undefined) return `--days ${days}`;
+  return scenario === undefined ? `--steps ${steps?.join(',')}` : `--scenario '${scenario}'`;
 }
 
 function explain({ job, history }: Outcome): void {
-  const choice = job.scenario === undefined ? `--steps ${job.steps?.join(',')}` : `--scenario '${job.scenario}'`;
-  print('', ...history, `npm run sim -- --world agents --seed ${job.seed} ${choice} --verbose`, '');
+  print('', ...history, `npm run sim -- --world agents --seed ${job.seed} ${optionsOf(job)} --verbose`, '');
 }

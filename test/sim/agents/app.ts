@@ -36,6 +36,8 @@ export class App {
   wanted: 'absent' | 'running' | 'stopped' | 'unknown' = 'absent';
   /** Of the clients' writes. */
   intervalMs = 500;
+  /** Of the web container, from the next release on. */
+  image = IMAGE;
   /** Further lines of its Compose file. */
   extras = '';
   readonly writes: Write[] = [];
@@ -70,7 +72,7 @@ export class App {
     this.#releases += 1;
     return `services:
   web:
-    image: ${IMAGE}
+    image: ${this.image}
     restart: unless-stopped
     ports: ['${this.port}:8080']
     depends_on: [db]

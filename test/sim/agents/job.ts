@@ -6,7 +6,21 @@ export interface Job {
   readonly scenario?: string | undefined;
   /** Only these steps of the plan, counted from 1. */
   readonly steps?: readonly number[] | undefined;
+  /** Instead, the seed's household for so many days. */
+  readonly days?: number | undefined;
   readonly isVerbose?: boolean;
+}
+
+/** What one node stores at the end of a day. */
+export interface Sizes {
+  readonly day: number;
+  readonly node: string;
+  /** Of the agent's state folder. */
+  readonly stateBytes: number;
+  /** In the container runtime. */
+  readonly images: number;
+  /** Of all volumes. */
+  readonly snapshots: number;
 }
 
 export interface Violation {
@@ -22,5 +36,8 @@ export interface Outcome {
   readonly history: readonly string[];
   /** A hash of the history and of all logs, with their times. */
   readonly trace: string;
+  /** With the skipped time. */
   readonly virtualMs: number;
+  /** Empty unless the job has `days`. */
+  readonly sizes: readonly Sizes[];
 }

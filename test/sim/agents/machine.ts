@@ -14,7 +14,7 @@ import { type Agent, startAgent } from '#agent/runtime/runtime.ts';
 import type { Rng } from '#core/random/random.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
-import { RESTIC } from '#agent/features/maintenance/backups/restic/port.ts';
+import { RESTIC, type Restic } from '#agent/features/maintenance/backups/restic/port.ts';
 import { fakeRestic } from './fakes/restic.ts';
 import { fakeBackupDisk } from './fakes/backup-disk.ts';
 import { FakeDisks } from './fakes/disks.ts';
@@ -50,6 +50,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly drives = new FakeDisks(this, this.disk);
   readonly workloads: FakeWorkloads<AppProgram>;
   readonly callFaults = new Set<CallFault>();
+  /** restic fails on their volumes. */
+  readonly unreadableApps = new Set<string>();
   isOn = false;
   /** It was retired or destroyed, and never starts again. */
   isGone = false;
@@ -259,12 +261,19 @@ export class SimMachine implements NetworkHost, FakeHost {
     });
   }
 
+  #restic(): Restic {
+    const isReadable = (path: string): boolean =>
+      !this.unreadableApps.values().some((app) => path.includes(`/${app}.`));
+    const volumeAt = (path: string): VolumeFiles | undefined => (isReadable(path) ? this.volumeAt(path) : undefined);
+    return fakeRestic({ call: this.call.bind(this), volumeAt }, this.workloads.hostFolders);
+  }
+
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === DISKS) return this.drives.connect();
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);
-    if (port === RESTIC) return fakeRestic(this, this.workloads.hostFolders);
+    if (port === RESTIC) return this.#restic();
     if (port === DISK_USE) return fakeDiskUse(this, this.disk, (name) => this.workloads.manager.end(name, 'killed'));
     // A simulated agent is no systemd unit.
     if (port === INTERIM_PROXY) return { isRunning: () => false, isNeeded: async () => false };

@@ -27,20 +27,22 @@ export class Owner {
     while (world.machines.length < nodes)
       if (!(await owner.join(await world.addMachine()))) throw new Error('a node did not join');
     if (nodes > 2) for (const { name } of world.machines.slice(1, 3)) await world.must(`voters add ${name}`);
-    const architecture = await founder.inAgent(({ node }) =>
-      node.status().nodes[0]!.capabilities!.arch.replace('x64', 'amd64'),
-    );
-    writeFileSync(
-      `${SHARED_FOLDER}/image.tar`,
-      await imageWithoutPrograms({ name: IMAGE, text: 'tiny', architecture }),
-    );
-    await world.must(`image push ${SHARED_FOLDER}/image.tar`);
+    await owner.pushImage(IMAGE, 'tiny');
     while (world.apps.length < apps)
       if (!(await owner.deploy(world.addApp()))) throw new Error('an app was not deployed');
     const hasVoters = () => founder.inAgent(({ node }) => node.status().nodes.filter(({ voter }) => voter).length >= 3);
     if (nodes > 2) await world.until(hasVoters);
     await sleep(4_000);
     return owner;
+  }
+
+  /** Images with the same `text` have the same layer. */
+  async pushImage(name: string, text: string): Promise<void> {
+    const architecture = await this.#world
+      .terminal()!
+      .inAgent(({ node }) => node.status().nodes[0]!.capabilities!.arch.replace('x64', 'amd64'));
+    writeFileSync(`${SHARED_FOLDER}/image.tar`, await imageWithoutPrograms({ name, text, architecture }));
+    await this.#world.must(`image push ${SHARED_FOLDER}/image.tar`);
   }
 
   /** A command must succeed unless a fault explains its failure. */

@@ -1,14 +1,16 @@
 /** A simulator process: it runs one job at a time, each in a new world. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Job, Outcome } from './job.ts';
+import type { Job, Outcome, Sizes } from './job.ts';
 import { forgetFiles } from './os/files.ts';
 import { refusedCalls } from './os/install.ts';
 import { runningProcess } from './os/processes.ts';
-import { now, runInVirtualTime } from './os/time.ts';
+import { now, runInVirtualTime, skippedMs } from './os/time.ts';
 import { playPlan } from './plan.ts';
 import { type Scenario, World } from './world.ts';
 import { hasGlobalApp, playGlobalPlan } from './global-plan.ts';
+import { playYear } from './year/year.ts';
+import './quick-restic.ts';
 
 async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome> {
   const folder = mkdtempSync(join(process.argv[2]!, 'world-'));
@@ -20,7 +22,11 @@ async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome
   };
   for (const event of ['unhandledRejection', 'uncaughtException']) process.removeAllListeners(event).on(event, onCrash);
   const playSeed = hasGlobalApp(job.seed) ? playGlobalPlan : playPlan;
-  const play = (): Promise<void> => scenario?.(world) ?? playSeed(world, job.steps, steps);
+  const sizes: Sizes[] = [];
+  const play = (): Promise<void> => {
+    if (job.days !== undefined) return playYear(world, job.seed, job.days, sizes);
+    return scenario?.(world) ?? playSeed(world, job.steps, steps);
+  };
   const playAndInspect = async (): Promise<void> => {
     await Promise.race([play(), history.failed]);
     if (!history.hasFailed || job.isVerbose !== true) return;
@@ -29,7 +35,7 @@ async function runJob(job: Job, scenario: Scenario | undefined): Promise<Outcome
   };
   await runInVirtualTime(world.main, playAndInspect, onCrash).catch((error) => history.fail('script', error.stack));
   for (const call of refusedCalls.splice(0)) history.fail('only-ports', call);
-  const outcome = { job: { ...job, steps }, virtualMs: now(), ...history.close() };
+  const outcome = { job: { ...job, steps }, virtualMs: now() + skippedMs(), sizes, ...history.close() };
   world.close();
   forgetFiles();
   rmSync(folder, { recursive: true, force: true });

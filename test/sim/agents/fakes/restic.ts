@@ -1,7 +1,14 @@
-/** The `RESTIC` port. It writes restic's real format through the tunnel, with one pack and one index for each blob. */
+/** The `RESTIC` port. It writes restic's real format through the tunnel, with one pack for each blob. */
 import { randomBytes } from 'node:crypto';
 import { basename, matchesGlob } from 'node:path';
-import { idOf, jsonOf, nodesOf, packsOf } from '#agent/features/maintenance/backups/restic/format.ts';
+import {
+  idOf,
+  jsonOf,
+  nodesOf,
+  type Pack,
+  packsOf,
+  type TreeNode,
+} from '#agent/features/maintenance/backups/restic/format.ts';
 import type { Connection, Restic } from '#agent/features/maintenance/backups/restic/port.ts';
 import { Cipher, cipherOfPassword } from '#agent/features/maintenance/backups/restic/repository-key.ts';
 import { messageOf, readResponse, SESSION_PASSWORD } from '#agent/features/maintenance/backups/restic/tunnel.ts';
@@ -18,22 +25,29 @@ const fromBase64 = (text: string): Buffer => Buffer.from(text, 'base64');
 const uint32 = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer);
 
 class Client {
-  readonly blobs = new Map<string, { index: string; pack: string; length: number }>();
+  readonly blobs = new Map<string, { pack: string; length: number }>();
+  readonly indexes = new Map<string, readonly Pack[]>();
+  /** No index lists them yet. */
+  readonly newPacks: Pack[] = [];
   cipher!: Cipher;
   readonly #reader: PartReader;
+  readonly #cache: Map<string, unknown>;
 
-  constructor({ responses }: Connection) {
+  /** Like restic's, the cache holds indexes, snapshots and trees, by their hashes. */
+  constructor({ responses }: Connection, cache: Map<string, unknown>) {
     this.#reader = new PartReader(responses);
+    this.#cache = cache;
   }
 
   async *open(): Step<void> {
-    const [[, keyFile]] = yield* this.all('keys');
+    const [[, keyFile]] = yield* this.all('keys', (file) => file);
     const { salt, data } = JSON.parse(keyFile);
     const { encrypt, mac } = JSON.parse(cipherOfPassword(SESSION_PASSWORD, fromBase64(salt)).open(fromBase64(data)));
     this.cipher = new Cipher(Buffer.concat([encrypt, mac.k, mac.r].map(fromBase64)));
-    for (const [index, file] of yield* this.all('index'))
-      for (const { id: pack, blobs } of packsOf(jsonOf(this.cipher.open(file)!)))
-        for (const { id, length } of blobs) this.blobs.set(id, { index, pack, length });
+    for (const [index, packs] of yield* this.all('index', (file) => [...packsOf(jsonOf(this.cipher.open(file)!))])) {
+      this.indexes.set(index, packs);
+      for (const { id: pack, blobs } of packs) for (const { id, length } of blobs) this.blobs.set(id, { pack, length });
+    }
   }
 
   async *request(method: string, path: string, content = Buffer.alloc(0)): Step<Buffer> {
@@ -43,10 +57,12 @@ class Client {
     return body;
   }
 
-  async *all(type: string): Step<[string, Buffer][]> {
-    const files: [string, Buffer][] = [];
-    for (const { name } of JSON.parse(yield* this.request('GET', `/${type}/`)))
-      files.push([name, yield* this.request('GET', `/${type}/${name}`)]);
+  async *all<Value>(type: string, parse: (file: Buffer) => Value): Step<[string, Value][]> {
+    const files: [string, Value][] = [];
+    for (const { name } of JSON.parse(yield* this.request('GET', `/${type}/`))) {
+      if (!this.#cache.has(name)) this.#cache.set(name, parse(yield* this.request('GET', `/${type}/${name}`)));
+      files.push([name, this.#cache.get(name) as Value]);
+    }
     return files;
   }
 
@@ -66,8 +82,8 @@ class Client {
     const file = Buffer.concat([blob, header, uint32(header.length)]);
     const pack = idOf(file);
     yield* this.request('POST', `/data/${pack}`, file);
-    const index = yield* this.saveJson('index', { packs: [{ id: pack, blobs: [{ id, type, offset: 0, length }] }] });
-    this.blobs.set(id, { index, pack, length });
+    this.newPacks.push({ id: pack, blobs: [{ id, type, offset: 0, length }] });
+    this.blobs.set(id, { pack, length });
     return id;
   }
 
@@ -93,8 +109,11 @@ class Client {
   async *mark(tree: string, used: Set<string>): Step<void> {
     used.add(tree);
     const { pack, length } = this.blobs.get(tree)!;
-    const sealed = (yield* this.request('GET', `/data/${pack}`)).subarray(0, length);
-    for (const { subtree, content } of nodesOf(this.cipher.open(sealed)!)) {
+    if (!this.#cache.has(tree)) {
+      const sealed = (yield* this.request('GET', `/data/${pack}`)).subarray(0, length);
+      this.#cache.set(tree, [...nodesOf(this.cipher.open(sealed)!)]);
+    }
+    for (const { subtree, content } of this.#cache.get(tree) as TreeNode[]) {
       for (const id of content ?? []) used.add(id);
       if (subtree !== undefined) yield* this.mark(subtree, used);
     }
@@ -106,6 +125,7 @@ export function fakeRestic(
   host: Pick<FakeHost, 'call' | 'volumeAt'>,
   hostFolders: ReadonlyMap<string, Uint8Array> = new Map(),
 ): Restic {
+  const cache = new Map<string, unknown>();
   const filesAt = async (path: string): Promise<[string, string][]> => {
     const archive = hostFolders.get(path);
     if (archive !== undefined) return archive.length === 0 ? [] : [...(await filesOf(Buffer.from(archive)))];
@@ -121,25 +141,28 @@ export function fakeRestic(
     async *backUp({ path, node, excludes }, connection) {
       const isKept = ([file]): boolean => !excludes.some((each) => matchesGlob(file, `${each}{,/**}`));
       const files = (await filesAt(path)).filter(isKept);
-      const client = new Client(connection);
+      const client = new Client(connection, cache);
       yield* client.open();
       const nodes = [yield* client.saveFolder(basename(path), files)];
       const tree = yield* client.saveBlob('tree', JSON.stringify({ nodes }));
+      if (client.newPacks.length > 0) yield* client.saveJson('index', { packs: client.newPacks });
       yield* client.saveJson('snapshots', { tree, hostname: node });
       yield* messageOf(null);
     },
     async *prune(_repackBytesMax, connection) {
       await host.call('restic.prune', 40, () => undefined);
-      const client = new Client(connection);
+      const client = new Client(connection, cache);
       yield* client.open();
       const used = new Set<string>();
-      for (const [, file] of yield* client.all('snapshots'))
-        yield* client.mark(JSON.parse(client.cipher.open(file)).tree, used);
-      for (const [index, blobs] of Map.groupBy(client.blobs, ([, place]) => place.index)) {
-        if (blobs.some(([id]) => used.has(id))) continue;
-        yield* client.request('DELETE', `/index/${index}`);
-        for (const [, { pack }] of blobs) yield* client.request('DELETE', `/data/${pack}`);
-      }
+      for (const [, { tree }] of yield* client.all('snapshots', (file) => JSON.parse(client.cipher.open(file))))
+        yield* client.mark(tree, used);
+      const isUsed = ({ blobs }: Pack): boolean => blobs.some(({ id }) => used.has(id));
+      const outdated = [...client.indexes].filter(([, packs]) => !packs.every(isUsed));
+      const packs = new Map(outdated.flatMap(([, listed]) => listed.map((pack) => [pack.id, pack])));
+      const { kept, unused = [] } = Object.groupBy(packs.values(), (pack) => (isUsed(pack) ? 'kept' : 'unused'));
+      if (kept !== undefined) yield* client.saveJson('index', { packs: kept });
+      for (const [index] of outdated) yield* client.request('DELETE', `/index/${index}`);
+      for (const { id } of unused) yield* client.request('DELETE', `/data/${id}`);
       yield* messageOf(null);
     },
   };

@@ -23,7 +23,10 @@ async function openHandle(...input: unknown[]) {
     closed ??= call('close', fd);
     return closed;
   };
-  const streamOptions = { fd, fs: { ...fs, close: (_fd, done) => close().then(done, done) } };
+  const streamOptions = () => {
+    const { read, write, writev, fsync } = fs;
+    return { fd, fs: { read, write, writev, fsync, close: (_fd, done) => close().then(done, done) } };
+  };
   return {
     fd,
     close,
@@ -39,8 +42,8 @@ async function openHandle(...input: unknown[]) {
     truncate: (length) => call('ftruncate', fd, length),
     sync: () => call('fsync', fd),
     datasync: () => call('fdatasync', fd),
-    createReadStream: (options) => fs.createReadStream('', { ...options, ...streamOptions }),
-    createWriteStream: (options) => fs.createWriteStream('', { ...options, ...streamOptions }),
+    createReadStream: (options) => fs.createReadStream('', { ...options, ...streamOptions() }),
+    createWriteStream: (options) => fs.createWriteStream('', { ...options, ...streamOptions() }),
   };
 }
 

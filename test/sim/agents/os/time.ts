@@ -3,7 +3,7 @@ import os from 'node:os';
 import timers from 'node:timers/promises';
 import { currentProcess, type Process, runningProcess } from './processes.ts';
 
-const START_WALL = Date.UTC(2027, 0, 4, 12);
+export const START_WALL = Date.UTC(2027, 0, 4, 12);
 /** How long Linux takes until it starts the agent. */
 const BOOT_MS = 20_000;
 /** More timers than this at one instant are a busy loop. */
@@ -154,12 +154,14 @@ function startTimer(work, delayMs: number, input: unknown[]): Timer {
 }
 
 function timerFunctions(countsSkips: boolean) {
-  const start = (repeats: boolean) => (work, delayMs: number, ...input) => {
-    const timer = startTimer(work, delayMs >= 1 && delayMs < 2 ** 31 ? Math.ceil(delayMs) : 1, input);
-    timer.repeats = repeats;
-    timer.countsSkips = countsSkips;
-    return timer;
-  };
+  const start =
+    (repeats: boolean) =>
+    (work, delayMs: number, ...input) => {
+      const timer = startTimer(work, delayMs >= 1 && delayMs < 2 ** 31 ? Math.ceil(delayMs) : 1, input);
+      timer.repeats = repeats;
+      timer.countsSkips = countsSkips;
+      return timer;
+    };
   return { setTimeout: start(false), setInterval: start(true) };
 }
 
@@ -180,7 +182,10 @@ export function installTime(): void {
   Object.assign(timers, { setTimeout: abortableSleep, setImmediate: () => sleep(0) });
   AbortSignal.timeout = (delayMs) => {
     const controller = new AbortController();
-    withoutSkips.setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), delayMs);
+    withoutSkips.setTimeout(
+      () => controller.abort(new DOMException('The operation timed out', 'TimeoutError')),
+      delayMs,
+    );
     return controller.signal;
   };
   Date.now = wallNow;
