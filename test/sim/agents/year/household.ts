@@ -66,7 +66,6 @@ export class Household {
   async backUpByHand(): Promise<void> {
     this.#write();
     await this.#world.must('backup run');
-    this.#backupTimeMs = trueWall() % DAY;
   }
 
   /** One app cannot be read for some days, and each is good for some retries. Ends on the morning after. */
@@ -105,7 +104,6 @@ export class Household {
       else machine.powerCut();
     }
     if (world.terminal() !== undefined) await this.#awaitApps();
-    const before = await this.#lastRun();
     for (let day = 0; day < days; day += 1) await this.nextDay();
     const hasMissedRuns = !this.backupNode.isOn;
     if (hasMissedRuns) await this.#beginDay(MORNING_MS);
@@ -120,7 +118,7 @@ export class Household {
       await sleep(2 * RUN_MS_MAX);
       await this.#awaitMesh();
     }
-    if (hasMissedRuns) await this.#awaitOverdueRun(before);
+    if (hasMissedRuns) await this.#awaitOverdueRun();
     end();
   }
 
@@ -144,10 +142,11 @@ export class Household {
     this.#write();
   }
 
-  /** The first app gets a write each time, and the second one time in three. */
+  /** The first app gets a write each time, and the second one time in three. A backup reads only what has changed, so a failing app changes too. */
   #write(): void {
     const [busy, quiet] = this.#world.apps;
-    for (const app of this.#rng.next() < 1 / 3 ? [busy!, quiet!] : [busy!]) {
+    const isQuietWritten = this.#rng.next() < 1 / 3 || this.#failing === quiet;
+    for (const app of isQuietWritten ? [busy!, quiet!] : [busy!]) {
       app.intervalMs = 0;
       this.#world.data.visit(app);
       app.intervalMs = Infinity;
@@ -164,12 +163,12 @@ export class Household {
     this.#noteBackup();
   }
 
-  async #awaitOverdueRun(before: string): Promise<void> {
+  async #awaitOverdueRun(): Promise<void> {
     const world = this.#world;
     const isCurrent = async (): Promise<boolean> => ((await this.#backup())?.lastGood?.at ?? 0) >= startOf(today());
     // The run may have begun before the apps were back, and then waits for its retry.
     for (let minutes = 0; !(await world.until(isCurrent, RUN_MS_MAX, LOOK_MS)); minutes += 5) {
-      if (minutes >= 15) return world.history.fail('backup-runs', `the overdue backup has not started (${before})`);
+      if (minutes >= 15) return world.history.fail('backup-runs', 'the overdue backup has not started');
       await world.skip(5 * MINUTE);
     }
     this.#noteBackup();
