@@ -26,6 +26,7 @@ import { members } from './features/cluster/members/feature.ts';
 import { metrics } from './features/monitoring/metrics/feature.ts';
 import { objects } from './features/storage/objects/feature.ts';
 import { onboarding } from './features/cluster/onboarding/feature.ts';
+import { operations } from './features/cluster/operations/feature.ts';
 import { pools } from './features/work/pools/feature.ts';
 import { plugins } from './features/work/plugins/feature.ts';
 import { queries } from './features/work/queries/feature.ts';
@@ -50,6 +51,7 @@ export const features: readonly Feature[] = [
   discovery,
   status,
   approvals,
+  operations,
   secrets,
   voters,
   members,

@@ -37,6 +37,7 @@ import type { Machine } from './machine/machine.ts';
 import type { Members } from './peers/members.ts';
 import type { Operations } from './calls/operations.ts';
 import type { StateKindOn } from './contract/backup.ts';
+import type { OperationStepsOn, StepContextOn } from './contract/operation.ts';
 import type { Panel } from './contract/panel.ts';
 import type { Principal } from './contract/principal.ts';
 import type { WriteRule } from './contract/request-text.ts';
@@ -116,6 +117,8 @@ export interface Feature {
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
   /** Tries to move a service's volumes to a standby, for the command `leave` of an earlier feature. */
   readonly moveVolumes?: (invocation: Invocation, service: string, context: VerbContext) => Promise<void>;
+  /** The steps of its long operations (docs/internals/operations.md). */
+  readonly operationKinds?: () => Promise<{ readonly operations: readonly OperationSteps[] }>;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
@@ -144,6 +147,13 @@ export interface CatalogUpdate {
 }
 
 export type { Problem };
+export type OperationSteps<
+  Input = unknown,
+  Observed = unknown,
+  Step = unknown,
+  Checkpoint = unknown,
+> = OperationStepsOn<Platform, Input, Observed, Step, Checkpoint>;
+export type StepContext<Input = unknown, Checkpoint = unknown> = StepContextOn<Platform, Input, Checkpoint>;
 export type StateKind<Value = unknown> = StateKindOn<Platform, Value>;
 
 /** One current metric value, named by Prometheus conventions. */

@@ -13,6 +13,7 @@ import type {
   Provided,
   Route,
 } from '#agent/platform/contract/contract.ts';
+import type { Call } from '#agent/platform/contract/operation.ts';
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { DataDisk } from '#agent/platform/state/data-disk.ts';
 import { nextStepFor, type Problem } from '#agent/platform/health/health.ts';
@@ -226,16 +227,30 @@ export class FeatureHost {
     const { feature, spec } = declared;
     const method = { section, name, spec } as Method;
     const dispatcher = this.#dispatcher;
+    const invoke = (input: unknown, context: CallContext): unknown => {
+      dispatcher.admit(method, context.principal);
+      const started = section === 'rpc' ? this.#started.get(feature) : undefined;
+      return started === undefined
+        ? this.#service(feature).then((service) => dispatcher.dispatch(method, service, input, context))
+        : dispatcher.dispatch(method, started, input, context);
+    };
     return {
       spec,
-      invoke: (input, context) => {
-        dispatcher.admit(method, context.principal);
-        const started = section === 'rpc' ? this.#started.get(feature) : undefined;
-        return started === undefined
-          ? this.#service(feature).then((service) => dispatcher.dispatch(method, service, input, context))
-          : dispatcher.dispatch(method, started, input, context);
-      },
+      invoke: (input, context) =>
+        context.principal.operation === undefined
+          ? invoke(input, context)
+          : this.#admitStep(method, input, context).then((admitted) => invoke(input, admitted)),
     };
+  }
+
+  /** A call in an operation's name gets its author's rights only if it follows from what they signed. */
+  async #admitStep({ name, section }: Method, input: unknown, context: CallContext): Promise<CallContext> {
+    const caller = context.opener ?? context.principal;
+    const call = { method: name, input: (input ?? {}) as Call['input'] };
+    const isChecked = caller.operation?.isAdmitted === true;
+    const principal = isChecked ? caller : await (await this.#use('operations')).admit(caller, call, section === 'api');
+    // The signal of an RPC's context is a getter of its class.
+    return { ...context, signal: context.signal, principal, opener: undefined };
   }
 
   /** The voters have approved an operation, so it has no principal to judge. */

@@ -10,7 +10,7 @@ import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { Author } from './author.ts';
 import type { Role } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
-import { describePrincipal, type Principal } from '../contract/principal.ts';
+import { describePrincipal, OPERATION_PROOF, type Principal } from '../contract/principal.ts';
 import { type Session, verifySession } from './session.ts';
 
 const CACHED_MAX = 1_024;
@@ -107,6 +107,8 @@ export class Authority {
   /** The principal of a request from a member. Without a valid proof it is that member. `at` is a better time than this node's clock. */
   ofPeer(from: string, proof: unknown, at?: number): Principal {
     if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
+      if (proof.startsWith(OPERATION_PROOF))
+        return { ...this.ofPeer(from, undefined), operation: { id: proof.slice(OPERATION_PROOF.length) } };
       const proven = proof.startsWith('[')
         ? this.#jobOf(proof, from)
         : this.#operatorOf(proof, from, at ?? this.#clock.now().wall);
@@ -116,9 +118,10 @@ export class Authority {
   }
 
   /** The author to store with a definition. `subject` names it and its content, such as `workflow NAME VERSION`; use a digest for long content. */
-  sign({ kind, name, key, via, proof, node: origin }: Principal, subject: string): Author {
+  sign({ kind, name, key, via, proof, node: origin, operation }: Principal, subject: string): Author {
     const { aid: node } = this.#members.self();
-    const session = origin === node && proof?.startsWith('[') === false ? proof : undefined;
+    const token = operation === undefined ? proof : operation.session;
+    const session = origin === node && token?.startsWith('[') === false ? token : undefined;
     const fields = {
       kind,
       name,

@@ -10,7 +10,7 @@ const holder = z.strictObject({
 });
 export type Holder = z.output<typeof holder>;
 
-const ADOPTIONS = ['services.apply', 'backups.schedule', 'alerts.adopt', 'workflows.adopt'] as const;
+export const ADOPTIONS = ['services.apply', 'backups.schedule', 'alerts.adopt', 'workflows.adopt'] as const;
 
 const dependant = z.strictObject({
   what: z.string().describe('such as "workflow backup"'),

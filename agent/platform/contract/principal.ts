@@ -22,7 +22,20 @@ export interface Principal {
   readonly via?: string | undefined;
   /** What another node needs to believe it. Send it with a request, and pass it to `authority.ofPeer` there. */
   readonly proof?: string | undefined;
+  /** The signed operation in whose name it calls. The dispatcher checks each such call against what was signed. */
+  readonly operation?: OperationClaim | undefined;
 }
+
+export interface OperationClaim {
+  readonly id: string;
+  /** This node has checked the call whose handler now runs. */
+  readonly isAdmitted?: boolean;
+  /** The author's session token for this node, if they started the operation here. */
+  readonly session?: string | undefined;
+}
+
+/** Followed by the operation's id. */
+export const OPERATION_PROOF = 'operation:';
 
 /** `kim`, `shed`, `key photos` or `kim (workflow backup)`. */
 export function describePrincipal({ kind, name, via }: Pick<Principal, 'kind' | 'name' | 'via'>): string {

@@ -99,7 +99,7 @@ export class World {
   }
 
   /** Runs the real command line on a machine, with the admin's key. */
-  async robonet(line: string | readonly string[], machine = this.terminal()): Promise<Printed> {
+  async robonet(line: string | readonly string[], machine = this.terminal(), kill?: AbortSignal): Promise<Printed> {
     if (machine?.isOn !== true) return KILLED;
     const words = typeof line === 'string' ? line.split(' ') : line;
     const title = `${machine.name}$ robonet ${words.join(' ')}`;
@@ -109,6 +109,7 @@ export class World {
     if (!isQuery) this.ownerActiveAt = Infinity;
     const process = machine.spawn();
     const killed = new Promise<Printed>((resolve) => process.resources.add(() => resolve(KILLED)));
+    kill?.addEventListener('abort', () => process.kill());
     const printed = await process.run(() => {
       const ended = runRobonet(SOCKET_PATH, words, AbortSignal.timeout(PATIENCE_MS), { HOME: SHARED_FOLDER });
       return Promise.race([killed, ended, sleep(PATIENCE_MS + 5_000).then(() => KILLED)]);

@@ -48,14 +48,5 @@ export const operatorCommand: VerbSpec = {
       exits: [agentSilent, notApproved],
       run: async (invocation, context) => (await import('./operator-command.ts')).addOperator(invocation, context),
     },
-    {
-      name: 'revoke',
-      summary: 'revoke an operator on every node',
-      arguments: [{ form: '<name>', text: "the operator's name or public key" }],
-      options: [{ flags: '--keep', text: 'first take over their apps, backups, alerts and workflows' }, dryRunOption],
-      examples: [['robonet operator revoke guest', 'every node refuses the key from now on']],
-      exits: [agentSilent, notApproved],
-      run: async (invocation, context) => (await import('./operator-command.ts')).revokeOperator(invocation, context),
-    },
   ],
 };

@@ -18,7 +18,7 @@ const EXEMPT = {
   'it decides where apps come from': 'app catalog add, app catalog remove',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':
-    'task, trace, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
+    'task, trace, operations follow, operations resume, operations cancel, schedule show, schedule run, schedule dismiss, schedule remove, requests cancel, invite revoke, invite failed',
   'it shows, takes or signs with a credential': `https *, secret set, store key, backup key, store s3-key *, forge api, approve, deny, operator key, operator add, operator revoke, context *,
     identity *, federation *, plugin trust, plugin revoke`,
   'it cannot be undone, so its own command shows what is lost':

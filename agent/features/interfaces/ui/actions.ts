@@ -8,6 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { isPending } from '#mesh/approvals/state.ts';
 import type { Browser } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
+import { operateFor } from './operate.ts';
 import type { Session } from './session.ts';
 
 const POLL_MS = 200;
@@ -27,7 +28,10 @@ export async function perform(
       session.confirm(request, origin, browser);
     const callApproved = approvingCaller(session, browser);
     const tokenFor: ActionContext['tokenFor'] = (node) => session.tokenFor(node, browser);
-    return action.run({ api: session.client, values, plan, progress: browser.progress, sign, callApproved, tokenFor });
+    const signer: ActionContext['signer'] = () => session.signer(browser);
+    const operate = operateFor(session, browser);
+    const { progress } = browser;
+    return action.run({ api: session.client, values, plan, progress, sign, callApproved, tokenFor, signer, operate });
   }
   if (action.method === 'answer') {
     const { request = '', approves = false } = action.input;

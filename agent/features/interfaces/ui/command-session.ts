@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
 import { signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Principal, Role } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -13,6 +14,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { formatPublicKey, loadOperatorKey } from '#mesh/driver/operator-key.ts';
 import { readContexts } from '#mesh/driver/operator/contexts.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { UI_LIMITS } from './limits.ts';
 import type { Decision, Session } from './session.ts';
 
@@ -101,6 +103,10 @@ export class CommandSession implements Session {
 
   async confirm(request: string, origin: SentCall): Promise<void> {
     await signIfAdmin({ ...this.#client, originOf: () => origin }, request, this.context);
+  }
+
+  signer(): Promise<Signer | undefined> {
+    return signerOf(this.#client, this.context);
   }
 
   tokenFor(node: string): Promise<string | undefined> {

@@ -1,8 +1,8 @@
 /** The buttons that give and end access. */
-import { hash } from 'node:crypto';
 import { encode } from 'uqr';
 import type { OperatorView } from '#agent/features/cluster/approvals/contract.ts';
-import { adoptAll, dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { adoptionId, revocation, revocationResult } from '#agent/features/cluster/operations/public/revocation.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
@@ -85,7 +85,6 @@ export function recoveryCodeAction(api: ApiCaller): Action {
 export function revokeAction({ api, formatDate }: PanelRequest, operator: OperatorView): Action {
   const { name, key } = operator;
   const list = (): Promise<readonly Dependant[]> => dependantsOf(api, { key: hex(parsePublicKey(key)) }, {});
-  const idOf = (dependant: Dependant): string => hash('sha256', JSON.stringify(dependant), 'base64url').slice(0, 12);
   const warningOf = ({ what, ends }: Dependant): string =>
     ends ? `This stops until you take it over: ${what}.` : `You must still change ${what}.`;
   const choices = [
@@ -108,7 +107,7 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       const others = (await api.call('approvals.operators', {})).filter((each) => each.key !== key);
       const check = `These keep their access: ${others.map((each) => each.name).join(', ')}. Revoke any that you do not know.`;
       return {
-        id: kept.map(idOf).join(),
+        id: kept.map(adoptionId).join(),
         steps: [`${name} loses its access to the mesh.`, ...kept.map(({ what }) => `You take over ${what}.`)],
         warnings: [
           ...dependants.filter((each) => !kept.includes(each)).map(warningOf),
@@ -122,11 +121,16 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
         ],
       };
     },
-    async run({ plan = '', callApproved }) {
-      // What it has changed since the plan is not taken over.
-      const seen = (await list()).map((each) => (plan.includes(idOf(each)) ? each : { ...each, adoption: undefined }));
-      const left = await adoptAll(callApproved, seen);
-      await callApproved('approvals.revoke-operator', operator);
+    async run({ plan = '', callApproved, operate }) {
+      const revokeOnly = async (): Promise<readonly Dependant[]> => {
+        const dependants = await list();
+        await callApproved('approvals.revoke-operator', operator);
+        return dependants;
+      };
+      const left =
+        plan === ''
+          ? await revokeOnly()
+          : revocationResult.parse(await operate(revocation, { operator, adoptions: plan.split(',') }));
       return {
         message: [`${name} is revoked.`, ...left.map(warningOf)].join(' '),
         tone: left.length > 0 ? 'warning' : 'good',

@@ -10,6 +10,7 @@ import type { Principal, Role } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Order } from '#mesh/approvals/request.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
 import type { DeviceView } from './contract.ts';
 import { DEVICE_METHODS, operatorRoleOf } from './device-roles.ts';
 import type { Devices } from './devices.ts';
@@ -49,6 +50,11 @@ export class DeviceSession implements Session {
   async confirm(request: string, origin: SentCall, browser: Browser): Promise<void> {
     if (this.#device().role !== 'admin') return;
     await this.#endorse('confirm', request, browser, (order) => compareOrder(order, origin) !== 'different');
+  }
+
+  signer(browser: Browser): Promise<Signer | undefined> {
+    const isAdmin = this.#device().role === 'admin';
+    return Promise.resolve(isAdmin ? { publicKey: parsePublicKey(this.#key), sign: browser.sign } : undefined);
   }
 
   tokenFor(node: string, browser: Browser): Promise<string> {

@@ -20,6 +20,7 @@ export const ui: Feature = {
     'members',
     'metrics',
     'objects',
+    'operations',
     'sentinel',
     'secrets',
     'services',

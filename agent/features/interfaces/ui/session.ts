@@ -3,6 +3,7 @@ import type { ClientOptions, SentCall } from '#agent/api/client.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Role } from '#agent/platform/contract/principal.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
 import type { Browser } from './jobs.ts';
 
 export interface Decision {
@@ -20,6 +21,8 @@ export interface Session {
   status(): Promise<StatusAnswer>;
   /** Signs the request if the person is an admin, and it is what `origin` asked for. */
   confirm(request: string, origin: SentCall, browser: Browser): Promise<void>;
+  /** Undefined unless the person is an admin whose key is available. */
+  signer(browser: Browser): Promise<Signer | undefined>;
   tokenFor(node: string, browser: Browser): Promise<string | undefined>;
   answer(decision: Decision, browser: Browser): Promise<void>;
   /** Records what was done from the page. */

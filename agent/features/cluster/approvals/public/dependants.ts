@@ -1,11 +1,10 @@
 /** Tells the owner what ends with an operator's or a node's rights, and what they must still change. */
 import type { ClientOptions } from '#agent/api/client.ts';
-import { type Dependant, dependantsMethod, type Holder } from '#agent/platform/authority/dependants.ts';
+import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
 
 /** The agent may have to start several features first. */
 const LIST_MS_MAX = 60_000;
@@ -20,23 +19,6 @@ export async function dependantsOf(
     if (!isFault(error) || signal.aborted) throw error;
     return [{ what: `what depends on it is unknown (${error.message})`, ends: false, next: 'robonet status' }];
   });
-}
-
-/** Call it before the right ends, so that nothing stops. Returns what it did not adopt; a failure must not delay a revocation. */
-export async function adoptAll(
-  callApproved: ApiCaller['call'],
-  dependants: readonly Dependant[],
-): Promise<Dependant[]> {
-  const left: Dependant[] = [];
-  // The agent names the calls, and the schema limits them.
-  for (const { adoption, ...dependant } of dependantsMethod.output.parse(dependants)) {
-    if (adoption === undefined) left.push(dependant);
-    else
-      await callApproved(adoption.method, adoption.input as never).catch((error: unknown) =>
-        left.push({ ...dependant, what: `${dependant.what} (${messageOf(error)})` }),
-      );
-  }
-  return left;
 }
 
 export function noteDependants(dependants: readonly Dependant[], { output }: WorkContext): void {

@@ -90,6 +90,13 @@ export function compareOrder(order: Order, call: SentCall | undefined): 'same' |
   return check(order, input) && hasOnlyNamedTargets(order, input) ? 'same' : 'different';
 }
 
+/** For a voter, which cannot trust the requester to resolve a name. */
+export function isExactOrderOf(order: Order, call: SentCall): boolean {
+  const { on, nodes, node } = call.input as Input;
+  const named: readonly unknown[] = [on ?? nodes ?? node].flat();
+  return compareOrder(order, call) === 'same' && order.targets.every((target) => named.includes(aidText(target)));
+}
+
 /** Only the agent can resolve a name, so each name accounts for one target. Naming none means the agent's own node. */
 function hasOnlyNamedTargets({ targets }: Order, { on, nodes, node }: Input): boolean {
   const named = [on ?? nodes ?? node ?? ''].flat().map(String);

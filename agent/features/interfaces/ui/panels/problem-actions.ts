@@ -1,5 +1,6 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
 import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
+import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
@@ -23,6 +24,8 @@ const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
 const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
+  'operations.resume': ({ id = '', node }) => resumeAction({ id, node }),
+  'operations.cancel': ({ id = '', node }) => cancelAction({ id, node }),
   'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', input: { alert } }),
   'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', input: { id } }),
   'status.accept': ({ code = '' }) => ({

@@ -1,0 +1,159 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import type { Call } from '#agent/platform/contract/operation.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { errors } from '#agent/platform/operations/errors.ts';
+import {
+  call,
+  type Followed,
+  followed,
+  operationEvent,
+  operationId,
+  type OperationView,
+  operationView,
+  request,
+  signature,
+  ticket,
+} from '#agent/platform/operations/view.ts';
+
+const start = request.extend({
+  signature: signature.optional(),
+  privateData: z.unknown().optional().describe('kept only on the accepting node, where the operation then stays'),
+});
+const named = z.strictObject({
+  id: operationId,
+  node: nodeReference.optional().describe('its node; needed for an operation that only that node records'),
+});
+const cursor = z.object({ log: z.string(), after: z.int() });
+
+export const contract = {
+  errors,
+  events: {
+    OPERATION_RUNNING: 'an operation has been running for over a minute',
+    OPERATION_STUCK: 'an operation makes no progress; it goes on once it can',
+    OPERATION_STOPPED: 'a step of an operation has failed; it waits to be resumed or cancelled',
+  },
+  api: {
+    'operations.list': {
+      summary: 'The open operations and the latest that have ended, oldest first.',
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing,
+      output: z.array(operationView),
+    },
+    'operations.prepare': {
+      summary: 'Reserve the record that the signature of an operation refers to.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'transient',
+      timeline: 'prepare an operation',
+      input: nothing,
+      output: ticket,
+    },
+    'operations.start': {
+      summary: "Start an operation. With an admin's signature, it has that admin's rights on every node until it ends.",
+      role: 'admin',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'approval',
+      timeline: 'start the operation {kind}',
+      input: z.strictObject(start.shape),
+      output: operationView,
+    },
+    'operations.follow': {
+      summary: 'The events and states of an operation, until it has stopped or ended.',
+      role: 'user',
+      risk: 'read',
+      touches: 'unprotected',
+      streams: 'items',
+      input: named,
+      output: followed,
+    },
+    'operations.resume': {
+      summary: 'Continue an operation that has stopped.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'transient',
+      timeline: 'resume the operation {id}',
+      input: named,
+      output: operationView,
+    },
+    'operations.cancel': {
+      summary: 'End an operation. Its finished steps stay in effect.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'transient',
+      timeline: 'cancel the operation {id}',
+      input: named,
+      output: operationView,
+    },
+  },
+  rpc: {
+    'operations.start-here': {
+      summary: 'Start an operation on this node.',
+      access: 'work',
+      touches: 'unprotected',
+      input: start,
+      output: operationView,
+    },
+    'operations.control-here': {
+      summary: 'Resume or cancel an operation of this node.',
+      access: 'work',
+      touches: 'unprotected',
+      input: z.object({ id: operationId, action: z.enum(['resume', 'cancel']) }),
+      output: operationView,
+    },
+    'operations.list-here': {
+      summary: 'The operations that only this node records.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: z.array(operationView),
+    },
+    'operations.poll': {
+      summary: "Wait a few seconds for an operation's next events or state.",
+      access: 'work',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.object({ id: operationId, cursor: cursor.nullable(), revision: z.int() }),
+      output: z.object({
+        operation: operationView,
+        origin: call.nullable(),
+        events: z.array(operationEvent),
+        cursor: cursor.nullable(),
+      }),
+    },
+  },
+} as const satisfies Contract;
+
+export interface StartHere extends z.input<typeof start> {
+  /** For work that an earlier release began. */
+  readonly checkpoint?: unknown;
+}
+
+/** For a feature whose own method has checked the caller. */
+export interface Operations {
+  /** On this node. In the name of a step of another operation, it starts a child with that one's rights and locks. */
+  start(start: StartHere, by: Principal): Promise<OperationView>;
+  /** From this node's copy. */
+  list(): readonly OperationView[];
+  follow(id: string, signal: AbortSignal, node?: string): AsyncIterable<Followed>;
+  resume(id: string): Promise<void>;
+  cancel(id: string): Promise<void>;
+  /** For the dispatcher: the principal with which a call in an operation's name runs here. */
+  admit(caller: Principal, call: Call, isApi: boolean): Promise<Principal>;
+}
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    operations: typeof contract;
+  }
+  interface Provided {
+    operations: Operations;
+  }
+}

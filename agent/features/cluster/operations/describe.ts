@@ -1,0 +1,7 @@
+import type { OperationView } from '#agent/platform/operations/view.ts';
+
+export const stateText = ({ state, isStuck }: OperationView): string => (isStuck ? 'stuck' : state);
+
+/** What it does now, or why it has stopped. */
+export const detailText = ({ state, activity, error }: OperationView): string =>
+  state === 'running' ? activity : (error?.message ?? '');

@@ -1,0 +1,84 @@
+/** Starts and follows an operation, for commands and for the page. */
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Call, OperationEvent, OperationKind, StartOptions } from '#agent/platform/contract/operation.ts';
+import { errors } from '#agent/platform/operations/errors.ts';
+import { isTransient } from '#agent/platform/operations/rules.ts';
+import { signOperation } from '#agent/platform/operations/signature.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, faultFromReport } from '#core/errors/fault.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
+
+/** A step may restart the agent that the client talks to. */
+const RECONNECT_MS = 2 * MINUTE;
+
+type Client = ApiCaller<ClientOptions>;
+
+export interface Follower {
+  readonly signal?: AbortSignal | undefined;
+  onEvent(event: OperationEvent): void;
+  onState(operation: OperationView): void;
+  /** The voters have not approved this request by themselves. The running node chose `origin`, so check it before signing. */
+  onRequest(request: string, origin: Call): Promise<void>;
+}
+
+/** Without a signer, the operation has the caller's rights and stays on one node. */
+export async function startOperation<Input>(
+  client: Client,
+  kind: OperationKind<Input>,
+  input: Input,
+  { acceptLosses = [], privateData }: StartOptions,
+  signer: Signer | undefined,
+): Promise<OperationView> {
+  const request = { kind: kind.name, input, acceptLosses: [...acceptLosses] };
+  const isSigned = signer !== undefined && kind.isLocal !== true;
+  const ticket = isSigned ? await client.call('operations.prepare', {}) : undefined;
+  const signature = signer && ticket && (await signOperation(signer, ticket, request));
+  return client.call('operations.start', { ...request, signature, privateData }, { timeoutMs: 0 });
+}
+
+/** Resolves when it has ended, has stopped or is stuck. */
+export async function followOperation(
+  client: Client,
+  { id, node }: Pick<OperationView, 'id'> & { readonly node?: string | undefined },
+  follower: Follower,
+): Promise<OperationView> {
+  const { signal } = follower;
+  let heardAt = systemClock.mono();
+  for (;;) {
+    try {
+      for await (const item of client.stream('operations.follow', { id, node }, signal && { signal })) {
+        heardAt = systemClock.mono();
+        if (item.kind === 'sign') await follower.onRequest(item.request, item.origin);
+        else if (item.kind !== 'state') follower.onEvent(item);
+        else if (item.operation.state !== 'running' || item.operation.isStuck) return item.operation;
+        else follower.onState(item.operation);
+      }
+    } catch (error) {
+      if (!isTransient(error) || systemClock.mono() - heardAt > RECONNECT_MS) throw error;
+    }
+    await systemClock.sleep(SECOND, { signal });
+  }
+}
+
+/** Throws unless it is done. */
+export function resultOf({ id, title, state, activity, result, error }: OperationView): unknown {
+  if (state === 'done') return result;
+  if (state === 'cancelled') throw new Fault(errors['RN-OPERATION-005'], `${title} was cancelled`);
+  if (state === 'running')
+    throw new Fault(errors['RN-OPERATION-004'], `${title} has not finished: ${activity}`, {
+      next: `Follow it with \`robonet operations follow ${id}\`, or end it with \`robonet operations cancel ${id}\`.`,
+    });
+  throw faultFromReport(error);
+}
+
+/** Its author has seen the error, and there is nothing to resume, so `status` need not report it. */
+export async function dismissIfUnbegun(
+  client: Client,
+  { id, node, state, steps, error }: OperationView,
+): Promise<void> {
+  if (state === 'stopped' && steps === 0 && error?.changedNothing === true)
+    await client.call('operations.cancel', { id, node });
+}

@@ -1,0 +1,90 @@
+/** An operation at the command line: signs it once, prints its events, and waits. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { shortId, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import type { Call, OperationEvent, OperationKind, StartOptions } from '#agent/platform/contract/operation.ts';
+import { follows } from '#agent/platform/operations/rules.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
+import { dismissIfUnbegun, followOperation, resultOf, startOperation } from './client.ts';
+
+export interface WaitOptions {
+  /** Gets the events of the kind `data`. */
+  readonly onData?: (data: unknown) => void;
+  /** Whether the user's key may sign a request that this call has made. */
+  readonly maySign?: (origin: Call) => boolean;
+}
+
+/** Returns the operation's result, or throws the fault that stopped it. */
+export async function operate<Input>(
+  client: AgentClient,
+  kind: OperationKind<Input>,
+  input: Input,
+  context: VerbContext,
+  { acceptLosses = [], privateData, ...options }: StartOptions & WaitOptions = {},
+): Promise<unknown> {
+  const signer = kind.isLocal === true ? undefined : await signerOf(client, context);
+  const started = await startOperation(client, kind, input, { acceptLosses, privateData }, signer);
+  const maySign = (origin: Call): boolean => follows(kind, { input, acceptLosses }, origin);
+  const ended = await waitFor(client, started, context, { maySign, ...options });
+  await dismissIfUnbegun(client, ended);
+  try {
+    return resultOf(ended);
+  } catch (error) {
+    throw isFault(error) && error.changedNothing && ended.steps > 0 ? afterEarlierSteps(error) : error;
+  }
+}
+
+/** Undefined unless the user is an admin whose key is available. */
+export async function signerOf(client: AgentClient, context: VerbContext): Promise<Signer | undefined> {
+  const admin = await currentAdmin(client, context);
+  return admin?.unlock().catch((error: unknown) => {
+    if (!isFault(error, 'RN-MESH-130')) throw error;
+    context.output.note(`Not signing: ${error.message}.`);
+    return undefined;
+  });
+}
+
+/** Ctrl-C ends only the wait. */
+export async function waitFor(
+  client: AgentClient,
+  operation: Pick<OperationView, 'id' | 'node' | 'title'>,
+  context: VerbContext,
+  { onData, maySign }: WaitOptions = {},
+): Promise<OperationView> {
+  const { output, signal } = context;
+  let told = '';
+  const onEvent = ({ kind, text = '', data }: OperationEvent): void => {
+    if (kind === 'data') return onData?.(data);
+    if (kind !== 'progress') output.progress('');
+    output[kind](printable(text));
+  };
+  const onState = ({ activity }: OperationView): void => {
+    const isDelayed = activity.startsWith('trying again');
+    if (activity !== told) output[isDelayed ? 'note' : 'detail'](printable(activity));
+    told = activity;
+  };
+  const onRequest = async (request: string, origin: Call): Promise<void> => {
+    const signing = { ...client, originOf: (): Call => origin };
+    const admin = maySign?.(origin) === true ? await signIfAdmin(signing, request, context) : null;
+    const { phase, operators } = await client.call('request', { request });
+    const needsAnother = admin === null || ((await client.call('policy', {})).admins ?? 1) > operators.length;
+    if (phase === 'open' && needsAnother)
+      output.note(
+        `Waiting for approval: run \`robonet approve ${shortId({ id: request })}\` as an admin, or on a voter.`,
+      );
+  };
+  try {
+    return await followOperation(client, operation, { signal, onEvent, onState, onRequest });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    const effect = `The mesh goes on ${operation.title}. \`robonet operations cancel ${operation.id}\` ends that.`;
+    output.note(printable(effect));
+    throw new Fault('RN-CLI-003', 'interrupted', { effect, cause: error });
+  } finally {
+    output.progress('');
+  }
+}

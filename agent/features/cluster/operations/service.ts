@@ -1,0 +1,144 @@
+/** The operations feature inside the running agent. */
+import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Control, type Start } from '#agent/platform/operations/control.ts';
+import { OPERATION_LIMITS as LIMITS } from '#agent/platform/operations/limits.ts';
+import { Mandates } from '#agent/platform/operations/mandates.ts';
+import { Records } from '#agent/platform/operations/records.ts';
+import { isTransient } from '#agent/platform/operations/rules.ts';
+import { Runner } from '#agent/platform/operations/runner.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { approveSteps } from './approver.ts';
+import { follow, type Parts, poll } from './follower.ts';
+import { problemsOf, viewOf } from './views.ts';
+
+/** A kind's check may ask other nodes. */
+const START_MS = MINUTE;
+const LIST_MS = 2 * SECOND;
+
+export function start(platform: Platform): Service<'operations'> {
+  const { store, members } = platform;
+  const records = new Records(platform);
+  const mandates = new Mandates(platform, records);
+  const shared = { platform, records, mandates, failureOf };
+  const runner = new Runner(shared);
+  const control = new Control(shared, runner);
+  const parts: Parts = { ...shared, runner, control };
+  const list = (): OperationView[] => records.list().map((operation) => viewOf(platform, operation));
+  const onStoreChange = (wake: () => void): (() => void) => store.onChange('trusted/', wake);
+  return {
+    ready() {
+      const loop = { every: LIMITS.reviewMs, startNow: true };
+      const wakeOn = [onStoreChange, (wake: () => void): (() => void) => members.onChange(wake)];
+      platform.loop('continuing operations', { ...loop, wakeOn }, () => runner.review());
+      platform.loop("approving operations' steps", { ...loop, wakeOn: [onStoreChange] }, () => approveSteps(parts));
+    },
+    problems: () => records.list().flatMap((operation) => problemsOf(platform, operation)),
+    provides: {
+      start: ({ acceptLosses = [], ...rest }, by) => startHere(parts, { ...rest, acceptLosses }, by),
+      list,
+      follow: (id, signal, node) => follow(parts, id, signal, node),
+      resume: (id) => control.resume(id),
+      cancel: (id) => control.cancel(id),
+      admit: (caller, call, isApi) => mandates.admit(caller, call, isApi),
+    },
+    api: {
+      'operations.list': async () =>
+        [...list(), ...(await localOfOthers(platform))].sort((a, b) => a.startedAt - b.startedAt),
+      'operations.prepare': () => control.prepare(),
+      'operations.start': (input, { principal }) => startAnywhere(parts, input as Start, principal),
+      'operations.follow': ({ id, node }, { signal }) => follow(parts, id, signal, node),
+      'operations.resume': (input, { principal }) => controlAnywhere(parts, 'resume', input, principal),
+      'operations.cancel': (input, { principal }) => controlAnywhere(parts, 'cancel', input, principal),
+    },
+    rpc: {
+      'operations.start-here': (input, { principal }) => {
+        const by = platform.authority.actsAsAdmin(principal) ? { ...principal, role: 'admin' as const } : principal;
+        return startHere(parts, input as Start, by);
+      },
+      'operations.control-here': ({ id, action }, { principal }) => controlHere(parts, action, id, principal),
+      'operations.list-here': () =>
+        records
+          .list()
+          .flatMap((each) => (each.own?.local === undefined ? [] : [{ ...viewOf(platform, each), result: null }])),
+      'operations.poll': (input, { signal }) => poll(parts, input, signal),
+    },
+  };
+}
+
+/** A node that does not answer is reported by `status`. */
+async function localOfOthers({ members, rpc }: Platform): Promise<OperationView[]> {
+  const lists = members
+    .online()
+    .filter(({ self }) => !self)
+    .map(({ aid }) => rpc.call(aid, 'operations.list-here', {}, { timeoutMs: LIST_MS }).catch(ignoreFault));
+  return (await Promise.all(lists)).flatMap((list) => list ?? []);
+}
+
+async function startHere({ platform, control }: Parts, given: Start, by: Principal): Promise<OperationView> {
+  return viewOf(platform, control.find(await control.start(given, by)));
+}
+
+/** It starts on this node, unless its kind needs or avoids one. Only a signature takes an operation to a node of this node's choice. */
+async function startAnywhere(parts: Parts, given: Start, by: Principal): Promise<OperationView> {
+  const { platform, mandates } = parts;
+  const { members } = platform;
+  const { kind } = (await mandates.declared(given.kind)).steps;
+  const input = validate(kind.input, given.input);
+  const self = members.self();
+  const startOn = (node: string): Promise<OperationView> =>
+    node === self.aid
+      ? startHere(parts, given, by)
+      : platform.as(by).rpc.call(node, 'operations.start-here', given, { timeoutMs: START_MS });
+  const pinned = kind.runsOn?.(input);
+  if (pinned !== undefined) return startOn(pinned);
+  const avoided = kind.avoids?.(input);
+  const isUnfit = avoided === self.aid || self.capabilities?.sleeps === true;
+  const others = members
+    .online()
+    .filter(({ aid, access }) => aid !== self.aid && aid !== avoided && access?.rights.work !== false)
+    .filter(({ capabilities }) => avoided === self.aid || capabilities?.sleeps !== true)
+    .toSorted((a, b) => Number(b.voter) - Number(a.voter));
+  for (const { aid } of isUnfit && given.signature !== undefined ? others : []) {
+    try {
+      return await startOn(aid);
+    } catch (error) {
+      if (!isTransient(error) && !isFault(error, 'RN-AGENT-008')) throw error;
+    }
+  }
+  return startOn(self.aid);
+}
+
+async function controlAnywhere(
+  parts: Parts,
+  action: 'resume' | 'cancel',
+  { id, node }: { readonly id: string; readonly node?: string | undefined },
+  by: Principal,
+): Promise<OperationView> {
+  const { platform, records } = parts;
+  if (node !== undefined && records.get(id) === undefined)
+    return platform.as(by).rpc.call(node, 'operations.control-here', { id, action });
+  if (records.get(id) === undefined) await records.sync();
+  return controlHere(parts, action, id, by);
+}
+
+async function controlHere(
+  { platform, control }: Parts,
+  action: 'resume' | 'cancel',
+  id: string,
+  by: Principal,
+): Promise<OperationView> {
+  const { title, author, byNode } = control.find(id).progress;
+  const isOwn = by.kind === 'agent' || (byNode === by.node && by.role !== 'viewer');
+  if (!isOwn && !platform.authority.actsAsAdmin(by))
+    throw new Fault('RN-MESH-131', `${author} started ${title}, and ${describePrincipal(by)} is no admin`, {
+      next: USE_ADMIN_KEY,
+    });
+  await control[action](id);
+  return viewOf(platform, control.find(id));
+}

@@ -1,0 +1,81 @@
+/** Operations as clients and `status` see them. */
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { errors } from '#agent/platform/operations/errors.ts';
+import { type Operation, requestOf } from '#agent/platform/operations/records.ts';
+import { isAway } from '#agent/platform/operations/runner.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { MINUTE } from '#core/time/time.ts';
+
+/** Most operations end sooner, while their author watches. */
+const QUIET_MS = MINUTE;
+
+export function viewOf({ members }: Platform, { id, progress, intent, revision, own }: Operation): OperationView {
+  const { kind, title, author, state, node, canMove, activity, steps, startedAt, endedAt, error } = progress;
+  const nodeName = members.get(node)?.name ?? 'a node that has left';
+  const isOrphaned = state === 'running' && own?.local === undefined && isAway(members, node);
+  return {
+    id,
+    kind,
+    title,
+    author,
+    state,
+    node,
+    nodeName,
+    canMove,
+    activity: isOrphaned ? `waiting for ${nodeName}${canMove ? ', or for another node to continue' : ''}` : activity,
+    isStuck: state === 'running' && (progress.isStuck || (isOrphaned && !canMove)),
+    steps,
+    startedAt,
+    endedAt,
+    input: intent === undefined ? null : parsed(() => requestOf(intent).input),
+    awaitedRequest: state === 'running' ? (progress.request?.id ?? null) : null,
+    result: parsed(() => JSON.parse(progress.result ?? 'null')),
+    error,
+    revision,
+  };
+}
+
+/** Any member can write a record. */
+function parsed(parse: () => unknown): unknown {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
+}
+
+export function problemsOf(platform: Platform, operation: Operation): Problem[] {
+  const { progress, own } = operation;
+  const { id, title, state, activity, isStuck, error, startedAt, node, awaitedRequest } = viewOf(platform, operation);
+  if (progress.reportsItself || progress.parent !== null) return [];
+  const input = own?.local === undefined ? { id } : { id, node };
+  const cancel = remedy('dismisses', `operations cancel ${id}`, ['operations.cancel', input]);
+  const common = { scope: 'mesh', subject: id, severity: 'warning' } as const;
+  if (state === 'stopped') {
+    const resume = remedy('repairs', `operations resume ${id}`, ['operations.resume', input]);
+    const advice =
+      error?.code === errors['RN-OPERATION-003'].code
+        ? advise`End it with ${cancel}, and start it again if it is still needed.`
+        : advise`Once that is fixed, continue with ${resume}. Otherwise end it with ${cancel}.`;
+    return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${error?.message ?? ''}`, ...advice }];
+  }
+  if (state !== 'running') return [];
+  const isOrphaned = own?.local === undefined && isAway(platform.members, node);
+  if (isStuck || isOrphaned)
+    return [
+      {
+        ...common,
+        code: 'OPERATION_STUCK',
+        text: `${title} has not finished: ${awaitedRequest === null || isOrphaned ? activity : `${activity} waits for its request`}`,
+        dependsOn: [fact('online', node)],
+        ...advise`It goes on by itself once it can. To give it up, run ${cancel}.`,
+      },
+    ];
+  if (Math.abs(platform.clock.wall() - startedAt) < QUIET_MS) return [];
+  const follow = remedy('reads', `operations follow ${id}`, null, { role: 'user' });
+  const text = `${title} is under way: ${activity}`;
+  return [{ ...common, code: 'OPERATION_RUNNING', severity: 'notice', text, ...advise`Follow it with ${follow}.` }];
+}

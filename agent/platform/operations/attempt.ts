@@ -1,0 +1,258 @@
+/** One run of an operation on this node, until it ends or the node must give it up. Each write of its progress checks that it is still this node's. */
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { errorReport, messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import { isPending } from '#mesh/approvals/state.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
+import { validate } from '../codec/validate.ts';
+import type { ApiCaller } from '../contract/contract.ts';
+import type { Call, OperationEvent } from '../contract/operation.ts';
+import { Semaphore } from '../control/concurrency.ts';
+import type { Platform, StepContext } from '../feature.ts';
+import { systemClock } from '../time/clock.ts';
+import { errors } from './errors.ts';
+import type { EventLog } from './events.ts';
+import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import type { Mandate, Mandates } from './mandates.ts';
+import { boundedJson, type Operation, type Progress, type Records } from './records.ts';
+import { isTransient } from './rules.ts';
+
+const REQUEST_POLL_MS = 100;
+
+export interface RunnerParts {
+  readonly platform: Platform;
+  readonly records: Records;
+  readonly mandates: Mandates;
+  /** The fault of a high-risk request that was denied, has expired or has failed. */
+  readonly failureOf: (view: CommandView) => Fault;
+}
+
+export function checkpointOf({ progress, own }: Operation, { steps }: Pick<Mandate, 'steps'>): unknown {
+  const stored: unknown = progress.canMove ? JSON.parse(progress.checkpoint ?? 'null') : own?.checkpoint;
+  return stored == null || steps.checkpoint === undefined ? undefined : validate(steps.checkpoint, stored);
+}
+
+export class Attempt {
+  readonly #parts: RunnerParts;
+  readonly #id: string;
+  readonly #events: EventLog;
+  readonly #aborting = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #oneWrite = new Semaphore(1);
+  /** Why the author's rights ended during a step. */
+  #revocation: Fault | undefined;
+  #patienceMs: Millis = LIMITS.patienceMs;
+  #progressedAt = systemClock.mono();
+  /** The text of the step that finished last. Repeating it is no progress. */
+  #lastStep: string | undefined;
+  /** While that step is retried, the record keeps the reason. */
+  #lastBegun: string | undefined;
+  #endsOnFailure = false;
+
+  constructor(parts: RunnerParts, id: string, events: EventLog) {
+    this.#parts = parts;
+    this.#id = id;
+    this.#events = events;
+    this.#signal = AbortSignal.any([this.#aborting.signal, parts.platform.signal]);
+  }
+
+  abort(): void {
+    this.#aborting.abort();
+  }
+
+  /** Rejects if the outcome cannot be recorded. The next attempt then finds it again. */
+  async run(): Promise<void> {
+    try {
+      while (!(await this.#advanceOrWait()));
+    } catch (error) {
+      const reason = this.#revocation ?? error;
+      if (this.#signal.aborted && this.#revocation === undefined) return;
+      const report = errorReport(reason);
+      const failure = {
+        ...report,
+        message: cut(report.message, 4),
+        effect: cut(report.effect),
+        next: cut(report.next),
+      };
+      await this.#end(this.#endsOnFailure ? 'failed' : 'stopped', { error: failure });
+    }
+  }
+
+  /** Called every few seconds, so that a step that hangs is reported too. */
+  async reportStall(): Promise<void> {
+    await this.#write({ isStuck: this.#isStuck() });
+  }
+
+  /** Resolves to true at the end. */
+  async #advanceOrWait(): Promise<boolean> {
+    this.#signal.throwIfAborted();
+    try {
+      return await this.#advance();
+    } catch (error) {
+      if (this.#signal.aborted || !isTransient(error)) throw error;
+      await this.#wait(`trying again, because ${messageOf(error)}`);
+      return false;
+    }
+  }
+
+  async #advance(): Promise<boolean> {
+    const { platform, mandates, records } = this.#parts;
+    // After a restart, this node's copy may lack a cancellation or a failover.
+    if (this.#current().own?.local === undefined) await records.sync();
+    const operation = this.#current();
+    const mandate = await mandates.of(operation);
+    const { steps, input, principal } = mandate;
+    this.#patienceMs = steps.kind.patienceMs ?? LIMITS.patienceMs;
+    this.#endsOnFailure = steps.kind.endsOnFailure === true;
+    const stopWatching = platform.authority.watch(principal, (reason) => {
+      this.#revocation = new Fault(errors['RN-OPERATION-003'], reason);
+      this.abort();
+    });
+    try {
+      if (operation.progress.request !== null) await this.#settled(operation.progress.request.id);
+      const context = this.#contextOf(mandate);
+      const next = steps.nextStep(input, await steps.observe(context));
+      if (next.kind === 'stop') throw next.fault;
+      if (next.kind === 'done') await this.#end('done', { result: boundedJson(next.result, 'result') });
+      if (next.kind === 'wait') await this.#wait(`waiting for ${next.text}`);
+      if (next.kind === 'step') await this.perform(next.text, () => steps.perform(next.step, context));
+      return next.kind === 'done';
+    } finally {
+      stopWatching();
+    }
+  }
+
+  /** Not private, because the simulator cuts the power here. */
+  async perform(text: string, step: () => Promise<unknown>): Promise<void> {
+    if (text === this.#lastStep) await this.#sleep();
+    if (text !== this.#lastBegun) await this.#write({ activity: cut(text) });
+    this.#lastBegun = text;
+    this.#signal.throwIfAborted();
+    await step();
+    if (text === this.#lastStep) return;
+    this.#lastStep = text;
+    this.#progressedAt = systemClock.mono();
+    await this.#write({ steps: this.#current().progress.steps + 1, isStuck: false });
+  }
+
+  #contextOf(mandate: Mandate): StepContext {
+    const { input, acceptLosses, principal, feature } = mandate;
+    const platform = this.#parts.platform.platformOf(feature).as(principal);
+    const { progress, own } = this.#current();
+    const checkpoint = (): unknown => checkpointOf(this.#current(), mandate);
+    const signal = this.#signal;
+    const approved = (request: string, origin: Call): Promise<void> => this.#approved(request, origin);
+    const callApproved: ApiCaller['call'] = async (method, given, options) => {
+      const result = await platform.api.call(method, given, { signal, ...options });
+      const { request, requests = [request] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };
+      for (const each of requests)
+        if (typeof each === 'string') await approved(each, { method, input: given as never });
+      return result;
+    };
+    return {
+      id: this.#id,
+      input,
+      acceptLosses,
+      platform,
+      principal,
+      signal,
+      startedAt: progress.startedAt,
+      privateData: own?.privateData,
+      get checkpoint() {
+        return checkpoint();
+      },
+      save: (value) => this.#save(value),
+      emit: (event) => this.#emit(event),
+      callApproved,
+      approved,
+    };
+  }
+
+  #emit(event: OperationEvent): void {
+    this.#progressedAt = systemClock.mono();
+    this.#events.add(event);
+  }
+
+  async #save(checkpoint: unknown): Promise<void> {
+    const { progress, own } = this.#current();
+    if (progress.canMove || own === undefined) await this.#write({ checkpoint: boundedJson(checkpoint, 'checkpoint') });
+    else this.#parts.records.keep(this.#id, { ...own, checkpoint });
+  }
+
+  /** The voters find the request in the progress, and so does the next attempt. */
+  async #approved(id: string, origin: Call): Promise<void> {
+    const isSmall = JSON.stringify(origin).length <= LIMITS.progressCharactersMax;
+    const input = isSmall ? (JSON.parse(JSON.stringify(origin.input)) as Call['input']) : {};
+    await this.#write({ request: { id, origin: { method: origin.method, input } } });
+    await this.#settled(id);
+  }
+
+  async #settled(id: string): Promise<void> {
+    const { platform, failureOf } = this.#parts;
+    let view = requestView(platform, id);
+    while (view !== undefined && isPending(view)) {
+      await systemClock.sleep(REQUEST_POLL_MS, { signal: this.#signal });
+      view = requestView(platform, id);
+    }
+    await this.#write({ request: null });
+    if (view !== undefined && view.phase !== 'done') throw failureOf(view);
+  }
+
+  async #wait(text: string): Promise<void> {
+    // A text that changes with each retry must not cause a write for a month.
+    if (!this.#current().progress.isStuck)
+      await this.#write({ activity: cut(text) }).catch((error: unknown) => isTransient(error) || Promise.reject(error));
+    await this.#sleep();
+  }
+
+  #sleep(): Promise<void> {
+    const idleMs = systemClock.mono() - this.#progressedAt;
+    const backoffMs = Math.min(LIMITS.retryMsMax, Math.max(LIMITS.retryMsMin, idleMs / 10));
+    return systemClock.sleep(this.#isStuck() ? LIMITS.stuckRetryMs : backoffMs, { signal: this.#signal });
+  }
+
+  #isStuck(): boolean {
+    return systemClock.mono() - this.#progressedAt > this.#patienceMs;
+  }
+
+  #end(state: Progress['state'], outcome: Partial<Progress>): Promise<void> {
+    const endedAt = this.#parts.platform.clock.wall();
+    const checkpoint = state === 'stopped' ? {} : { checkpoint: null };
+    return this.#write({ state, endedAt, isStuck: false, request: null, ...checkpoint, ...outcome });
+  }
+
+  #write(change: Partial<Progress>): Promise<void> {
+    return this.#oneWrite.run(async () => {
+      for (;;) {
+        const operation = this.#current();
+        const isSame = Object.entries(change).every(([key, value]) => operation.progress[key as 'state'] === value);
+        if (isSame || (await this.#parts.records.update(operation, change)) !== undefined) return;
+      }
+    });
+  }
+
+  /** Ends the attempt unless the operation is running on this node. */
+  #current(): Operation {
+    const { records, platform } = this.#parts;
+    const operation = records.get(this.#id);
+    if (operation?.progress.state === 'running' && operation.progress.node === platform.members.self().aid)
+      return operation;
+    this.#revocation = undefined;
+    this.abort();
+    throw new Fault(errors['RN-OPERATION-005'], 'the operation no longer runs on this node');
+  }
+}
+
+/** Undefined if the log has forgotten the request. The next observation then shows whether it took effect. */
+export function requestView({ node }: Platform, request: string): CommandView | undefined {
+  try {
+    return node.highRiskRequest(request);
+  } catch (error) {
+    if (isFault(error, 'RN-MESH-073')) return undefined;
+    throw error;
+  }
+}
+
+export function cut(text: string, lengths = 1): string {
+  return text.slice(0, lengths * LIMITS.textCharactersMax);
+}

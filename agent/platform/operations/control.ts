@@ -1,0 +1,172 @@
+/** Starts, resumes and cancels operations on this node. */
+import { randomBytes } from 'node:crypto';
+import { Fault } from '#core/errors/fault.ts';
+import { Semaphore } from '../control/concurrency.ts';
+import { validate } from '../codec/validate.ts';
+import { describePrincipal, type Principal } from '../contract/principal.ts';
+import { USE_ADMIN_KEY } from '../policy/touches.ts';
+import { cut, type RunnerParts } from './attempt.ts';
+import { errors } from './errors.ts';
+import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import { type Intent, intentOf, type Operation, type Progress } from './records.ts';
+import { overlap } from './rules.ts';
+import type { Runner } from './runner.ts';
+import { isOpen, type OperationRequest, type Signature, type Ticket } from './view.ts';
+
+export interface Start extends OperationRequest {
+  readonly signature?: Signature | undefined;
+  /** JSON that stays in this node's private file, and so keeps the operation on this node. */
+  readonly privateData?: unknown;
+  /** For an operation that an earlier release began. */
+  readonly checkpoint?: unknown;
+}
+
+const newId = (): string => randomBytes(6).toString('hex');
+
+export class Control {
+  readonly #parts: RunnerParts;
+  readonly #runner: Runner;
+  readonly #oneStart = new Semaphore(1);
+
+  constructor(parts: RunnerParts, runner: Runner) {
+    this.#parts = parts;
+    this.#runner = runner;
+  }
+
+  prepare(): Promise<Ticket> {
+    return this.#parts.records.prepare(newId());
+  }
+
+  /** Returns the id. If the same operation is running already, it returns that one's. */
+  async start(start: Start, caller: Principal): Promise<string> {
+    const { platform, records, mandates } = this.#parts;
+    const { signature, privateData, checkpoint } = start;
+    const { feature, steps } = await mandates.declared(start.kind);
+    const { kind } = steps;
+    const input = validate(kind.input, start.input);
+    const intent: Intent = { ...intentOf(start), ...(signature !== undefined && { signature }) };
+    if (intent.input.length > LIMITS.inputCharactersMax)
+      throw new Fault('RN-AGENT-008', `an operation's input has at most ${LIMITS.inputCharactersMax} characters`);
+    const self = platform.members.self().aid;
+    const pinned = kind.runsOn?.(input);
+    if ((pinned ?? self) !== self) throw new Fault('RN-AGENT-008', `${kind.title(input)} must start on its own node`);
+    if (kind.isLocal === true && signature !== undefined)
+      throw new Fault('RN-AGENT-008', `${kind.name} takes no signature`);
+    if (kind.isLocal !== true) await records.sync();
+    const id = signature?.id ?? newId();
+    const signer = signature === undefined ? undefined : mandates.signerOf(intent, records.ticket(id));
+    const by = signer === undefined || signer.key === caller.key ? caller : { ...signer, proof: undefined };
+    const isEntitled = signer !== undefined || by.kind === 'agent' || platform.authority.actsAsAdmin(by);
+    if (kind.needsAdmin && !isEntitled)
+      throw new Fault('RN-MESH-131', `${kind.title(input)} needs an admin; ${describePrincipal(by)} is none`, {
+        next: USE_ADMIN_KEY,
+      });
+    const twin = records.list().find((each) => each.id === id || isRunningTwin(each, intent));
+    if (twin !== undefined) return twin.id;
+    await steps.check?.(input, platform.platformOf(feature).as(by), start.acceptLosses);
+
+    const canMove = signer !== undefined && pinned === undefined && privateData === undefined;
+    const progress: Progress = {
+      ...BEGINNING,
+      kind: kind.name,
+      title: cut(kind.title(input)),
+      author: describePrincipal(by),
+      node: self,
+      canMove,
+      locks: [...kind.locks(input)],
+      parent: by.operation?.id ?? null,
+      byNode: by.key === undefined && by.kind !== 'agent' ? by.node : null,
+      reportsItself: kind.reportsItself === true,
+      startedAt: platform.clock.wall(),
+      checkpoint: canMove && checkpoint !== undefined ? JSON.stringify(checkpoint) : null,
+    };
+    const own = { intent, by, index: platform.node.credentials.commitIndex(), privateData, checkpoint };
+    this.#runner.starting.add(id);
+    try {
+      await this.#oneStart.run(async () => {
+        for (;;) {
+          const unchanged = kind.isLocal === true ? undefined : await records.sync();
+          this.#refuseRivals(id, progress);
+          if (await records.create(id, own, progress, unchanged)) return;
+        }
+      });
+    } finally {
+      this.#runner.starting.delete(id);
+    }
+    this.#runner.reconcile();
+    for (const other of records.list()) if (isSuperseded(other, progress)) await this.cancel(other.id);
+    return id;
+  }
+
+  async resume(id: string): Promise<void> {
+    const { records, platform, mandates } = this.#parts;
+    for (;;) {
+      const unchanged = records.get(id)?.own?.local === undefined ? await records.sync() : undefined;
+      const operation = this.find(id);
+      const { progress } = operation;
+      if (progress.state === 'running') break;
+      if (progress.state !== 'stopped') throw new Fault(errors['RN-OPERATION-002'], `${progress.title} has ended`);
+      const canJudge = operation.intent?.signature !== undefined || progress.node === platform.members.self().aid;
+      if (canJudge) await mandates.of(operation);
+      this.#refuseRivals(id, progress);
+      const change = { state: 'running', error: null, startedAt: platform.clock.wall(), endedAt: null } as const;
+      if ((await records.update(operation, change, unchanged)) !== undefined) break;
+    }
+    this.#runner.reconcile();
+  }
+
+  /** Its finished steps stay. */
+  async cancel(id: string): Promise<void> {
+    const { records, platform } = this.#parts;
+    for (;;) {
+      if (records.get(id)?.own?.local === undefined) await records.sync();
+      const operation = this.find(id);
+      if (!isOpen(operation.progress)) break;
+      const change = { state: 'cancelled', isStuck: false, endedAt: platform.clock.wall() } as const;
+      if ((await records.update(operation, change)) !== undefined) break;
+    }
+    this.#runner.reconcile();
+    for (const child of records.list())
+      if (child.progress.parent === id && isOpen(child.progress)) await this.cancel(child.id);
+  }
+
+  find(id: string): Operation {
+    const operation = this.#parts.records.get(id);
+    if (operation !== undefined) return operation;
+    throw new Fault(errors['RN-OPERATION-002'], `no operation has the id ${id}`);
+  }
+
+  #refuseRivals(id: string, { locks, parent }: Progress): void {
+    const others = this.#parts.records
+      .list()
+      .filter((each) => ![id, parent].includes(each.id) && isOpen(each.progress));
+    const rival = others.find(({ progress }) => progress.state === 'running' && overlap(locks, progress.locks));
+    if (rival !== undefined)
+      throw new Fault(errors['RN-OPERATION-001'], `${rival.progress.title} is under way`, {
+        next: `Wait for it with \`robonet operations follow ${rival.id}\`, or end it with \`robonet operations cancel ${rival.id}\`.`,
+      });
+    if (others.length >= LIMITS.openMax)
+      throw new Fault(errors['RN-OPERATION-001'], `${LIMITS.openMax} operations are open, which is the limit`);
+  }
+}
+
+const BEGINNING = {
+  state: 'running',
+  activity: 'starting',
+  isStuck: false,
+  steps: 0,
+  endedAt: null,
+  request: null,
+  result: null,
+  error: null,
+} as const;
+
+function isRunningTwin({ progress, intent: running }: Operation, { kind, input, acceptLosses }: Intent): boolean {
+  const acceptsSame = running?.acceptLosses.join() === acceptLosses.join();
+  return progress.state === 'running' && running?.kind === kind && running.input === input && acceptsSame;
+}
+
+/** Resuming it would undo or repeat the newer one's work. */
+function isSuperseded({ progress }: Operation, newer: Progress): boolean {
+  return progress.state === 'stopped' && progress.kind === newer.kind && overlap(progress.locks, newer.locks);
+}

@@ -1,0 +1,46 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { NOTHING_CHANGED } from '#core/errors/fault-entry.ts';
+import { defineErrors } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-OPERATION-001': {
+    title: 'another operation is under way',
+    why: 'Two operations never work on the same app or node at once.',
+    ...NOTHING_CHANGED,
+    next: 'Wait for it, or end it. `robonet operations` lists them.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-OPERATION-002': {
+    title: 'no such operation',
+    why: 'The id is wrong, or the operation ended long ago.',
+    ...NOTHING_CHANGED,
+    next: '`robonet operations` lists them.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+  'RN-OPERATION-003': {
+    title: 'the operation has no valid authority',
+    why: "Its author's rights have ended, its record is not what was signed, or its node has lost that record.",
+    effect: 'Its finished steps stay in effect.',
+    next: 'End it with `robonet operations cancel`, and start it again.',
+    retry: 'never',
+    exit: EXIT.notPermitted,
+  },
+  'RN-OPERATION-004': {
+    title: 'the operation has not finished',
+    why: 'It has made no progress for a while, usually because a node is off.',
+    effect: 'It goes on once it can.',
+    next: 'See `robonet status`.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
+  'RN-OPERATION-005': {
+    title: 'the operation was cancelled',
+    why: 'Somebody ran `robonet operations cancel`, or started the same work anew.',
+    effect: 'Its finished steps stay in effect.',
+    next: 'Start it again if it is still needed.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});

@@ -1,0 +1,116 @@
+/** On whose authority an operation acts. Each node decides this for itself, from the signature or from its own private record. */
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { validate } from '../codec/validate.ts';
+import type { Call } from '../contract/operation.ts';
+import { OPERATION_PROOF, type Principal } from '../contract/principal.ts';
+import type { Feature, OperationSteps, Platform } from '../feature.ts';
+import { errors } from './errors.ts';
+import { type Intent, type Operation, type Records, requestOf } from './records.ts';
+import { follows } from './rules.ts';
+import { isSignatureOf } from './signature.ts';
+import type { Ticket } from './view.ts';
+
+export interface Declared {
+  readonly feature: Feature;
+  readonly steps: OperationSteps;
+}
+
+/** What an operation may do, and as whom. */
+export interface Mandate extends Declared {
+  readonly input: unknown;
+  readonly acceptLosses: readonly string[];
+  readonly principal: Principal;
+}
+
+const refusal = (text: string): Fault => new Fault(errors['RN-OPERATION-003'], text);
+
+export class Mandates {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  /** Intents whose signature was verified. The store returns the same object until the key changes. */
+  readonly #verified = new WeakSet<Intent>();
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+  }
+
+  async declared(kind: string): Promise<Declared> {
+    const { features, members } = this.#platform;
+    const feature = features.find(({ name }) => kind.startsWith(`${name}.`));
+    const steps = (await feature?.operationKinds?.())?.operations.find((each) => each.kind.name === kind);
+    if (feature !== undefined && steps !== undefined) return { feature, steps };
+    throw new Fault('RN-AGENT-008', `the agent on ${members.self().name} has no operation ${kind}`, {
+      next: 'Check the name, or upgrade with `robonet update --everywhere`.',
+    });
+  }
+
+  /** Throws unless an admin has signed exactly this, for this record of the store. */
+  signerOf(intent: Intent, ticket: Ticket): Principal {
+    const { signature } = intent;
+    if (signature === undefined) throw refusal('it is not signed, and this node has no record of it');
+    if (!this.#verified.has(intent) && !isSignatureOf(signature, ticket, requestOf(intent)))
+      throw refusal('its record is not what was signed');
+    this.#verified.add(intent);
+    const { node, members } = this.#platform;
+    const operator = node.credentials.operator(signature.key);
+    if (operator?.role !== 'admin') throw refusal('its author is no longer an admin');
+    return {
+      kind: 'operator',
+      name: operator.name,
+      node: members.self().aid,
+      role: 'admin',
+      key: signature.key,
+      proof: OPERATION_PROOF + ticket.id,
+      operation: { id: ticket.id },
+    };
+  }
+
+  /** Throws if the operation may not act now. */
+  async of({ id, intent: shared, created, own }: Operation): Promise<Mandate> {
+    if (shared === undefined) throw refusal('it has ended');
+    const isUnsigned = own !== undefined && own.intent.signature === undefined;
+    const intent = isUnsigned ? own.intent : shared;
+    const declared = await this.declared(intent.kind);
+    const { kind } = declared.steps;
+    const { input, acceptLosses } = requestOf(intent);
+    const mandate = { ...declared, input: validate(kind.input, input), acceptLosses };
+    if (!isUnsigned) {
+      const signer = this.signerOf(intent, this.#records.ticket(id, created));
+      // Other nodes accept the definitions that it writes as the admin's only with a session token.
+      const session = own?.by.key === signer.key ? own?.by.proof : undefined;
+      return { ...mandate, principal: { ...signer, operation: { id, session } } };
+    }
+    const { authority } = this.#platform;
+    const { by, index } = own;
+    const revocation = by.key === undefined ? undefined : authority.revocationOf({ ...by, key: by.key, index });
+    if (revocation !== undefined) throw refusal(revocation);
+    // The user of a socket may have changed the voters by this very operation.
+    const hasLostRole = kind.needsAdmin && by.role !== 'local' && by.key !== undefined && !authority.actsAsAdmin(by);
+    if (hasLostRole) throw refusal(`${by.name} is no longer an admin`);
+    if (by.operation === undefined) return { ...mandate, principal: by };
+    if ((await this.signed(by.operation.id)) === undefined)
+      throw refusal('the operation that started it no longer runs');
+    return { ...mandate, principal: { ...by, operation: { ...by.operation, isAdmitted: false } } };
+  }
+
+  /** Undefined unless the operation is running, and signed by an admin. */
+  async signed(id: string): Promise<Mandate | undefined> {
+    const operation = this.#records.get(id);
+    if (operation?.progress.state !== 'running') return undefined;
+    return this.of({ ...operation, own: undefined }).catch(ignoreFault);
+  }
+
+  /** The principal with which a call in an operation's name runs on this node. */
+  async admit(caller: Principal, call: Call, isApi: boolean): Promise<Principal> {
+    const { operation } = caller;
+    const id = operation?.id ?? '';
+    // A member's call can arrive before the start or the resumption does.
+    if (this.#records.get(id)?.progress.state !== 'running') await this.#records.sync();
+    const mandate = await this.signed(id);
+    if (mandate !== undefined && follows(mandate.steps.kind, mandate, call))
+      return { ...mandate.principal, node: caller.node, operation: { ...operation, id, isAdmitted: true } };
+    const member = this.#platform.authority.ofPeer(caller.node, undefined);
+    return isApi ? { ...member, role: 'viewer', via: `operation ${id}` } : member;
+  }
+}

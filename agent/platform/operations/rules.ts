@@ -1,0 +1,39 @@
+/** The runner's decisions that need no I/O. */
+import { isFault } from '#core/errors/fault.ts';
+import type { Call, OperationKind } from '../contract/operation.ts';
+
+/** A node did not answer, or there is no quorum. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
+  'RN-AGENT-001',
+  'RN-AGENT-002',
+  'RN-MESH-021',
+  'RN-MESH-023',
+  'RN-MESH-032',
+  'RN-MESH-035',
+  'RN-MESH-036',
+  'RN-MESH-037',
+  'RN-MESH-038',
+  'RN-STORE-005',
+  'RN-STORE-006',
+  'RN-STORE-009',
+]);
+
+export const isTransient = (error: unknown): boolean => isFault(error) && TRANSIENT_CODES.has(error.code);
+
+/** A lock that ends in `*` covers all that begin as it does. */
+export function overlap(ours: readonly string[], theirs: readonly string[]): boolean {
+  const covers = (wide: string, other: string): boolean =>
+    wide === other || (wide.endsWith('*') && other.startsWith(wide.slice(0, -1)));
+  return ours.some((one) => theirs.some((other) => covers(one, other) || covers(other, one)));
+}
+
+/** Whether the call follows from what the author signed. */
+export function follows<Input>(
+  kind: OperationKind<Input>,
+  signed: { readonly input: Input; readonly acceptLosses: readonly string[] },
+  call: Call,
+): boolean {
+  const { acceptLosses = [] } = call.input;
+  const acceptsNoMore = Array.isArray(acceptLosses) && acceptLosses.every((id) => signed.acceptLosses.includes(id));
+  return acceptsNoMore && kind.permits(signed.input, call);
+}

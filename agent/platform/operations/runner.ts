@@ -1,0 +1,122 @@
+/** Runs the operations that belong to this node, and takes over those of a node that has failed. */
+import { ignoreFault, isFault } from '#core/errors/fault.ts';
+import { validate } from '../codec/validate.ts';
+import { LONG_ROUNDS } from '../health/health.ts';
+import type { Members } from '../peers/members.ts';
+import { ignoreLostQuorum } from '../store/store.ts';
+import { systemClock } from '../time/clock.ts';
+import { Attempt, checkpointOf, type RunnerParts, requestView } from './attempt.ts';
+import { errors } from './errors.ts';
+import { EventLog } from './events.ts';
+import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import { type Operation, requestOf } from './records.ts';
+import { isOpen } from './view.ts';
+
+/** Whether the node has failed, stopped or left. */
+export function isAway(members: Members, aid: string): boolean {
+  const liveness = members.get(aid)?.liveness ?? 'left';
+  return liveness === 'left' || liveness === 'stopped' || members.hasFailed(aid);
+}
+
+export class Runner {
+  readonly #parts: RunnerParts;
+  readonly #attempts = new Map<string, Attempt>();
+  readonly #events = new Map<string, EventLog>();
+  /** Operations whose private record is written, and whose start is not in the store yet. */
+  readonly starting = new Set<string>();
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
+  }
+
+  eventsOf(id: string): EventLog | undefined {
+    return this.#events.get(id);
+  }
+
+  /** Starts and aborts attempts, from this node's copy of the records. It needs no quorum. */
+  reconcile(): void {
+    const { records, platform } = this.#parts;
+    const self = platform.members.self().aid;
+    const mine = records.list().filter(({ progress }) => progress.state === 'running' && progress.node === self);
+    for (const [id, attempt] of this.#attempts) if (!mine.some((each) => each.id === id)) attempt.abort();
+    for (const { id } of mine) if (!this.#attempts.has(id)) this.#begin(id);
+  }
+
+  async review(): Promise<void> {
+    const { records, platform } = this.#parts;
+    this.reconcile();
+    for (const attempt of this.#attempts.values()) await attempt.reportStall().catch(ignoreFault);
+    try {
+      for (const id of records.ownIds()) await this.#release(id);
+      const { voter, access } = platform.members.self();
+      if (voter) for (const operation of records.list()) await this.#takeOver(operation);
+      if (access?.rights.work === true) await records.prune();
+    } catch (error) {
+      ignoreLostQuorum(error);
+    }
+  }
+
+  #begin(id: string): void {
+    const events = this.#events.get(id) ?? new EventLog();
+    const attempt = new Attempt(this.#parts, id, events);
+    this.#events.set(id, events);
+    this.#attempts.set(id, attempt);
+    const run = (): Promise<void> =>
+      attempt.run().catch((error: unknown) => {
+        if (!isFault(error, errors['RN-OPERATION-005'].code)) ignoreLostQuorum(error);
+      });
+    void this.#parts.platform.health
+      .loop('running an operation', LONG_ROUNDS)
+      .run(run)
+      .then(() => {
+        this.#attempts.delete(id);
+        systemClock.after(LIMITS.eventsMs, () => this.#attempts.has(id) || this.#events.delete(id)).unref();
+      });
+  }
+
+  /** Several voters may try at once. The store lets one succeed. */
+  async #takeOver(operation: Operation): Promise<void> {
+    const { records, platform, mandates } = this.#parts;
+    const { members } = platform;
+    const { state, node, canMove } = operation.progress;
+    if (state !== 'running' || !canMove || !isAway(members, node)) return;
+    const self = members.self().aid;
+    const mandate = await mandates.signed(operation.id);
+    if (mandate === undefined || operation.intent === undefined) return;
+    const { kind } = mandate.steps;
+    if ((kind.runsOn?.(mandate.input) ?? self) !== self || kind.avoids?.(mandate.input) === self) return;
+    const { intent, id } = operation;
+    const by = { ...mandate.principal, proof: undefined };
+    records.keep(id, operation.own ?? { intent, by, index: platform.node.credentials.commitIndex() });
+    await records.update(operation, { node: self });
+  }
+
+  /** Cleans up after a cancellation, and deletes the private record of an operation that has ended. */
+  async #release(id: string): Promise<void> {
+    const { records } = this.#parts;
+    const isBusy = (): boolean => this.starting.has(id) || this.#attempts.has(id);
+    if (records.get(id) === undefined && !isBusy()) await records.sync();
+    const operation = records.get(id);
+    if (isBusy() || (operation !== undefined && isOpen(operation.progress))) return;
+    const own = operation?.own;
+    if (own?.isReleased === true) return;
+    try {
+      if (operation?.progress.state === 'cancelled') await this.#cleanUp(operation);
+    } finally {
+      const local = records.get(id)?.own;
+      records.keep(id, local?.local === undefined ? undefined : { ...local, checkpoint: undefined, isReleased: true });
+    }
+  }
+
+  async #cleanUp(operation: Operation): Promise<void> {
+    const { platform, mandates } = this.#parts;
+    const { own, progress } = operation;
+    const request = progress.request === null ? undefined : requestView(platform, progress.request.id);
+    const isOwnRequest = request?.by.aid === platform.members.self().aid;
+    if (isOwnRequest) await platform.node.approvals.cancel(request.id).catch(ignoreFault);
+    if (own === undefined || progress.node !== platform.members.self().aid) return;
+    const declared = await mandates.declared(own.intent.kind);
+    const input = validate(declared.steps.kind.input, requestOf(own.intent).input);
+    await declared.steps.onCancel?.(input, platform.platformOf(declared.feature), checkpointOf(operation, declared));
+  }
+}

@@ -1,0 +1,77 @@
+/** The bad day of a long operation: its client is killed after the signature, and its node loses power after each step. */
+import assert from 'node:assert/strict';
+import { Attempt } from '#agent/platform/operations/attempt.ts';
+import { Control } from '#agent/platform/operations/control.ts';
+import type { SimMachine } from './machine.ts';
+import { currentProcess } from './os/processes.ts';
+import { sleep } from './os/time.ts';
+import type { World } from './world.ts';
+
+const REBOOT_MS = 3_000;
+/** Long enough for another node to take over. */
+const OUTAGE_MS = 45_000;
+
+interface Options {
+  /** The node at which the command is typed. */
+  readonly on?: SimMachine;
+  /** Leaves each node off until another has taken over. It needs three voters. */
+  readonly failsOver?: boolean;
+  readonly withinMs?: number;
+}
+
+/**
+ * Returns the operation as it has ended or stopped, and the steps after which the power was cut. The cut comes before the
+ * step is recorded, so each of them is repeated unless the next observation shows its effect.
+ */
+export async function interrupted(world: World, line: string, { on, failsOver, withinMs = 900_000 }: Options = {}) {
+  const { perform } = Attempt.prototype;
+  const { start } = Control.prototype;
+  const cuts: string[] = [];
+  const killing = new AbortController();
+  let id: string | undefined;
+  let outages = 0;
+
+  Control.prototype.start = async function (...all) {
+    const started = await start.apply(this, all);
+    id ??= started;
+    void world.main.run(() => sleep(0).then(() => killing.abort()));
+    return started;
+  };
+  Attempt.prototype.perform = function (text, step) {
+    const machine = currentProcess().host as SimMachine;
+    return perform.call(this, text, async () => {
+      await step();
+      if (cuts.includes(text)) return;
+      cuts.push(text);
+      outages += 1;
+      void world.main.run(async () => {
+        await sleep(0);
+        world.history.note(`${machine.name} loses power after "${text}"`);
+        const end = world.faults.begin([machine]);
+        machine.powerCut();
+        await sleep(failsOver ? OUTAGE_MS : REBOOT_MS);
+        machine.powerOn();
+        await world.until(() => machine.isGone || machine.agent !== undefined);
+        end();
+        outages -= 1;
+      });
+      await new Promise(() => undefined);
+    });
+  };
+
+  const find = async () => {
+    const lists = await Promise.all(world.members.map((machine) => machine.api('operations.list').catch(() => [])));
+    const views = lists.flatMap((list) => list ?? []).filter((each) => each.id === id);
+    return views.toSorted((a, b) => b.revision - a.revision)[0];
+  };
+  try {
+    const { code, err } = await world.robonet(line, on, killing.signal);
+    assert(id !== undefined, `robonet ${line} started no operation: exit ${code}: ${err}`);
+    const hasEnded = async () => outages === 0 && ((await find())?.state ?? 'running') !== 'running';
+    assert(await world.until(hasEnded, withinMs, 1_000), `it has not ended: ${JSON.stringify(await find())}`);
+    return { operation: await find(), cuts };
+  } finally {
+    Attempt.prototype.perform = perform;
+    Control.prototype.start = start;
+  }
+}
