@@ -1,0 +1,55 @@
+/** An admin revokes a lost key, and keeps what it had set up. */
+import assert from 'node:assert/strict';
+import { renameSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { interrupted } from '../interruption.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const KEY = `${SHARED_FOLDER}/.config/robonet/operator.key`;
+const ALERTS = `${SHARED_FOLDER}/alerts.yaml`;
+
+/** The first key becomes the lost one. Returns its name. */
+async function changeKey(world: World): Promise<string> {
+  const [{ name }] = JSON.parse(await world.must('operator list --json')).operators;
+  renameSync(KEY, `${KEY}.lost`);
+  const { key } = JSON.parse(await world.must('operator key --json'));
+  renameSync(KEY, `${KEY}.new`);
+  renameSync(`${KEY}.lost`, KEY);
+  await world.must(`operator add spare ${key}`);
+  renameSync(`${KEY}.new`, KEY);
+  return name;
+}
+
+async function revoke(world: World, nodes: number, failsOver = false): Promise<void> {
+  await Owner.setUp(world, nodes, 1);
+  const [app] = world.apps;
+  if (nodes === 2) await world.must('voters add b');
+  await world.must('backup run /srv/backup --on a --every 1d --system-disk');
+  writeFileSync(`${SHARED_FOLDER}/token`, 'quince');
+  await world.must(`secret set hook --on a --file ${SHARED_FOLDER}/token`);
+  createServer((_, response) => response.end()).listen(8080);
+  writeFileSync(ALERTS, 'receivers:\n  - {webhook: "http://10.77.0.10:8080/", secret: hook}\n');
+  await world.must(`alerts apply ${ALERTS}`);
+  const lost = await changeKey(world);
+
+  const { operation, cuts } = await interrupted(world, `operator revoke ${lost} --keep`, { failsOver });
+
+  assert.deepEqual([operation.state, operation.error, operation.result], ['done', null, []]);
+  assert.equal(cuts[0], `shutting ${lost} out`);
+  assert.equal(cuts.length, 4, cuts.join());
+  assert.doesNotMatch(await world.must('operator list'), new RegExp(`^${lost} `, 'm'));
+  assert(await world.until(() => world.serves(app)));
+  await sleep(30_000);
+  const { problems } = JSON.parse((await world.robonet('status --json')).out);
+  assert.doesNotMatch(JSON.stringify(problems), /OPERATION_|no longer an operator|--adopt/);
+}
+
+export const scenarios: Record<string, Scenario> = {
+  'a revocation finishes unattended on one node': (world) => revoke(world, 1),
+  'a revocation finishes unattended on two nodes (long)': (world) => revoke(world, 2),
+  'a revocation finishes unattended on three nodes (long)': (world) => revoke(world, 3),
+  'a revocation moves to another node after each step': (world) => revoke(world, 3, true),
+};
