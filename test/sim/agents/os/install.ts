@@ -42,6 +42,8 @@ export function installOperatingSystem(): void {
   refuse(net.Socket.prototype, 'connect');
   refuse(dns, 'lookup');
   refuse(dns.promises, 'lookup');
+  const { lookup } = dns.promises;
+  dns.promises.lookup = async (host) => (net.isIPv4(host) ? [{ address: host, family: 4 }] : lookup(host));
   Object.assign(os, {
     networkInterfaces,
     hostname: () => currentProcess().host.name,
