@@ -16,10 +16,14 @@ const COMMAND_MS_MAX = 600_000;
 
 export class LoopbackMesh {
   readonly #folder: string;
+  readonly #program: string;
+  readonly #firstPort: number;
   readonly #agents: ChildProcess[] = [];
   readonly #commands: ChildProcess[] = [];
 
-  constructor(folder: string) {
+  constructor(folder: string, program = robonetProgram(), firstPort = FIRST_PORT) {
+    this.#program = program;
+    this.#firstPort = firstPort;
     this.#folder = folder;
   }
 
@@ -36,7 +40,7 @@ export class LoopbackMesh {
       const { token } = JSON.parse(await this.robonet(0, ['invite', '--json'])) as { readonly token: string };
       await this.robonet(
         node,
-        ['join', '--token-file', '-', '--wait', '30', '--peer', `127.0.0.1:${String(FIRST_PORT)}`],
+        ['join', '--token-file', '-', '--wait', '30', '--peer', `127.0.0.1:${String(this.#firstPort)}`],
         token,
       );
       await waitFor('the member is verified', WAIT, () =>
@@ -68,8 +72,8 @@ export class LoopbackMesh {
       '--run-dir',
       join(this.#folder, name),
     ];
-    const words = ['agent', ...folders, '--name', name, '--port', String(FIRST_PORT + node)];
-    this.#agents[node] = spawn(robonetProgram(), words, {
+    const words = ['agent', ...folders, '--name', name, '--port', String(this.#firstPort + node)];
+    this.#agents[node] = spawn(this.#program, words, {
       stdio: 'ignore',
       env: { ...process.env, ...MALLOC_ENVIRONMENT },
     });
@@ -82,7 +86,7 @@ export class LoopbackMesh {
 
   /** Starts a command that keeps running. Returns a function that kills it. */
   startCommand(node: number, words: readonly string[]): () => void {
-    const child = spawn(robonetProgram(), ['--socket', this.client(node).path, ...words], {
+    const child = spawn(this.#program, ['--socket', this.client(node).path, ...words], {
       detached: true,
       stdio: 'ignore',
     });
@@ -92,7 +96,7 @@ export class LoopbackMesh {
 
   async robonet(node: number, words: readonly string[], stdin = ''): Promise<string> {
     return (
-      await runChecked([robonetProgram(), '--socket', this.client(node).path, ...words], {
+      await runChecked([this.#program, '--socket', this.client(node).path, ...words], {
         stdin,
         timeoutMs: COMMAND_MS_MAX,
       })

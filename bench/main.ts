@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { SuiteOptions } from './suite.ts';
 import { suites } from './suites.ts';
@@ -25,6 +26,7 @@ const { values, positionals } = parseArgs({
     megabytes: { type: 'string' },
     parts: { type: 'string' },
     minutes: { type: 'string' },
+    beside: { type: 'string' },
   },
 });
 const unknown = positionals.filter((name) => !SUITES.some((suite) => suite === name));
@@ -59,6 +61,7 @@ const options: SuiteOptions = {
   moves: values.moves === undefined ? undefined : Number(values.moves),
   megabytes: values.megabytes === undefined ? undefined : Number(values.megabytes),
   parts: values.parts?.split(','),
+  beside: values.beside === undefined ? undefined : resolve(values.beside),
   say,
 };
 

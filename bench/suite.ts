@@ -17,6 +17,8 @@ export interface SuiteOptions {
   readonly moves: number | undefined;
   readonly megabytes: number | undefined;
   readonly parts: readonly string[] | undefined;
+  /** A built checkout of another version, which takes the place of the peers. */
+  readonly beside: string | undefined;
   /** Reports progress. */
   readonly say: (line: string) => void;
 }

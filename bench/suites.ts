@@ -24,8 +24,8 @@ import { runUseCases, useCaseTable } from './use-cases.ts';
 
 export const suites: Readonly<Record<string, Suite>> = {
   'use-cases': ({ files }) => tabulate(runUseCases(files), useCaseTable),
-  wire: async ({ brief, rounds, say }) =>
-    tabulate(await runWire({ isBrief: brief, rounds, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
+  wire: async ({ brief, rounds, beside, say }) =>
+    tabulate(await runWire({ isBrief: brief, rounds, beside, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
   colonize: async ({ hosts, say }) => tabulate(await runColonize({ hostCounts: hosts, say }), colonizeTable),
   footprint: async ({ idleSeconds = 60, say }) =>
     tabulate(

@@ -7,7 +7,7 @@ import type { FootprintRow } from './footprint/run.ts';
 import type { Spread } from './membership/cluster.ts';
 import type { MembershipRow } from './membership/run.ts';
 import type { StorageRow } from './storage/run.ts';
-import type { WireRow } from './wire/run.ts';
+import { OTHER_BUILD, type WireRow } from './wire/run.ts';
 import type { DispatchRow } from './work/dispatch.ts';
 import type { ScatterRow } from './work/scatter.ts';
 import type { WorkRow } from './work/run.ts';
@@ -45,6 +45,7 @@ export function wireTable(rows: readonly WireRow[]): string {
     .map((row) => {
       const http = peer(row, 'HTTP');
       const nats = peer(row, 'NATS');
+      const other = peer(row, OTHER_BUILD);
       return [
         String(row.bytes),
         String(row.inFlight),
@@ -57,6 +58,7 @@ export function wireTable(rows: readonly WireRow[]): string {
         ratio(http && http.cpuUsPerCall / row.cpuUsPerCall),
         ratio(nats && row.perSecond / nats.perSecond),
         ratio(nats && nats.cpuUsPerCall / row.cpuUsPerCall),
+        other === undefined ? '' : (row.perSecond / other.perSecond).toFixed(2),
       ];
     });
   return text(
@@ -73,6 +75,7 @@ export function wireTable(rows: readonly WireRow[]): string {
         '× HTTP CPU',
         '× NATS rate',
         '× NATS CPU',
+        '× other build',
       ].map((heading) => ({ heading, align: RIGHT }) as const),
     ],
     cells,

@@ -1,4 +1,4 @@
-/** `inside.ts writes|failover ROUNDS`, in a network namespace. Both systems keep their state in dist/, which is on the disk. */
+/** `inside.ts writes|failover ROUNDS [CHECKOUT]`, in a network namespace. Both systems keep their state in dist/, which is on the disk. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,8 +16,9 @@ const MEASURE_MS = 2_000;
 const IDLE_MS = 5_000;
 /** For a leader that was frozen to become a follower. */
 const THAW_MS = 2_000;
+const OTHER_FIRST_PORT = 7_600;
 
-const [part, rounds = '1'] = process.argv.slice(2);
+const [part, rounds = '1', beside] = process.argv.slice(2);
 process.stdout.write(`${JSON.stringify(await (part === 'writes' ? withBoth(writes) : failovers()))}\n`);
 
 async function withBoth<Result>(measure: (systems: ReadonlyMap<System, Deciders>) => Promise<Result>): Promise<Result> {
@@ -25,7 +26,12 @@ async function withBoth<Result>(measure: (systems: ReadonlyMap<System, Deciders>
   const systems = new Map<System, Deciders>();
   try {
     systems.set('robonet', await startRobonet(mkdtempSync(`${folder}/robonet-`)));
-    systems.set('etcd', await startEtcd(mkdtempSync(`${folder}/etcd-`), TIMING_PROFILES.adaptive.electionMsMin));
+    if (beside === undefined)
+      systems.set('etcd', await startEtcd(mkdtempSync(`${folder}/etcd-`), TIMING_PROFILES.adaptive.electionMsMin));
+    else {
+      const program = `${beside}/dist/robonet-linux-${process.arch}`;
+      systems.set('other build', await startRobonet(mkdtempSync(`${folder}/robonet-`), program, OTHER_FIRST_PORT));
+    }
     return await measure(systems);
   } finally {
     await Promise.all([...systems.values()].map((voters) => voters.stop()));

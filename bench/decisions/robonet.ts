@@ -9,8 +9,8 @@ const VALUE = 'x'.repeat(VALUE_BYTES);
 const REPEAT_MS = 20;
 
 /** @param folder for their state, on the disk that is measured */
-export async function startRobonet(folder: string): Promise<Deciders> {
-  const mesh = new LoopbackMesh(folder);
+export async function startRobonet(folder: string, program?: string, firstPort?: number): Promise<Deciders> {
+  const mesh = new LoopbackMesh(folder, program, firstPort);
   // The agent closes a connection that is idle for five seconds.
   const agent = new Agent({ keepAlive: true, timeout: 4_000 });
   await mesh.start();

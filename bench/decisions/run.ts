@@ -4,7 +4,7 @@ import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import { measureFloor } from './floor.ts';
 
-export type System = 'etcd' | 'robonet';
+export type System = 'etcd' | 'other build' | 'robonet';
 
 export interface WriteSample {
   readonly system: System;
@@ -23,16 +23,17 @@ export interface FailoverSample {
   readonly idleCpuPercent: number;
 }
 
-export async function runWrites({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
+export async function runWrites({ brief, rounds, beside }: SuiteOptions): Promise<SuiteResult> {
   const samples = (await measuredInLab(
     'bench/decisions/inside.ts',
     'writes',
     String(brief ? 1 : rounds),
+    ...(beside === undefined ? [] : [beside]),
   )) as readonly WriteSample[];
   const lines = Array.from(
     Map.groupBy(samples, ({ inFlight }) => inFlight),
     ([inFlight, group]) => {
-      const ratio = medianOf(group, 'robonet', 'perSecond') / medianOf(group, 'etcd', 'perSecond');
+      const ratio = medianOf(group, 'robonet', 'perSecond') / medianOf(group, peerIn(group), 'perSecond');
       return `Writes a second, ${String(inFlight)} in flight: ${both(group, 'perSecond')}, ratio ${ratio.toFixed(2)}; CPU µs each: ${both(group, 'cpuUsEach')}`;
     },
   );
@@ -56,10 +57,14 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
 
 type Samples<Field extends string> = readonly (Readonly<Record<Field, number>> & { readonly system: System })[];
 
+function peerIn(samples: readonly { readonly system: System }[]): System {
+  return samples.find(({ system }) => system !== 'robonet')?.system ?? 'etcd';
+}
+
 function medianOf<Field extends string>(samples: Samples<NoInfer<Field>>, system: System, field: Field): number {
   return median(samples.filter((sample) => sample.system === system).map((sample): number => sample[field]));
 }
 
 function both<Field extends string>(samples: Samples<NoInfer<Field>>, field: Field, digits = 0): string {
-  return `roboNet ${medianOf(samples, 'robonet', field).toFixed(digits)}, etcd ${medianOf(samples, 'etcd', field).toFixed(digits)}`;
+  return `roboNet ${medianOf(samples, 'robonet', field).toFixed(digits)}, ${peerIn(samples)} ${medianOf(samples, peerIn(samples), field).toFixed(digits)}`;
 }

@@ -4,10 +4,12 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { median } from '../statistics.ts';
 import type { Measure, Phase } from './process.ts';
 import type { WireSystem } from './system.ts';
 import { systems } from './systems.ts';
+import { robonet } from './systems/robonet.ts';
 
 export interface WireRow {
   readonly system: string;
@@ -23,11 +25,17 @@ export interface WireRow {
 export interface WireOptions {
   /** Only roboNet and HTTP/JSON, with 256 bytes. */
   readonly isBrief: boolean;
+  /** A checkout whose roboNet takes the place of the peers. */
+  readonly beside?: string | undefined;
   readonly rounds: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
   readonly say: (line: string) => void;
 }
+
+type Contestant = WireSystem & { readonly label?: string; readonly script?: string };
+
+export const OTHER_BUILD = 'other build';
 
 /** Payload sizes of the issue at 64 in flight, and 256 B alone in flight. */
 const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
@@ -42,7 +50,7 @@ const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
 export async function runWire(options: WireOptions): Promise<readonly WireRow[]> {
   const samples = new Map<string, (Phase & { totalCpuUs: number })[]>();
   for (let round = 0; round < options.rounds; round += 1) {
-    for (const system of systems.filter(({ name }) => !options.isBrief || /^(HTTP|roboNet)/.test(name))) {
+    for (const system of contestantsOf(options)) {
       const server = start('server', system, '');
       const { address } = await answer<{ address: unknown }>(server);
       const client = start('client', system, JSON.stringify(address));
@@ -57,10 +65,10 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
         const serverUs = (await serverCpu(server)) - cpuStart;
         if (serverUs <= 0 || cpuStart < cpuBefore)
           throw new Error(`${system.name}: the server's CPU clock did not move`);
-        const key = JSON.stringify([system.name, wanted.bytes, wanted.inFlight]);
+        const key = JSON.stringify([system.label ?? system.name, wanted.bytes, wanted.inFlight]);
         samples.set(key, [...(samples.get(key) ?? []), { ...phase, totalCpuUs: phase.cpuUs + serverUs }]);
       }
-      options.say(`round ${String(round + 1)}/${String(options.rounds)}: ${system.name}`);
+      options.say(`round ${String(round + 1)}/${String(options.rounds)}: ${system.label ?? system.name}`);
       await stop(client);
       await stop(server);
     }
@@ -80,9 +88,18 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
   });
 }
 
-function start(role: string, { name, engineFlags = [], environment }: WireSystem, address: string): ChildProcess {
+function contestantsOf({ isBrief, beside }: WireOptions): readonly Contestant[] {
+  if (beside === undefined) return systems.filter(({ name }) => !isBrief || /^(HTTP|roboNet)/.test(name));
+  return [robonet, { ...robonet, label: OTHER_BUILD, script: join(beside, 'bench/wire/process.ts') }];
+}
+
+function start(
+  role: string,
+  { name, engineFlags = [], environment, script }: Contestant,
+  address: string,
+): ChildProcess {
   const execArgv = [...process.execArgv, ...engineFlags];
-  return fork(new URL('process.ts', import.meta.url), [role, name, address], {
+  return fork(script ?? new URL('process.ts', import.meta.url), [role, name, address], {
     execArgv,
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
