@@ -114,7 +114,7 @@ const ROUTES = {
     ['volumes.restore', { volume, at: 0 }, 'refused'],
     ['volumes.move', { volume, to: 'b' }, 'refused'],
     ['volumes.dismiss', { volume }, 'refused'],
-    ['volumes.recover', { on: 'a', service: name }, /only an admin/],
+    ['volumes.recover', { on: 'a', service: name }, 'refused'],
     ['volumes.take-over-from', { node: 'a' }, /not known to be offline/],
     ['volumes.set-retention', { volume: name, daily: 1 }, 'waits'],
     ['volumes.set-limit', { volume, bytes: 2 ** 20 }, 'waits'],

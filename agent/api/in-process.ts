@@ -4,7 +4,7 @@ import type { ApiCaller, ApiRouter, CallOptions } from '#agent/platform/contract
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { checkCallInDryRun, outsideDryRun } from '#agent/platform/policy/dry-run.ts';
+import { checkCallInDryRun, outsideDryRun } from '#agent/platform/control/dry-run.ts';
 import { principalFor } from '#agent/platform/policy/roles.ts';
 
 export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {

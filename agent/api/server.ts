@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import type { Authority } from '#agent/platform/authority/authority.ts';
 import type { ApiRouter } from '#agent/platform/contract/contract.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
-import { isDryRun } from '#agent/platform/policy/dry-run.ts';
+import { isDryRun } from '#agent/platform/control/dry-run.ts';
 import { authorize } from '#agent/platform/policy/roles.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

@@ -84,6 +84,6 @@ export const noSuitableNode = [
 
 /** For a command that removes a node or its data. */
 export const onlyCopyOptions: readonly OptionSpec[] = [
-  { flags: '-y, --yes', text: 'do not ask if the node has data that may exist nowhere else' },
-  { flags: '--if-copied', text: 'fail if the node has such data' },
+  { flags: '-y, --yes', text: 'accept the loss of data that may exist nowhere else' },
+  { flags: '--if-copied', text: 'fail if the node has such data, also in a dry run' },
 ];

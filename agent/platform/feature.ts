@@ -109,8 +109,8 @@ export interface Feature {
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
   /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
-  /** Whether an admin has approved that this node regularly exports the mesh's data, which is then no anomaly. */
-  readonly approvesExports?: (platform: Platform, node: string) => boolean;
+  /** Whether the node runs an approved backup schedule, for which it exports and restores the data of protected apps. */
+  readonly runsBackups?: (platform: Platform, node: string) => Promise<boolean>;
   /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
   readonly dataMover?: (platform: Platform) => Promise<DataMover>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */

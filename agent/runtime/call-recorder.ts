@@ -4,7 +4,7 @@ import type { Clock } from '#agent/platform/time/clock.ts';
 import { printable } from '#core/terminal/table.ts';
 import { HOUR, type Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import { isDryRun } from '#agent/platform/policy/dry-run.ts';
+import { isDryRun } from '#agent/platform/control/dry-run.ts';
 import type { RevealRule } from '#agent/platform/contract/effects.ts';
 
 const FIELD_CHARACTERS_MAX = 200;

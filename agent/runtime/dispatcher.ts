@@ -4,11 +4,11 @@ import type { ApiMethodSpec, RpcMethodSpec, StreamSpec } from '#agent/platform/c
 import type { PolicyContext } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { AnyService } from '#agent/platform/feature.ts';
-import { inDryRun, isDryRun, streamInDryRun } from '#agent/platform/policy/dry-run.ts';
+import { inDryRun, isDryRun, streamInDryRun } from '#agent/platform/control/dry-run.ts';
 import { acceptsEveryLoss, lossRefusal } from '#agent/platform/policy/losses.ts';
 import type { Policy } from '#agent/platform/policy/policy.ts';
 import { authorize, isDeclared } from '#agent/platform/policy/roles.ts';
-import { touchesOf } from '#agent/platform/policy/touches.ts';
+import { touchOf } from '#agent/platform/policy/touches.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Loss } from '#core/errors/loss.ts';
@@ -28,6 +28,8 @@ interface Parts {
   readonly policy: Policy;
   readonly calls: CallRecorder;
   readonly activity: Activity;
+  /** This node's identity. */
+  readonly self: () => string;
 }
 
 export class Dispatcher {
@@ -100,10 +102,10 @@ export class Dispatcher {
     if (rule === 'unprotected') return;
     const isForManagers = method.section !== 'api' && method.spec.forManagers === true;
     const principal = isForManagers ? policy.withManagerRights(callerOf(context)) : callerOf(context);
-    if (rule !== 'computed') return policy.check(principal, touchesOf(rule, input));
+    if (rule !== 'computed') return policy.check(principal, [touchOf(rule, input, this.#parts.self())]);
     const compute = service.touches?.[method.name];
     assert(compute !== undefined, 'a service computes the touches that its contract leaves to it');
-    policy.check(principal, await compute(input as never, context));
+    policy.check(principal, await compute(input as never, { principal, signal: context.signal, from: context.from }));
   }
 }
 

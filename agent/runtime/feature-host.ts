@@ -40,11 +40,12 @@ import { START_SLOW_MS, StartFailures, withinStartLimit } from './start-failures
 import { type Stop, stopAll } from './stop-all.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { PolicyContext } from '#agent/platform/contract/effects.ts';
-import { outsideDryRun } from '#agent/platform/policy/dry-run.ts';
+import { outsideDryRun } from '#agent/platform/control/dry-run.ts';
 import { Policy } from '#agent/platform/policy/policy.ts';
 import { principalFor } from '#agent/platform/policy/roles.ts';
 import type { Loss } from '#core/errors/loss.ts';
 import { type CallContext, Dispatcher, type Method } from './dispatcher.ts';
+import { isPairedManager, isProtected, isReserved } from '#agent/platform/definitions/protected-services.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#route('api', method);
@@ -95,9 +96,20 @@ export class FeatureHost {
     );
     this.authority = new Authority(node, this.#members, environment.clock);
     const store = new FeatureStore(this.#quotas.for('policy'), '', environment.log);
-    this.#policy = new Policy(store, this.authority, this.#members);
+    this.#policy = new Policy({
+      actsAsAdmin: (principal) => this.authority.actsAsAdmin(principal),
+      isPairedManager: (principal) => isPairedManager({ store }, principal),
+      isProtected: (app) => isProtected({ store }, app),
+      isReserved: (app) => isReserved({ store }, app),
+      findNode: (reference) => this.#members.find(reference),
+    });
     const calls = new CallRecorder(node, environment.clock);
-    this.#dispatcher = new Dispatcher({ policy: this.#policy, calls, activity: this.#activity });
+    this.#dispatcher = new Dispatcher({
+      policy: this.#policy,
+      calls,
+      activity: this.#activity,
+      self: () => this.#members.self().aid,
+    });
     this.#announcer = new Announcer(node, liveSettings);
     this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) =>
       this.#announcer.set('platform', { failed }),

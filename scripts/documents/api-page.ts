@@ -24,12 +24,14 @@ export async function apiPage(): Promise<string> {
     const { api, rpc, streams: channels, topics, operations } = await contractOf(feature);
     if (api === undefined && rpc === undefined) continue;
     const methods = Object.entries(api ?? {}).map(
-      ([name, { summary, streams, upload, input, role, risk, safeguard = '' }]) => [
+      ([name, { summary, streams, upload, input, role, risk, safeguard = '', reveals, loses }]) => [
         `\`${name}\``,
         [
           summary,
           ...(upload ? ['Takes an upload.'] : []),
           ...(streams === undefined ? [] : [`Streams ${streams}.`]),
+          ...(reveals === undefined ? [] : ['Its secret is recorded as revealed.']),
+          ...(loses === undefined ? [] : [`It can [lose](security.md#losses) ${loses.what}.`]),
         ].join(' '),
         fieldsOf(input),
         role,

@@ -11,7 +11,7 @@ import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { OperationContext, OperationSpec, Route } from '../contract/contract.ts';
 import { validate } from '../codec/validate.ts';
-import { refuseInDryRun } from '../policy/dry-run.ts';
+import { refuseInDryRun } from '../control/dry-run.ts';
 
 const POLL_MS = 100;
 

@@ -16,7 +16,7 @@ import { pack, unpack } from '../codec/payload.ts';
 import { ANY_VALUE, type Codec, listCodec } from '../codec/plain-payload.ts';
 import type { Principal } from '../contract/principal.ts';
 import { codecOf, validate } from '../codec/validate.ts';
-import { checkCallInDryRun, isInDryRun, outsideDryRun } from '../policy/dry-run.ts';
+import { checkCallInDryRun, isInDryRun, outsideDryRun } from '../control/dry-run.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];

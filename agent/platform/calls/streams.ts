@@ -21,7 +21,7 @@ import type { Members } from '../peers/members.ts';
 import { pack, unpack } from '../codec/payload.ts';
 import type { Principal } from '../contract/principal.ts';
 import { validate } from '../codec/validate.ts';
-import { checkCallInDryRun, outsideDryRun } from '../policy/dry-run.ts';
+import { checkCallInDryRun, outsideDryRun } from '../control/dry-run.ts';
 
 /** The field of a stream's input that carries the principal's proof. Older agents ignore it. */
 const PROOF = '$proof';

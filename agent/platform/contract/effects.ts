@@ -5,7 +5,15 @@ import type { Principal } from './principal.ts';
 /** What a call reaches that its role or access alone does not allow. Each `action` completes "only an admin may". */
 export type Touch =
   /** An app's data or containers. They need an admin if the app is protected, and are closed to managers if it is reserved. */
-  | { readonly kind: 'app'; readonly name: string; readonly action: string; readonly isProtected?: boolean }
+  | {
+      readonly kind: 'app';
+      readonly name: string;
+      readonly action: string;
+      /** The feature knows that it is protected, although it may lack the mark. */
+      readonly isProtected?: boolean;
+      /** For a caller who is no admin, the method requests an approval instead. */
+      readonly orApproval?: true | undefined;
+    }
   /** The state of one node, which its own users may change. */
   | { readonly kind: 'node'; readonly node: string; readonly action: string }
   | {
@@ -14,6 +22,8 @@ export type Touch =
       /** Why this call needs an admin, if others of the method do not. */
       readonly reason?: string;
       readonly excludesManagers?: boolean;
+      /** In place of the advice to use an admin's key. */
+      readonly next?: string | undefined;
     };
 
 export type TouchRule =
@@ -22,9 +32,11 @@ export type TouchRule =
   /** The service's `touches` lists them for each call. */
   | 'computed'
   /** The app that this field of the input names. */
-  | { readonly app: string; readonly action: string }
-  /** The node that this field of the input names, or without it the node that is called. */
+  | { readonly app: string; readonly action: string; readonly orApproval?: true }
+  /** The node that this field of the input names, or else the node that is called. */
   | { readonly node: string; readonly action: string }
+  /** The node that is called. */
+  | { readonly ownNode: string }
   /** Every call needs an admin. */
   | { readonly admin: string };
 
@@ -69,5 +81,5 @@ export interface PolicyContext {
   readonly principal: Principal;
   readonly signal: AbortSignal;
   /** The calling node, if the call is from a member. */
-  readonly from?: string;
+  readonly from?: string | undefined;
 }

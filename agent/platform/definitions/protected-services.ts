@@ -47,11 +47,6 @@ export function isReserved({ store }: WithStore, service: string): boolean {
   return store.raw.local.get(`ui/approved/reserved/${service.replace(/@.*/, '')}`) !== undefined;
 }
 
-export function checkReservation(platform: WithStore, service: string, by: Principal): void {
-  if (by.isManager === true && isReserved(platform, service))
-    throw new Fault('RN-MESH-131', `an admin has reserved ${service}`, { next: 'Ask an admin to do this.' });
-}
-
 /** For a request from another node, which does not carry `isManager`. */
 export function isPairedManager(platform: WithStore, { key, role, via }: Principal): boolean {
   return role === 'user' && via === undefined && deviceOf(platform, key)?.role === 'manager';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { refusalOf, touchesOf } from './touches.ts';
+import { refusalOf, touchOf } from './touches.ts';
 
 const facts = {
   actsAsAdmin: ({ name, isManager }) => name === 'ada' || isManager === true,
@@ -21,6 +21,7 @@ test.each([
   [{ kind: 'app', name: 'vault' }, 'agent admin manager'],
   [{ kind: 'app', name: 'wiki', isProtected: true }, 'agent admin manager'],
   [{ kind: 'app', name: 'reserved' }, 'agent admin'],
+  [{ kind: 'app', name: 'reserved', orApproval: true }, 'agent admin member'],
   [{ kind: 'node', node: 'shed' }, 'agent admin manager member'],
   [{ kind: 'node', node: 'attic' }, 'agent admin manager'],
   [{ kind: 'admin' }, 'agent admin manager'],
@@ -32,8 +33,11 @@ test.each([
 
 test('a rule takes its subject from the input', () => {
   const action = 'stop it';
-  expect(touchesOf({ app: 'name', action }, { name: 'wiki' })).toEqual([{ kind: 'app', name: 'wiki', action }]);
-  expect(touchesOf({ node: 'on', action }, { on: 'attic' })).toEqual([{ kind: 'node', node: 'attic', action }]);
-  expect(touchesOf({ node: 'on', action }, {})).toEqual([]);
-  expect(touchesOf({ admin: action }, {})).toEqual([{ kind: 'admin', action }]);
+  const touch = (rule, input = {}) => touchOf(rule, input, 'self');
+  expect(touch({ app: 'name', action }, { name: 'wiki' })).toEqual({ kind: 'app', name: 'wiki', action });
+  expect(touch({ app: 'name', action, orApproval: true })).toMatchObject({ orApproval: true });
+  expect(touch({ node: 'on', action }, { on: 'attic' })).toEqual({ kind: 'node', node: 'attic', action });
+  for (const rule of [{ node: 'on', action }, { ownNode: action }])
+    expect(touch(rule)).toEqual({ kind: 'node', node: 'self', action });
+  expect(touch({ admin: action })).toEqual({ kind: 'admin', action });
 });

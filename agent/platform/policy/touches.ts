@@ -10,17 +10,25 @@ export const USE_ADMIN_KEY =
 export interface Facts {
   /** The principal has an admin's key, is a manager, or came through the only voter. */
   actsAsAdmin(principal: Principal): boolean;
+  isPairedManager(principal: Principal): boolean;
   isProtected(app: string): boolean;
   isReserved(app: string): boolean;
   /** Throws if there is no such member. */
   findNode(reference: string): { readonly aid: string; readonly name: string };
 }
 
-export function touchesOf(rule: Exclude<TouchRule, string>, input: Readonly<Record<string, unknown>>): Touch[] {
-  if ('admin' in rule) return [{ kind: 'admin', action: rule.admin }];
-  if ('app' in rule) return [{ kind: 'app', name: String(input[rule.app]), action: rule.action }];
+/** `self` is the judging node. */
+export function touchOf(
+  rule: Exclude<TouchRule, string>,
+  input: Readonly<Record<string, unknown>>,
+  self: string,
+): Touch {
+  if ('admin' in rule) return { kind: 'admin', action: rule.admin };
+  if ('ownNode' in rule) return { kind: 'node', node: self, action: rule.ownNode };
+  const { action } = rule;
+  if ('app' in rule) return { kind: 'app', name: String(input[rule.app]), action, orApproval: rule.orApproval };
   const node = input[rule.node];
-  return typeof node === 'string' ? [{ kind: 'node', node, action: rule.action }] : [];
+  return { kind: 'node', node: typeof node === 'string' ? node : self, action };
 }
 
 /** Undefined if the principal may. A feature doing its own work may touch everything. */
@@ -31,10 +39,11 @@ export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | un
   if (facts.actsAsAdmin(by)) return undefined;
   switch (touch.kind) {
     case 'admin':
-      return onlyAdmins(touch.reason, touch.action, by);
+      return onlyAdmins(touch, by);
     case 'app':
+      if (touch.orApproval === true) return undefined;
       return touch.isProtected === true || facts.isProtected(touch.name)
-        ? onlyAdmins(`${touch.name} is protected`, touch.action, by)
+        ? onlyAdmins({ reason: `${touch.name} is protected`, action: touch.action }, by)
         : undefined;
     case 'node': {
       const { aid, name } = facts.findNode(touch.node);
@@ -54,7 +63,10 @@ function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {
   return undefined;
 }
 
-function onlyAdmins(reason: string | undefined, action: string, by: Principal): Fault {
+function onlyAdmins(
+  { reason, action, next = USE_ADMIN_KEY }: Omit<Touch & { kind: 'admin' }, 'kind'>,
+  by: Principal,
+): Fault {
   const rule = `only an admin may ${action}; ${describePrincipal(by)} is none`;
-  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next: USE_ADMIN_KEY });
+  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next });
 }

@@ -11,7 +11,7 @@ import { chargeOf } from '#mesh/store/rules.ts';
 import { STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
 import type { Health } from '../health/health.ts';
 import { type Advice, advise, remedy } from '../health/remedy.ts';
-import { outsideDryRun, refuseInDryRun } from '../policy/dry-run.ts';
+import { outsideDryRun, refuseInDryRun } from '../control/dry-run.ts';
 
 const KIB = 1_024;
 

@@ -10,7 +10,7 @@ export const contract = {
       summary: 'Stop reporting the files that a node has lost. Deletes nothing.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: { node: 'node', action: 'dismiss the lost files' },
       safeguard: 'own-node',
       timeline: 'dismiss the report of lost files',
       input: z.strictObject({ node: nodeReference.optional(), dryRun: z.boolean().default(false) }),
@@ -21,7 +21,7 @@ export const contract = {
     'state.dismiss-here': {
       summary: 'The same on this node.',
       access: 'work',
-      touches: 'unprotected',
+      touches: { ownNode: 'dismiss the lost files' },
       input: z.object({ dryRun: z.boolean() }),
       output: dismissed,
     },

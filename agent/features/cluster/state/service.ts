@@ -1,13 +1,10 @@
-import { requireOwnNode } from '#agent/platform/definitions/own-node.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 
 export function start(platform: Platform): Service<'state'> {
   return {
     api: {
-      'state.dismiss': ({ node = platform.members.self().aid, dryRun }, { principal, signal }) => {
-        requireOwnNode(platform, node, principal, 'dismiss the lost files');
-        return platform.as(principal).rpc.call(node, 'state.dismiss-here', { dryRun }, { signal });
-      },
+      'state.dismiss': ({ node = platform.members.self().aid, dryRun }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'state.dismiss-here', { dryRun }, { signal }),
     },
     rpc: { 'state.dismiss-here': ({ dryRun }) => ({ files: platform.stateRegistry.dismiss(dryRun) }) },
   };

@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { OverviewItem, Platform, Problem } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { ACCEPTED_KEYS } from './public/risks.ts';
@@ -11,13 +10,11 @@ import { ACCEPTED_KEYS } from './public/risks.ts';
 const RISKS_MAX = 500;
 
 export async function acceptRisks(
-  { store, authority }: Platform,
+  { store }: Platform,
   problems: readonly Problem[],
   { code: typed, undo, dryRun }: ParsedInputOf<Api['status.accept']>,
   principal: Principal,
 ): Promise<OutputOf<Api['status.accept']>> {
-  if (!authority.actsAsAdmin(principal))
-    throw new Fault('RN-MESH-131', 'only an admin may change which risks are accepted', { next: USE_ADMIN_KEY });
   const code = typed.toUpperCase().replaceAll('-', '_');
   const accepted = store.at(ACCEPTED_KEYS, z.array(z.string()));
   const before = (await accepted.get(code))?.value;

@@ -60,7 +60,7 @@ export const contract = {
       summary: 'Stop reporting the risks that the problems with this code name now, or report them again.',
       role: 'admin',
       risk: 'high',
-      touches: 'unprotected',
+      touches: { admin: 'change which risks are accepted' },
       safeguard: 'approval',
       timeline: 'change whether the risk {code} is accepted',
       input: z.strictObject({

@@ -67,13 +67,11 @@ test('each architecture of the app is built by the largest node that is verified
 });
 
 test.each([
-  ['a member without a key', { isAdmin: false }, 'only an admin'],
-  ['a manager', { principal: { isManager: true } }, 'only an admin'],
   ["the host's network", { dockerfile: 'RUN --network=host x' }, "a container's rights"],
   ["a base image that asks for the host's network", { onBuild: ['RUN --network=host x'] }, "a container's rights"],
   ['filling the disk', {}, 'left for the apps'],
 ])('a node stops a build for %s', async (_title, given, text) => {
-  const { isAdmin = true, principal = {}, dockerfile = '', onBuild = [] } = given;
+  const { dockerfile = '', onBuild = [] } = given;
   const directory = mkdtempSync(join(tmpdir(), 'robonet-build-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const containers = {
@@ -85,8 +83,6 @@ test.each([
     directory,
     dataDisk: { folder: () => undefined },
     clock: { every: (_ms, work) => work() },
-    authority: { actsAsAdmin: () => isAdmin },
-    members: { self: () => ({ aid: 'a' }) },
     workloads: {
       containers,
       refusal: () => null,
@@ -95,6 +91,13 @@ test.each([
     },
   };
   const builder = new LocalBuilder(platform, {}, { variantOf: () => ({ onBuild }), load: () => [] });
-  const context = { from: 'b', principal, upload: [], signal: new AbortController().signal };
+  const context = { from: 'b', principal: {}, upload: [], signal: new AbortController().signal };
   await expect(Array.fromAsync(builder.run({ dockerfile, bases: ['base'], args: {} }, context))).rejects.toThrow(text);
+});
+
+test('a manager may not build, even on the node that serves them', async () => {
+  const platform = mesh.agents[0].platform('images');
+  const { streams } = platform.as({ ...platform.authority.ofClient(), isManager: true });
+  const order = { dockerfile: 'FROM scratch', bases: [], args: {}, noCache: false };
+  await expect(Array.fromAsync(streams.open('a', 'images.build-here', order))).rejects.toThrow('only an admin');
 });

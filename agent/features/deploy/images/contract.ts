@@ -231,7 +231,7 @@ export const contract = {
       activity: 'tasks',
       timeline: 'build an image',
       access: 'work',
-      touches: 'unprotected',
+      touches: 'computed',
       input: nodeBuild,
       upload: 'bytes',
       output: buildProgress,

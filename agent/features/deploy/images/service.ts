@@ -44,6 +44,13 @@ export function start(platform: Platform): Service<'images'> {
   const nonAdminOf = (principal: Principal): string | undefined =>
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {
+    touches: {
+      // Podman reads the Dockerfile as root, and the cache serves the builds of protected apps.
+      'images.build-here': (_, { principal, from }) =>
+        from === platform.members.self().aid && principal.isManager !== true
+          ? []
+          : [{ kind: 'admin', action: 'build images here', excludesManagers: true }],
+    },
     api: {
       'images.inspect': ({ image, ...freshness }, { signal }) => library.inspect(image, freshness, signal),
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),

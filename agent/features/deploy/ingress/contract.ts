@@ -49,7 +49,7 @@ export const contract = {
       summary: 'Give a name to an HTTP port of some nodes, such as the S3 endpoint. Returns its link.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'undo',
       timeline: 'add the name {name}',
       input: z.strictObject({
@@ -65,7 +65,7 @@ export const contract = {
       summary: 'Remove a name that was added.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'undo',
       timeline: 'remove the name {name}',
       input: z.strictObject({ name: publishedName, dryRun }),

@@ -1,8 +1,6 @@
 /** The ingress feature inside the running agent. */
 import { isDeepStrictEqual } from 'node:util';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
-import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
-import { protectedServices, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -21,6 +19,7 @@ import { DNS_SECRET } from './public/https.ts';
 import type { Renewal } from './renewal.ts';
 import { listNames, listObligations, listProblems } from './views.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { touchesOf } from './rights.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const { members, health, store, config, authority, rpc } = platform;
@@ -56,24 +55,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     gateway.reachability.check([...gateway.pools.values()]),
   );
 
-  const requireAdmin = (principal: Principal, reason: string): void => {
-    if (authority.actsAsAdmin(principal)) return;
-    throw new Fault('RN-MESH-131', `${reason}, so this needs an admin; ${describePrincipal(principal)} is none`, {
-      next: USE_ADMIN_KEY,
-    });
-  };
-  const checkOwner = async (name: string, principal: Principal): Promise<void> => {
-    const added = (await directory.added.get(name))?.value;
-    if (added !== undefined) {
-      const { author } = added;
-      const isAdmins = author.key !== undefined && authority.rightsOf(author, subjectOf(name, added)).role === 'admin';
-      const isAnotherVoters = author.node !== principal.node && members.get(author.node)?.voter === true;
-      if (isAdmins || isAnotherVoters) requireAdmin(principal, `${author.name} added ${name}.local`);
-    }
-    if (secrets.readers(certificateSecret(name)).length > 0) requireAdmin(principal, `${name}.local has a certificate`);
-  };
-
   return {
+    touches: touchesOf(platform, directory, secrets),
     provides: {
       setServices: (publications, occupied, addressSettingsOf) => {
         directory.addressSettingsOf = addressSettingsOf;
@@ -145,10 +128,6 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
             };
           }),
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
-        await checkOwner(name, principal);
-        // A process or a container on the host's network can listen on ports that its definition does not list.
-        if (protectedServices(platform).length > 0)
-          requireAdmin(principal, 'a name could open a port of a protected service');
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
         const wanted = { ...publicationOf(name, { allow }, true, backends), service: null };
@@ -173,7 +152,6 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
             next: `Run \`robonet service update ${service} --unset publish\`.`,
           });
         }
-        await checkOwner(name, principal);
         if (dryRun) return null;
         await directory.added.as(principal).delete(name);
         authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was removed` });

@@ -11,7 +11,6 @@ import { versionOf } from './public/versions.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
-import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { CONTAINER_DATA } from '#agent/platform/workloads/systemd-driver.ts';
 import type { ServiceWorkload } from '#agent/platform/workloads/workloads.ts';
@@ -54,12 +53,10 @@ export class Drills {
     this.#paths = parts.platform.machine.use(HOST_PATHS);
   }
 
-  /** On the app's own node if it has one, which has its images and secrets. A scheduled backup acts as the agent. */
+  /** On the app's own node if it has one, which has its images and secrets. */
   async run(request: Request, { principal, body, signal }: ApiContext): Promise<Result> {
-    const { platform, records, permissions } = this.#parts;
+    const { platform, records } = this.#parts;
     const { name } = request;
-    if (principal.kind !== 'agent' && permissions.isClosedTo(name, principal))
-      throw onlyAdmins(name, 'start a copy of it', principal);
     const able = platform.members
       .online()
       .filter(({ capabilities }) => capabilities?.skills.includes(CONTAINERS_SKILL));

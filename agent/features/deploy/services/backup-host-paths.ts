@@ -1,8 +1,6 @@
 /** Reads and fills the host paths of a service as root. */
 import { errors } from './public/errors.ts';
 import { dataPathsOf } from './public/host-data.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -32,10 +30,8 @@ export async function resolveHostPath(platform: Platform, name: string, path: st
 export async function fillHostPath(
   platform: Platform,
   { name, path }: { readonly name: string; readonly path: string },
-  by: Principal,
   archive: AsyncIterable<Uint8Array>,
 ): Promise<boolean> {
-  if (!platform.authority.actsAsAdmin(by)) throw onlyAdmins(name, 'fill its host paths', by);
   await new Records(platform.store).definitions.get(name);
   requireGrant(platform, name, path);
   try {

@@ -69,12 +69,14 @@ export class Jobs {
     return job === undefined ? null : { ...job.view };
   }
 
+  authorOf(id: string): Principal | undefined {
+    return this.#jobs.get(id)?.by;
+  }
+
   /** Returns false if it is too late. */
-  cancel(id: string, by: Principal): boolean {
+  cancel(id: string): boolean {
     const job = this.#jobs.get(id);
     if (job === undefined || job.isCommitting) return false;
-    if (job.by.key !== by.key && !this.#parts.platform.authority.actsAsAdmin(by))
-      throw new Fault('RN-MESH-131', `only ${job.by.name} or an admin may cancel this deployment`);
     job.cancellation.abort(
       new Fault('RN-CLI-003', 'the deployment was cancelled', { effect: 'The service was not changed.' }),
     );

@@ -3,7 +3,6 @@ import type { DeployRequest } from './public/deployment.ts';
 import { serviceSpec } from './public/spec.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
-import { Fault } from '#core/errors/fault.ts';
 import type { Applied } from './contract.ts';
 import type { Parts } from './parts.ts';
 import type { Registry } from './registry.ts';
@@ -38,7 +37,7 @@ export function deploymentMethods(
     'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
     'services.deploy': async (input, context) => jobs.start(await makePlan(parts, registry, input, context)),
     'services.deployment': ({ name, id }) => deploymentOf(parts, name, id),
-    'services.cancel': ({ id }, { principal }) => jobs.cancel(id, principal),
+    'services.cancel': ({ id }) => jobs.cancel(id),
     'services.check': (input, context) => checkFiles(parts, input, context),
     'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
       const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);
@@ -56,14 +55,7 @@ export function deploymentMethods(
       const reference = records.sourceOf(name, version);
       if (reference === undefined) return null;
       if (!withPrivate) return publicSource(platform, await loadSource(platform, reference.digest));
-      if (principal.isManager === true)
-        throw new Fault('RN-MESH-131', `only an admin may read the private files of ${name}`, {
-          next: 'Use an admin device.',
-        });
-      const view = await wholeSource(platform, name, reference.digest, principal);
-      const text = `the private files of ${name} were read`;
-      platform.authority.record(principal, { code: 'SERVICE_SOURCE_READ', severity: 'info', text });
-      return view;
+      return wholeSource(platform, name, reference.digest, principal);
     },
   };
 }

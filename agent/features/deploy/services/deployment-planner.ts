@@ -17,7 +17,6 @@ import { dataEffects, windowEffects } from './deployment-data-effects.ts';
 import type { Draft } from './deployment-draft.ts';
 import { effectsOf } from './deployment-effects.ts';
 import { sourceOf, wantedSpec } from './deployment-targets.ts';
-import { checkReservation } from '#agent/platform/definitions/protected-services.ts';
 import { reachesBeyondItself } from './public/versions.ts';
 
 type Input = ParsedInputOf<Api['services.plan']>;
@@ -115,7 +114,6 @@ export async function checkFiles(
 }
 
 function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {
-  checkReservation(parts.platform, name, by);
   return {
     parts,
     name,

@@ -9,7 +9,7 @@ import { rolledBack, versionOf } from './public/versions.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { CATALOG_FILE, catalogUpdateOf, withCatalogImages } from './catalog-updates.ts';
-import { checkReader, isLost, loadSource, publicSource, type StoredSource, wholeSource } from './stored-source.ts';
+import { isLost, loadSource, privateFilesOf, publicSource, type StoredSource, wholeSource } from './stored-source.ts';
 import type { Draft } from './deployment-draft.ts';
 import { movedTag, planImages } from './deployment-images.ts';
 import { planKeptData, planRestoredData, versionWithoutItsData } from './rollback-data.ts';
@@ -73,7 +73,7 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
 /** Every variable must be given, so that no app starts with an empty password. */
 async function retypedSource(draft: Draft, stored: StoredSource, edit: Target & { kind: 'edit' }): Promise<AppSource> {
   const { parts, name, by, effects } = draft;
-  checkReader(parts.platform, name, by);
+  parts.platform.policy.check(by, [privateFilesOf(parts.platform, name, by)]);
   const loss = `the private files of ${name} were lost with their node`;
   if (stored.variables.length === 0 || stored.withheld.some((path) => path !== '.env' && !path.startsWith('$')))
     throw refused(loss, 'Run `robonet app up` in its folder, or stop, remove and paste it again. Its volumes stay.');

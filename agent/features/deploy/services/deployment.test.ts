@@ -492,7 +492,7 @@ describe('a deployment', () => {
     const release = holdPulls();
     const started = await admin.api.call('services.deploy', { name: 'kept', target: compose() });
     const cancelling = b.client.call('services.cancel', { id: started.id });
-    await expect(cancelling.finally(release)).rejects.toThrow('or an admin may cancel');
+    await expect(cancelling.finally(release)).rejects.toThrow('only an admin may cancel');
     await reaches(started, 'done');
   });
 

@@ -2,8 +2,6 @@
 import { PassThrough } from 'node:stream';
 import type { ContainerGroup, ExecOptions } from '#agent/platform/workloads/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isPairedManager, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { driveTerminal, readTerminalInput } from '#agent/platform/workloads/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -84,20 +82,7 @@ const refused = (name: string, error: unknown): Fault =>
     next: `See \`robonet app list\` and \`robonet app logs ${name}\`. \`robonet app run\` also works while a container is down.`,
   });
 
-function checkCaller({ platform, permissions }: Parts, name: string, principal: Principal, action: string): void {
-  // This node's API has checked it.
-  if (principal.node === platform.members.self().aid) return;
-  if (permissions.isClosedTo(name, principal)) throw onlyAdmins(name, action, principal);
-  if (principal.role === 'viewer') throw new Fault('RN-MESH-131', `${principal.name} may only view the mesh`);
-}
-
-export async function restartContainer(
-  parts: Parts,
-  local: Restarter,
-  { name, container }: Target,
-  principal: Principal,
-): Promise<null> {
-  if (!isPairedManager(parts.platform, principal)) checkCaller(parts, name, principal, 'restart its containers');
+export async function restartContainer(local: Restarter, { name, container }: Target): Promise<null> {
   await local.restartContainer(name, container).catch((error: unknown) => {
     throw new Fault(errors['RN-SERVICE-002'], messageOf(error), {
       effect: 'The container may be down.',
@@ -118,12 +103,10 @@ export async function* execInContainer(
     oneOff,
     archive,
   }: Target & ExecOptions & { readonly command: readonly string[] },
-  principal: Principal,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<ExecOutput> {
   parts.records.find(name);
-  checkCaller(parts, name, principal, 'run commands in it');
   const child = await parts.platform.workloads.containers
     .attach(name, container, command, { user, terminal, oneOff, archive })
     .catch((error: unknown) => Promise.reject(refused(name, error)));

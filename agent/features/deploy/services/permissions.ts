@@ -19,6 +19,7 @@ import type { Definition, Records } from './records.ts';
 import { isPrivileged, reachesBeyondItself, versionOf, withdraws } from './public/versions.ts';
 import { hasVolumes } from './volume-link.ts';
 import { coversImage, Delegations } from './delegations.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
 
 /**
  * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
@@ -97,6 +98,10 @@ export class Permissions {
   /** Other features read only the mark. An older agent wrote none, and a modified one can delete it. */
   async addMissingMarks(): Promise<void> {
     for (const { key, value } of this.#records.all()) if (isPrivileged(value.spec)) await protect(this.#platform, key);
+  }
+
+  touchOf(name: string, action: string): Touch {
+    return { kind: 'app', name, action, isProtected: this.isProtected(name) };
   }
 
   /** Whether it is protected, and the principal is no admin. */

@@ -8,7 +8,7 @@ import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { checkReservation, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
+import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
@@ -250,7 +250,6 @@ export class Registry {
 
   async remove(name: string, by: Principal, action: ChangeAction, dryRun = false): Promise<void> {
     const { platform, permissions } = this.#parts;
-    checkReservation(platform, name, by);
     const removal = this.#removal(name, by, action);
     if (permissions.isClosedTo(name, by))
       throw new Fault(

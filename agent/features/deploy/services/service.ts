@@ -1,7 +1,5 @@
 /** The services feature inside the running agent. */
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { checkReservation, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { listCatalogUpdates } from './catalog-updates.ts';
 import { Changes } from './changes.ts';
@@ -51,6 +49,7 @@ import { DiskGuard } from './disk-guard.ts';
 import { forecastProblems } from './disk-problems.ts';
 import { DiskStops } from './disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { touchesOf } from './rights.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -156,14 +155,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       });
     return [first, ...others];
   };
-  const checkRights = (name: string, principal: Principal, action: string): void => {
-    checkReservation(platform, name, principal);
-    if (parts.permissions.isClosedTo(name, principal)) throw onlyAdmins(name, action, principal);
-  };
-  /** The node that serves a manager plans the change, and needs the app's private files for that. */
-  const planner = (name: string, by: Principal): Principal =>
-    parts.permissions.isManagedBy(name, by) ? { ...by, isManager: true } : by;
   return {
+    touches: touchesOf(parts, jobs),
     provides: { isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name) },
     api: {
       'services.definitions': () => records.all().map(({ key, value }) => ({ name: key, spec: value.spec })),
@@ -176,7 +169,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.missing-paths': ({ node, paths }, { principal, signal }) =>
         platform.as(principal).rpc.call(node, 'services.missing-here', { paths }, { signal }),
       async *'services.exec'({ node, input, ...command }, { principal, body, signal }) {
-        checkRights(command.name, principal, 'run commands in it');
         const upload = input === undefined ? body : [Buffer.from(input)];
         const host = node ?? hostsOf(command.name)[0];
         await checkExec(parts, host, command);
@@ -185,7 +177,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
       'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
-        checkRights(target.name, principal, 'restart its containers');
         const hosts = hostsOf(target.name);
         for (const node of dryRun ? [] : hosts)
           await platform
@@ -209,10 +200,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
           ? confirmations.confirmNode(node, principal)
           : confirmations.confirmInvitation(invitation, principal)),
       }),
-      'services.dismiss': async ({ name, node, dryRun }, { principal }) => {
-        checkRights(name, principal, 'dismiss the warning about its data');
-        return { path: await dismiss(parts, name, node, principal, dryRun) };
-      },
+      'services.dismiss': async ({ name, node, dryRun }, { principal }) => ({
+        path: await dismiss(parts, name, node, principal, dryRun),
+      }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
       'services.list': ({ name }) => listServices(parts, name),
@@ -235,12 +225,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     },
     rpc: {
       'services.job': ({ name, id }) => jobs.find(name, id),
-      'services.missing-here': ({ paths }, { from, principal }) => {
-        if (from === members.self().aid || platform.authority.actsAsAdmin(principal))
-          return missingPaths(platform, paths);
-        throw new Fault('RN-MESH-131', 'only an admin may look for paths on another node', { next: USE_ADMIN_KEY });
-      },
-      'services.restart-here': (target, { principal }) => restartContainer(parts, local, target, principal),
+      'services.missing-here': ({ paths }) => missingPaths(platform, paths),
+      'services.restart-here': (target) => restartContainer(local, target),
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
         witnessUpdate(parts, from, name, pins, withCatalog),
       'services.progress': () => {
@@ -254,19 +240,16 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
-      'services.private-source': ({ name, digest }, { principal }) =>
-        sendPrivatePart(platform, name, digest, planner(name, principal)),
-      async *'services.compare-files'(query, { principal, upload }) {
-        checkRights(query.name, planner(query.name, principal), 'read its volumes');
+      'services.private-source': ({ name, digest }) => sendPrivatePart(platform, name, digest),
+      async *'services.compare-files'(query, { upload }) {
         for await (const listing of upload) yield await compareHere(platform, query, listing);
       },
-      'services.exec-here': (command, { principal, upload, signal }) =>
-        execInContainer(parts, command, principal, upload, signal),
+      'services.exec-here': (command, { upload, signal }) => execInContainer(parts, command, upload, signal),
       async *'services.drill-here'(request, { upload, signal }) {
         yield await drills.runHere(request, upload, signal);
       },
-      async *'services.fill-here'(input, { principal, upload }) {
-        yield await fillHostPath(platform, input, principal, upload);
+      async *'services.fill-here'(input, { upload }) {
+        yield await fillHostPath(platform, input, upload);
       },
       async *'services.tail'({ name, lines, after, container }) {
         yield* await local.logs(name, lines, after, container);

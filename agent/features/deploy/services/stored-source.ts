@@ -8,11 +8,12 @@ import { refused } from './public/errors.ts';
 import { appSource, sourceView, type SourceView } from './public/source.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isPairedManager, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { isPairedManager } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
-import { Fault } from '#core/errors/fault.ts';
+import type { Fault } from '#core/errors/fault.ts';
 import type { Records } from './records.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
 
 const storedSource = sourceView.extend({
   source: z.object(appSource.shape),
@@ -81,12 +82,11 @@ export async function unsealHere(
   return sealed === null ? undefined : (await platform.use('secrets')).open(sealLabel(name), sealed);
 }
 
-export function checkReader(platform: Platform, name: string, by: Principal): void {
-  if (by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return;
+export function privateFilesOf(platform: Platform, name: string, by: Principal): Touch {
   const next = isPairedManager(platform, by)
     ? "Do this on an admin device, or in `robonet ui` on an admin's computer."
-    : USE_ADMIN_KEY;
-  throw new Fault('RN-MESH-131', `only an admin may use the private files of ${name}`, { next });
+    : undefined;
+  return { kind: 'admin', action: `use the private files of ${name}`, next };
 }
 
 const unreadable = (name: string): Fault =>
@@ -96,13 +96,7 @@ const unreadable = (name: string): Fault =>
   );
 
 /** The private part as JSON. */
-export async function* sendPrivatePart(
-  platform: Platform,
-  name: string,
-  digest: string,
-  by: Principal,
-): AsyncGenerator<Uint8Array> {
-  checkReader(platform, name, by);
+export async function* sendPrivatePart(platform: Platform, name: string, digest: string): AsyncGenerator<Uint8Array> {
   const text = await unsealHere(platform, name, await loadSource(platform, digest));
   if (text === undefined) throw unreadable(name);
   yield Buffer.from(text);
@@ -130,12 +124,12 @@ export async function wholeSource(
   const view = await publicSource(platform, stored);
   const { sealed, withheld } = stored;
   if (sealed === null && withheld.length === 0) return view;
-  checkReader(platform, name, by);
+  platform.policy.check(by, [privateFilesOf(platform, name, by)]);
   const readers = platform.members.online().filter(({ aid }) => sealed?.readers.some((reader) => reader.aid === aid));
   const reader = readers.find(({ self }) => self) ?? readers[0];
   if (reader === undefined) throw unreadable(name);
   const bytes = reader.self
-    ? sendPrivatePart(platform, name, digest, by)
+    ? sendPrivatePart(platform, name, digest)
     : platform.as(by).streams.open(reader.aid, 'services.private-source', { name, digest });
   const { files, variables } = validate(privatePart, await json(bytes));
   return { ...view, withheld: [], source: { ...view.source, variables, files: { ...view.source.files, ...files } } };

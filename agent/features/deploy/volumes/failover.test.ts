@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { canFailOver } from './choices.ts';
-import { Recovery } from './recovery.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 import { takeOverFrom } from './takeover.ts';
 import { LIST_EARLIER } from './disk/shell/scripts.ts';
+import { touchesOf } from './rights.ts';
 
 const clock = vi.hoisted(() => ({ now: 0 }));
 vi.mock('#agent/platform/workloads/fence.ts', () => ({ sinceBoot: () => clock.now }));
@@ -77,19 +77,13 @@ test.each([
   await expect(takeOverFrom({ platform }, [], { node: 'a' })).rejects.toThrow(message);
 });
 
-test('a member without a key takes over only as the only voter', async () => {
-  const lost = { aid: 'a', name: 'a', address: null };
-  const platform = {
-    members: { find: () => lost, list: () => [lost], hasFailed: () => true },
-    authority: { actsAsAdmin: () => false },
-  };
-  const sets = [{ service: 'db', self: 'b', record: { holder: 'a', volumes: { data: 'replicated' } } }];
-  await expect(takeOverFrom({ platform }, sets, { node: 'a', dryRun: false })).rejects.toThrow('only an admin');
-});
-
-test('only an admin may recover the volumes of an earlier installation', async () => {
-  const platform = { state: { file: vi.fn() }, authority: { actsAsAdmin: () => false } };
-  await expect(new Recovery({ platform }).recover(undefined, true, {})).rejects.toThrow('only an admin');
+test('a takeover of volumes needs an admin, where it is asked for and where it happens', async () => {
+  const entries = [{ key: 'db', value: { holder: 'a', volumes: { data: 'replicated' } } }];
+  const platform = { members: { find: (aid) => ({ aid }) } };
+  const touches = touchesOf({ platform, sets: { local: { list: () => ({ entries }) } } });
+  expect(touches['volumes.take-over-from']({ node: 'a', dryRun: false })).toMatchObject([{ kind: 'admin' }]);
+  expect(touches['volumes.take-over-from']({ node: 'b', dryRun: false })).toEqual([]);
+  expect(touches['volumes.take-over']({ service: 'db', isHolderOff: true })).toMatchObject([{ kind: 'admin' }]);
 });
 
 test("recovery from a standby's disk skips the snapshot that was being received", () => {

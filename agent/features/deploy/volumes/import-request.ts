@@ -1,11 +1,10 @@
 /** `volumes.import-all` on the node that is asked: checks the request, and chooses the node that gets the data. */
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
 import type { Input, Output } from './requests.ts';
-import { checkRights, protectImport } from './rights.ts';
+import { protectImport } from './rights.ts';
 import { requireOff } from './takeover.ts';
 import { keepUndoPoint, supersedeUndoPoints } from './undo-points.ts';
 import { newHolderOf } from './node-set-holders.ts';
@@ -20,12 +19,12 @@ export async function importAll(
 ): Output<'volumes.import-all'> {
   const { service, volumes, on, dryRun } = request;
   const { members, authority } = parts.platform;
-  checkRights(parts, `${service}/`, principal, 'replace');
   const stored = (await parts.sets.get(service))?.value;
   const record = stored === undefined || isEmpty(stored) ? undefined : stored;
   const preferred = on === undefined ? undefined : members.find(on).aid;
   const takesOver = record !== undefined && !isOnline(parts, record.holder);
-  if (takesOver) await checkTakeover(parts, record, principal);
+  const lost = takesOver ? memberOf(parts, record.holder) : undefined;
+  if (lost !== undefined) await requireOff(parts, lost);
   const node = takesOver
     ? chooseHolder(parts, service, record, preferred)
     : (record?.holder ?? newHolderOf(parts, service, preferred));
@@ -48,15 +47,6 @@ export async function importAll(
   });
   await supersedeUndoPoints(parts, service, principal);
   return { ...result, undo };
-}
-
-/** The rules of `node take-over`. The restore of a scheduled backup acts as the agent, after a dry run as its caller. */
-async function checkTakeover(parts: Parts, record: VolumeSet, by: ApiContext['principal']): Promise<void> {
-  const name = nameOf(parts, record.holder);
-  if (by.kind !== 'agent' && !parts.platform.authority.actsAsAdmin(by))
-    throw refused(`${name} is offline, and only an admin may replace its volumes on another node`, USE_ADMIN_KEY);
-  const holder = memberOf(parts, record.holder);
-  if (holder !== undefined) await requireOff(parts, holder);
 }
 
 function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferred: string | undefined): string {

@@ -3,9 +3,7 @@ import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import * as z from 'zod';
 import { lossesOf } from './describe.ts';
 import { notFound, refused } from './public/errors.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FoundVolumes } from './contract.ts';
@@ -61,9 +59,8 @@ export class Recovery {
   }
 
   /** A named service's present volumes are replaced, and kept as a snapshot. */
-  async recover(named: string | undefined, dryRun: boolean, principal: Principal): Promise<readonly FoundVolumes[]> {
+  async recover(named: string | undefined, dryRun: boolean): Promise<readonly FoundVolumes[]> {
     const { platform, sets } = this.#parts;
-    if (!platform.authority.actsAsAdmin(principal)) throw refused('only an admin may recover volumes', USE_ADMIN_KEY);
     await sets.list('', { limit: 1 });
     const folders = await findOldFolders(platform);
     const found: FoundVolumes[] = [];

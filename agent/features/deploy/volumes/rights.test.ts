@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { Fault } from '#core/errors/fault.ts';
-import { checkRights, protectImport } from './rights.ts';
+import { Policy } from '#agent/platform/policy/policy.ts';
+import { protectImport, touchesOf } from './rights.ts';
 import { keepUndoPoint } from './undo-points.ts';
+import { isProtected } from '#agent/platform/definitions/protected-services.ts';
 
 const admin = { kind: 'operator', name: 'admin', role: 'admin' };
 const member = { kind: 'node', name: 'attic', node: 'attic', role: 'local' };
@@ -20,17 +22,22 @@ function setUp() {
   };
 }
 
+function checkExport(parts, volume, by) {
+  const facts = { ...parts.platform.authority, isProtected: (app) => isProtected(parts.platform, app) };
+  new Policy(facts).check(by, touchesOf(parts)['volumes.export']({ volume }));
+}
+
 test.each(['db/data', 'db', 'data'])("after an admin's import, a member may not export %s", async (reference) => {
   const parts = setUp();
   await protectImport(parts, 'db/data', admin);
-  expect(() => checkRights(parts, reference, member, 'export')).toThrow('db is protected');
-  expect(() => checkRights(parts, reference, admin, 'export')).not.toThrow();
+  expect(() => checkExport(parts, reference, member)).toThrow('db is protected');
+  expect(() => checkExport(parts, reference, admin)).not.toThrow();
 });
 
 test("a member's import does not protect the service", async () => {
   const parts = setUp();
   await protectImport(parts, 'db/data', member);
-  expect(() => checkRights(parts, 'db/data', member, 'export')).not.toThrow();
+  expect(() => checkExport(parts, 'db/data', member)).not.toThrow();
 });
 
 test.each([

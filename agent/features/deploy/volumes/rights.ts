@@ -1,37 +1,68 @@
-/** Who may read, replace and move the volumes of a protected service. */
+/** What the methods of volumes touch. The node that is asked and the node that has the data both judge it. */
+import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
+import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import {
-  checkReservation,
-  isProtected,
-  onlyAdmins,
-  protect,
-  USE_ADMIN_KEY,
-} from '#agent/platform/definitions/protected-services.ts';
-import { Fault } from '#core/errors/fault.ts';
-import type { Parts } from './parts.ts';
-import { serviceName } from './records.ts';
-import { find } from './views.ts';
+import { protect } from '#agent/platform/definitions/protected-services.ts';
+import type { Touches } from '#agent/platform/feature.ts';
+import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
+import { isOnline, nameOf, type Parts } from './parts.ts';
+import { isNodeSet } from './public/node-sets.ts';
+import { isEmpty, serviceName } from './records.ts';
+import { lookUp } from './views.ts';
 
-const serviceOf = (parts: Parts, reference: string): string =>
-  reference.includes('/') ? (reference.split('/')[0] ?? '') : find(parts, reference).service;
+type Verb = 'export' | 'replace' | 'move' | 'dismiss a loss in';
 
-/** A scheduled backup acts as the agent. */
-export function checkRights(
-  parts: Parts,
-  reference: string,
-  principal: Principal,
-  action: 'export' | 'replace' | 'move' | 'dismiss a loss in',
-): void {
-  if (principal.isManager === true) checkReservation(parts.platform, serviceOf(parts, reference), principal);
-  if (principal.kind === 'agent' || parts.platform.authority.actsAsAdmin(principal)) return;
-  const service = serviceOf(parts, reference);
-  if (isProtected(parts.platform, service)) throw onlyAdmins(service, `${action} its volumes`, principal);
+const TAKEOVER: Touch = { kind: 'admin', action: 'take over the volumes of another node' };
+
+function serviceOf(parts: Parts, reference: string): string {
+  return reference.includes('/') ? (reference.split('/')[0] ?? '') : (lookUp(parts, reference)?.service ?? reference);
 }
 
-/** For every service, because a local volume has no snapshot for an undo. */
-export function checkMayDeleteFiles({ platform }: Parts, principal: Principal): void {
-  if (!platform.authority.actsAsAdmin(principal))
-    throw new Fault('RN-MESH-131', 'only an admin may delete a file of a volume', { next: USE_ADMIN_KEY });
+export const volumesOf = (service: string, verb: Verb): Touch => ({
+  kind: 'app',
+  name: service,
+  action: `${verb} its volumes`,
+});
+
+export function touchesOf(parts: Parts): Touches<'volumes'> {
+  const { platform, sets } = parts;
+  const named =
+    (verb: Verb) =>
+    ({ volume }: { readonly volume: string }): readonly Touch[] => [volumesOf(serviceOf(parts, volume), verb)];
+  const unlessBackup = async (touch: Touch, { from }: PolicyContext): Promise<readonly Touch[]> =>
+    (await isFromBackupRunner(platform, from)) ? [] : [touch];
+  return {
+    'volumes.checkpoint': named('export'),
+    'volumes.fingerprint': named('export'),
+    'volumes.export': named('export'),
+    'volumes.move': named('move'),
+    'volumes.restore': named('replace'),
+    'volumes.import': named('replace'),
+    'volumes.dismiss': ({ volume, more = [] }) =>
+      [volume, ...more].map((each) => volumesOf(serviceOf(parts, each), 'dismiss a loss in')),
+    'volumes.import-all': async ({ service }) => {
+      const record = (await sets.get(service))?.value;
+      const replacing = volumesOf(service, 'replace');
+      if (record === undefined || isEmpty(record) || isOnline(parts, record.holder)) return [replacing];
+      const reason = `${nameOf(parts, record.holder)} is offline`;
+      return [replacing, { kind: 'admin', action: 'replace its volumes on another node', reason }];
+    },
+    'volumes.take-over-from': ({ node, dryRun }) => {
+      // Without a quorum, a repair comes between the dry run and the takeover, and makes this node the only voter.
+      if (dryRun && (quorumMargin(platform.node.status()) ?? 0) < 0) return [];
+      const { aid } = platform.members.find(node);
+      const { entries } = sets.local.list('');
+      return entries.some(({ key, value }) => value.holder === aid && !isEmpty(value) && !isNodeSet(key))
+        ? [TAKEOVER]
+        : [];
+    },
+    'volumes.take-over': ({ service, isHolderOff }) => [isHolderOff === true ? TAKEOVER : volumesOf(service, 'move')],
+    'volumes.fingerprint-here': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
+    'volumes.pack': ({ service }, context) => unlessBackup(volumesOf(service, 'export'), context),
+    'volumes.unpack': ({ service }, context) => unlessBackup(volumesOf(service, 'replace'), context),
+    'volumes.unpack-all': ({ service, takesOver }, context) =>
+      unlessBackup(takesOver ? TAKEOVER : volumesOf(service, 'replace'), context),
+  };
 }
 
 /** Call it before the import. Otherwise any member could read an admin's data by starting a service of that name. */

@@ -1,7 +1,6 @@
 /** The volumes feature inside the running agent. */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { accountedTo } from '#agent/platform/contract/activity.ts';
-import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -24,7 +23,7 @@ import { isEmpty, KEYS, volumeSet, volumesOfKind } from './records.ts';
 import { relocationOf } from './relocation.ts';
 import { Removals } from './removals.ts';
 import { Requests } from './requests.ts';
-import { checkMayDeleteFiles, checkRights, protectImport } from './rights.ts';
+import { protectImport, touchesOf } from './rights.ts';
 import { Sizes } from './sizes.ts';
 import { find, inventoryOf, listSnapshots, listVolumes, measureSnapshots, whyNoFailover, windowOn } from './views.ts';
 import { PromiseServer } from './promise-server.ts';
@@ -40,6 +39,7 @@ import { deleteFile, spaceMethods } from './space-requests.ts';
 import { ownSetOf } from './node-set-holders.ts';
 import { parseSnapshot } from './snapshots.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -86,12 +86,9 @@ export function start(platform: Platform): Service<'volumes'> {
     integrity.round(local.all().map(({ set }) => set)),
   );
   round();
-  const permitted = (action: Parameters<typeof checkRights>[3], volume: string, context: ApiContext): Requests => {
-    checkRights(parts, volume, context.principal, action);
-    return new Requests(parts, context);
-  };
 
   return {
+    touches: touchesOf(parts),
     api: {
       'volumes.list': ({ volume }) => listVolumes(parts, volume),
       'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
@@ -106,26 +103,25 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       ...spaceMethods(parts),
       'volumes.inventory': () => inventoryOf(parts),
-      'volumes.checkpoint': (input, context) => permitted('export', input.volume, context).checkpoint(input),
+      'volumes.checkpoint': (input, context) => new Requests(parts, context).checkpoint(input),
       'volumes.move': (input, context) => {
         // No event tells that the target's drain has just ended.
         replan?.();
-        return permitted('move', input.volume, context).move(input);
+        return new Requests(parts, context).move(input);
       },
       'volumes.restore': async (input, context) => {
-        const result = await permitted('replace', input.volume, context).restore(input);
+        const result = await new Requests(parts, context).restore(input);
         if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
         return result;
       },
       'volumes.import': async (input, context) => {
-        const requests = permitted('replace', input.volume, context);
         if (!input.dryRun) await protectImport(parts, input.volume, context.principal);
-        const result = await requests.import(input, context.body);
+        const result = await new Requests(parts, context).import(input, context.body);
         if (!input.dryRun) await supersedeUndoPoints(parts, result.service, context.principal);
         return result;
       },
       'volumes.import-all': (input, context) => importAll(parts, input, context),
-      'volumes.fingerprint': (input, context) => permitted('export', input.volume, context).fingerprint(input),
+      'volumes.fingerprint': (input, context) => new Requests(parts, context).fingerprint(input),
       'volumes.take-over-from': (input, { principal }) =>
         takeOverFrom(
           parts,
@@ -143,7 +139,7 @@ export function start(platform: Platform): Service<'volumes'> {
           if (each.skipped === null) await protectImport(parts, `${each.service}/`, principal);
         return Array.fromAsync(streams.open(on, 'volumes.recover-here', { service, dryRun }, { signal }));
       },
-      'volumes.export': (input, context) => permitted('export', input.volume, context).export(input),
+      'volumes.export': (input, context) => new Requests(parts, context).export(input),
       'volumes.remove': (input) => removals.remove(input),
       'volumes.remove-snapshot': (input) => removals.removeSnapshot(input),
       'volumes.set-retention': (input) => removals.setRetention(input),
@@ -154,7 +150,7 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.usage': ({ volume, timeoutMs }) => measureSnapshots(parts, find(parts, volume), timeoutMs),
       'volumes.dismiss': async ({ more = [], ...input }, context) => {
         const dismiss = (volume: string, dryRun: boolean): ReturnType<Requests['dismiss']> =>
-          permitted('dismiss a loss in', volume, context).dismiss({ volume, dryRun });
+          new Requests(parts, context).dismiss({ volume, dryRun });
         const first = await dismiss(input.volume, true);
         const services = new Set([first.service]);
         for (const volume of more) services.add((await dismiss(volume, true)).service);
@@ -171,8 +167,7 @@ export function start(platform: Platform): Service<'volumes'> {
         const range = await reclaimer.propose(local.get(service).set, before);
         return range === undefined ? [] : [range];
       },
-      'volumes.delete-here': async (input, { principal, from }) => {
-        if (from !== members.self().aid) checkMayDeleteFiles(parts, principal);
+      'volumes.delete-here': async (input) => {
         const snapshot = await deleteFile(local, input);
         if (input.dryRun) return null;
         const { set } = local.get(input.service);
@@ -227,13 +222,11 @@ export function start(platform: Platform): Service<'volumes'> {
         const archives = volumes.map((volume) => ({ ...volume, open: () => reader.next() }));
         yield await importVolumes(local, service, archives, takesOver);
       },
-      async *'volumes.recover-here'({ service, dryRun }, { principal }) {
-        yield* await recovery.recover(service, dryRun, principal);
+      async *'volumes.recover-here'({ service, dryRun }) {
+        yield* await recovery.recover(service, dryRun);
       },
       async *'volumes.pack'({ service, name, snapshot, path, isScheduledBackup }, { from, principal }) {
-        const isApproved =
-          isScheduledBackup === true &&
-          platform.features.some((each) => each.approvesExports?.(platform.platformOf(each), from) === true);
+        const isApproved = isScheduledBackup === true && (await runsBackups(platform, from));
         if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
         const { standby, holder } = local.get(service);
         if (snapshot === undefined) yield* local.holder(service).pack(name);

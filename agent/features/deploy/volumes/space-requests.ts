@@ -9,7 +9,6 @@ import type { LocalVolumes } from './local-volumes.ts';
 import { isOnline, type Parts } from './parts.ts';
 import { notFound, refused } from './public/errors.ts';
 import { KEYS, volumesOfKind } from './records.ts';
-import { checkMayDeleteFiles } from './rights.ts';
 import { find, findAll } from './views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
@@ -39,7 +38,6 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
       return { service, description, request };
     },
     'volumes.delete-file': async ({ volume, path, dryRun }, { principal }) => {
-      checkMayDeleteFiles(parts, principal);
       const { service, record, names } = find(parts, volume);
       const [name = ''] = names;
       if (names.length > 1) throw notFound(`${service} has several volumes`, `Name one, such as ${service}/${name}.`);
@@ -56,7 +54,7 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
     'volumes.prune': async ({ volume, before, reason, dryRun }, { principal }) => {
       const { service, record } = find(parts, volume);
       // The newest snapshot stays, and may still have the deleted files. A full disk is pruned without a new one.
-      if (before === undefined && volumesOfKind(record, 'replicated').length > 0)
+      if (!dryRun && before === undefined && volumesOfKind(record, 'replicated').length > 0)
         await platform
           .as(principal)
           .rpc.call(record.holder, 'volumes.snapshot', { service }, { timeoutMs: LIMITS.usageMsMax })

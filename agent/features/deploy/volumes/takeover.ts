@@ -1,7 +1,5 @@
 /** Continues the services of a node that its owner has declared switched off. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
-import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { refused } from './public/errors.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Takeover } from './contract.ts';
@@ -28,7 +26,6 @@ export async function takeOverFrom(
       result.resumed.push(service);
     }
     if (record.holder !== lost.aid || isEmpty(record) || isNodeSet(service)) continue;
-    requireAdmin(parts, principal, dryRun);
     const [copy] = await usableCopies(parts, service, record);
     if (copy === undefined || !canMove(record)) {
       const reason = canMove(record)
@@ -48,13 +45,6 @@ export async function takeOverFrom(
     result.moved.push({ service, from: lost.name, to, lostSince });
   }
   return result;
-}
-
-/** Without a quorum, a repair comes between the dry run and the takeover, and makes this node the only voter. */
-function requireAdmin({ platform }: Parts, principal: Principal, isDryRun: boolean): void {
-  const precedesRepair = isDryRun && (quorumMargin(platform.node.status()) ?? 0) < 0;
-  if (precedesRepair || platform.authority.actsAsAdmin(principal)) return;
-  throw refused('only an admin or the only voter may take over the volumes of another node', USE_ADMIN_KEY);
 }
 
 /** A pinned service outlives its agent, so a machine that answers at all may still run it. */

@@ -6,7 +6,7 @@ import type { UndoStep, VolumeUndo } from './contract.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { volumesOfKind } from './records.ts';
 import { Requests } from './requests.ts';
-import { checkRights } from './rights.ts';
+import { volumesOf } from './rights.ts';
 import { snapshotBefore } from './undo-plan.ts';
 import { editUndoPoints } from './undo-points.ts';
 
@@ -47,7 +47,7 @@ export function planUndo(parts: Parts, span: Span, caller: Caller): VolumeUndo {
 function restore(parts: Parts, service: string, snapshot: string, span: Span, caller: Caller): UndoStep['run'] {
   const plannedEpoch = parts.sets.local.get(service)?.value.epoch;
   return async () => {
-    checkRights(parts, service, caller.principal, 'replace');
+    parts.platform.policy.check(caller.principal, [volumesOf(service, 'replace')]);
     const { base, epoch } = (await parts.sets.get(service))?.value ?? {};
     const returnedWithDefinition = base === snapshot && epoch !== plannedEpoch;
     if (!returnedWithDefinition)
@@ -58,7 +58,7 @@ function restore(parts: Parts, service: string, snapshot: string, span: Span, ca
 
 function move(parts: Parts, service: string, to: string, span: Span, caller: Caller): UndoStep['run'] {
   return async () => {
-    checkRights(parts, service, caller.principal, 'move');
+    parts.platform.policy.check(caller.principal, [volumesOf(service, 'move')]);
     await new Requests(parts, caller).move({ volume: service, to, acceptLoss: false, dryRun: false });
     await editUndoPoints(parts, { service, edit: { kind: 'forget', list: 'holderPoints', ...span } });
   };

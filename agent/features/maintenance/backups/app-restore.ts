@@ -1,6 +1,5 @@
 /** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { checkReservation, isProtected, onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -20,10 +19,6 @@ interface Parts {
 /** It goes on if the caller disconnects. Returns when the backup was made. */
 export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by: Principal): Promise<{ at: number }> {
   const { platform } = parts;
-  checkReservation(platform, name, by);
-  // The restoring process acts as the agent, which no protection stops.
-  if (isProtected(platform, name) && !platform.authority.actsAsAdmin(by))
-    throw onlyAdmins(name, 'restore its data', by);
   const acting = platform.as(by);
   const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === serviceOfSet(name));
   const volumes = Object.keys(app?.spec.volumes ?? {});

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, expect, test, vi } from 'vitest';
 import { fakeBackupDisk } from '#test/sim/agents/fakes/backup-disk.ts';
-import { BACKUP_DISK, readBackup } from './backup-disk.ts';
+import { BACKUP_DISK, readDisk } from './backup-disk.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => {
   const run = ({ script, words }) => execFileSync('sh', ['-euc', script, 'sh', ...words], { stdio: 'pipe' });
@@ -19,9 +19,9 @@ const layout =
 execFileSync('sh', ['-c', layout], { cwd: path });
 
 const disks = { linux: BACKUP_DISK.linux(), fake: fakeBackupDisk({ call: async (_name, _ms, effect) => effect() }) };
-function read(request, disk = disks.linux, isAdmin = true) {
-  const platform = { authority: { actsAsAdmin: () => isAdmin }, machine: { use: () => disk } };
-  return text(readBackup(platform, { path, folder: 'generations/', ...request }));
+function read(request, disk = disks.linux) {
+  const platform = { machine: { use: () => disk } };
+  return text(readDisk(platform, { path, folder: 'generations/', ...request }));
 }
 
 test.each(Object.entries(disks))('the %s disk lists and reads the files of a backup', async (_, disk) => {
@@ -31,8 +31,7 @@ test.each(Object.entries(disks))('the %s disk lists and reads the files of a bac
   expect(await read({ folder: 'volumes/data/' }, disk)).toBe('[]');
 });
 
-test('only an admin reads, and no other file', async () => {
-  await expect(read({}, disks.linux, false)).rejects.toThrow('only an admin');
+test('no other file is read', async () => {
   for (const request of [{ name: 'notes' }, { name: '../other/1' }, { folder: 'other/' }])
     await expect(read(request)).rejects.toThrow('not a file of a backup');
   await expect(read({ folder: 'data/', name: '1' })).rejects.toThrow('data/1 is behind a link');

@@ -1,6 +1,4 @@
 /** Reads a backup on this node's disk for an admin on another computer. The files stay sealed. */
-import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
@@ -37,12 +35,6 @@ const FOLDER =
 const FILE = /^(?:backup\.json|index|restarted|[0-9a-f]{64}|[0-9a-f]{32}(?:\.\d+)?|\d+(?:\.[ab]|\.damaged-\d+)?)$/;
 
 type Request = DiskFile & { readonly path: string };
-
-export async function* readBackup(platform: Platform, file: Request, by: Principal): AsyncGenerator<Uint8Array> {
-  if (!platform.authority.actsAsAdmin(by))
-    throw new Fault('RN-MESH-131', "only an admin may read a backup on a node's disk", { next: USE_ADMIN_KEY });
-  yield* readDisk(platform, file);
-}
 
 /** Yields the file `name`, or without a name the folder's files as JSON. Root reads them, so only a backup's are offered. */
 export async function* readDisk(

@@ -1,18 +1,16 @@
 /** Opens a known backup for browsing, on the node that has its disk or its credentials. */
 import { accountedTo } from '#agent/platform/contract/activity.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { readDisk } from './backup-disk.ts';
-import { fetchFiles, listFiles, normalPath } from './browse.ts';
+import { fetchFiles, listFiles } from './browse.ts';
 import type { FileRequest } from './contract.ts';
-import { ANY_NODE, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
+import { ANY_NODE, secretOf } from './keys.ts';
 import type { Registry } from './registry.ts';
 import type { IndexCache } from './restic/repository.ts';
-import { checkApps } from './rights.ts';
 import { addressOf } from './storage/address.ts';
 import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
@@ -45,7 +43,6 @@ export async function* browse(
   { node, ...request }: FileRequest & { readonly node?: string | undefined },
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
-  checkBrowsing(platform, request.path, principal);
   const secrets = await platform.use('secrets');
   const online = platform.members
     .online()
@@ -68,7 +65,6 @@ export async function* browseHere(
   { principal, signal }: Caller,
 ): AsyncGenerator<Uint8Array> {
   const selection = { ...request, generationBytesMax: GENERATION_BYTES_MAX };
-  checkBrowsing(platform, selection.path, principal);
   if (!isListing) platform.activity.record(principal.node, 'files', accountedTo(principal));
   const address = addressOf(target);
   // Credentials can make rclone run a program, so they count only with an approved schedule.
@@ -101,16 +97,4 @@ export async function* browseHere(
   } finally {
     await folder.storage.close();
   }
-}
-
-/** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
-export function checkBrowsing(platform: Platform, typed: string, by: Principal): void {
-  const path = normalPath(typed);
-  if (path === '' || platform.authority.actsAsAdmin(by)) return;
-  const [app = ''] = path.split('/');
-  if (app === '' || platform.node.store.local.get(SERVICE_DEFINITIONS + app) === undefined)
-    throw new Fault('RN-MESH-131', 'only an admin may read the backup of a host path or of a removed app', {
-      next: USE_ADMIN_KEY,
-    });
-  checkApps(platform, [app], by, 'read its backup');
 }

@@ -27,10 +27,14 @@ export const backups: Feature = {
       const { host, path } = value as { readonly host: string; readonly path: string };
       return host === ANY_NODE ? [secretOf(path)] : [];
     }),
-  approvesExports: ({ store }, node) =>
-    store.local
-      .list(SCHEDULES)
-      .entries.some(({ value }) => [node, ANY_NODE].includes((value as { readonly host: string }).host)),
+  runsBackups: async ({ store, use }, node) => {
+    for (const { value } of store.local.list(SCHEDULES).entries) {
+      const { host, path } = value as { readonly host: string; readonly path: string };
+      const runners = host === ANY_NODE ? (await use('secrets')).readers(secretOf(path)) : [host];
+      if (runners.includes(node)) return true;
+    }
+    return false;
+  },
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

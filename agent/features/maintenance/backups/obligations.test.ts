@@ -33,10 +33,11 @@ test('an app is not partly backed up if another target holds all of it', () => {
 });
 
 test.each([
-  ['a', true],
-  ['any node', true],
-  ['b', false],
-])('a schedule on %s approves the exports of a: %s', (host, expected) => {
-  const store = { local: { list: () => ({ entries: [{ value: { host } }] }) } };
-  expect(feature.approvesExports({ store }, 'a')).toBe(expected);
+  ['a', [], true],
+  ['any node', ['a'], true],
+  ['any node', ['b'], false],
+  ['b', ['a'], false],
+])('a runs a schedule on %s whose credentials %j have: %s', async (host, readers, expected) => {
+  const store = { local: { list: () => ({ entries: [{ value: { host, path: 's3://bucket' } }] }) } };
+  expect(await feature.runsBackups({ store, use: () => ({ readers: () => readers }) }, 'a')).toBe(expected);
 });

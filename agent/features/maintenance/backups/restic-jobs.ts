@@ -9,8 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { BackupJob, Job } from './restic/job.ts';
 import { RESTIC, type Restic } from './restic/port.ts';
-import { checkApps } from './rights.ts';
-import { checkHostCaller, type ExportPolicy, hostPathHere } from './state/exporter.ts';
+import { type ExportPolicy, hostPathHere } from './state/exporter.ts';
 import { errors } from './storage/errors.ts';
 
 const INSTALL_AGAIN_MS = 10 * MINUTE;
@@ -30,8 +29,6 @@ export async function* runJob(platform: Platform, job: Job, context: ApiContext)
     return;
   }
   const { source } = job;
-  if ('node' in source) checkHostCaller(platform, principal);
-  else checkApps(platform, [source.service], principal, 'export its volumes');
   const node = 'node' in source ? source.node : (await platform.use('volumes')).holderOf(source.service)?.node;
   if (node === undefined || !platform.members.online().some(({ aid }) => aid === node))
     throw new Fault('RN-MESH-023', `${platform.members.get(node ?? '')?.name ?? 'its node'} is offline`);
@@ -49,7 +46,7 @@ export async function* runJobHere(
   if (!isApproved) platform.activity.record(from, 'files', accountedTo(principal));
   const { path, release } =
     'node' in source
-      ? { path: await hostPathHere(platform, policy, source, principal), release: undefined }
+      ? { path: await hostPathHere(platform, source), release: undefined }
       : (await platform.use('volumes')).holdFolder(source.service, source.volume, source.snapshot);
   try {
     const restic = await installed(platform, isApproved);

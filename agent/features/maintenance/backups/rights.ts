@@ -1,33 +1,93 @@
-/** Who may change the backups of protected services, and what the mesh reports about them. */
+/** What the methods of backups touch, and what the mesh believes about a backup of a protected service. */
+import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { isProtected, onlyAdmins, protectedServices } from '#agent/platform/definitions/protected-services.ts';
-import type { Platform } from '#agent/platform/feature.ts';
-import type { Destination, Outcome } from './contract.ts';
+import { isProtected, protectedServices } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform, Touches } from '#agent/platform/feature.ts';
+import type { Destination, Outcome, Place } from './contract.ts';
+import { restoreProblem } from './coverage.ts';
+import { secretOf } from './keys.ts';
+import type { Location, Registry } from './registry.ts';
+import { type ExportPolicy, isHostBlob } from './state/exporter.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
-/** A scheduled run acts as the agent. */
-const isTrusted = ({ authority }: Platform, by: Principal): boolean => by.kind === 'agent' || authority.actsAsAdmin(by);
-
-/** `action` completes "only an admin may". */
-export function checkApps(platform: Platform, apps: readonly string[], by: Principal, action: string): void {
-  const app = apps.find((name) => isProtected(platform, name));
-  if (app !== undefined && !isTrusted(platform, by)) throw onlyAdmins(app, action, by);
+interface Parts {
+  readonly platform: Platform;
+  readonly registry: Registry;
+  readonly policy: ExportPolicy;
+  readonly whereOf: (place: Place & { readonly node?: string | undefined }) => Location;
+  readonly serviceKeys: () => readonly string[];
 }
 
-/** A scheduled backup covers every service. */
-export function checkBackup(platform: Platform, backup: Destination | undefined, by: Principal, verb: string): void {
-  if (backup === undefined) return;
-  const apps = backup.schedule === null ? (backup.lastGood?.apps ?? []) : protectedServices(platform);
-  checkApps(platform, apps, by, `${verb} its backup in ${backup.path}`);
+const HOST_PATHS: Touch = { kind: 'admin', action: "read an app's host paths, except by an approved schedule" };
+
+export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: Parts): Touches<'backups'> {
+  /** A scheduled backup covers every service. An admin's reservation of an app does not close its backup to managers. */
+  const ofBackup = (backup: Destination | undefined, verb: string): readonly Touch[] => {
+    if (backup === undefined) return [];
+    const apps = backup.schedule === null ? (backup.lastGood?.apps ?? []) : protectedServices(platform);
+    const app = apps.find((name) => isProtected(platform, name));
+    if (app === undefined) return [];
+    return [{ kind: 'admin', action: `${verb} its backup in ${backup.path}`, reason: `${app} is protected` }];
+  };
+  /** Each run can delete the oldest generation. */
+  const ofRun = ({ path }: { readonly path: string }): readonly Touch[] => {
+    const schedule = registry.schedules().find((each) => each.path === path);
+    return ofBackup(schedule && registry.find(schedule), 'start');
+  };
+  /** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
+  const ofPath = async ({ path: typed }: { readonly path: string }): Promise<readonly Touch[]> => {
+    const path = (await import('./browse.ts')).normalPath(typed);
+    const [name = ''] = path.split('/');
+    if (path === '') return [];
+    if (serviceKeys().includes(name)) return [{ kind: 'app', name, action: 'read its backup' }];
+    return [{ kind: 'admin', action: 'read the backup of a host path or of a removed app' }];
+  };
+  const ofSource = (source: { readonly service: string } | { readonly node: string }): Touch =>
+    'node' in source ? HOST_PATHS : { kind: 'app', name: source.service, action: 'export its volumes' };
+  /** The node with the data cannot tell another node's scheduled run from a user of that node's socket. */
+  const unlessScheduled = (touch: Touch, { from = '' }: PolicyContext): readonly Touch[] => {
+    const isApproved = touch === HOST_PATHS ? policy.mayReadHostPaths(from) : policy.runsSchedule(from);
+    return isApproved ? [] : [touch];
+  };
+  return {
+    'backups.may-browse': ofPath,
+    'backups.files': ofPath,
+    'backups.fetch': ofPath,
+    'backups.browse-here': ofPath,
+    'backups.run': ofRun,
+    'backups.run-here': ofRun,
+    'backups.restore-here': ({ name }) =>
+      // Any other name could be that of a protected app's volume.
+      serviceKeys().includes(serviceOfSet(name))
+        ? [{ kind: 'app', name, action: 'restore its data' }]
+        : [{ kind: 'admin', action: 'restore an app that is not deployed' }],
+    'backups.lock': ({ path }) =>
+      registry
+        .list()
+        .flatMap((backup) => (secretOf(backup.path) === secretOf(path) ? ofBackup(backup, 'write to') : [])),
+    // Anyone may report a failure.
+    'backups.record': ({ outcome, ...place }) =>
+      outcome !== undefined && 'good' in outcome ? ofBackup(registry.find(whereOf(place)), 'record') : [],
+    'backups.record-restore': async () => {
+      const last = (await registry.restore.get(''))?.value;
+      const hidesWarning = last?.isByAdmin === true && restoreProblem(last, serviceKeys()).length > 0;
+      return hidesWarning ? [{ kind: 'admin', action: "replace the warning about an admin's restore" }] : [];
+    },
+    'backups.forget': (place) => {
+      const backup = registry.find(whereOf(place));
+      // Ending a schedule waits for approval.
+      return backup?.schedule === null ? ofBackup(backup, 'forget') : [];
+    },
+    'backups.restic': ({ job }) => ('source' in job ? [ofSource(job.source)] : []),
+    'backups.restic-here': ({ source }, context) => unlessScheduled(ofSource(source), context),
+    'backups.blob': async (blob) => ((await isHostBlob(platform, blob)) ? [HOST_PATHS] : []),
+    'backups.blob-here': async (blob, context) =>
+      (await isHostBlob(platform, blob)) ? unlessScheduled(HOST_PATHS, context) : [],
+  };
 }
 
-/** Anyone may report a failure, but only a trusted caller that a protected service is backed up. */
-export function acceptedOutcome(
-  platform: Platform,
-  backup: Destination | undefined,
-  outcome: Outcome,
-  by: Principal,
-): Outcome {
-  if (!('good' in outcome) || isTrusted(platform, by)) return outcome;
-  checkBackup(platform, backup, by, 'record');
+/** Only an admin or a scheduled run is believed that a protected service is backed up. */
+export function acceptedOutcome(platform: Platform, outcome: Outcome, by: Principal): Outcome {
+  if (!('good' in outcome) || by.kind === 'agent' || platform.authority.actsAsAdmin(by)) return outcome;
   return { good: { ...outcome.good, apps: outcome.good.apps?.filter((name) => !isProtected(platform, name)) } };
 }

@@ -2,7 +2,6 @@ import { json } from 'node:stream/consumers';
 import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -17,12 +16,12 @@ import {
 import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
-import { readBackup } from './backup-disk.ts';
+import { readDisk } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
 import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
-import { acceptedOutcome, checkApps, checkBackup } from './rights.ts';
+import { acceptedOutcome, touchesOf } from './rights.ts';
 import { subjectOf } from './public/restore.ts';
 import { RestoreRunner } from './restore-runner.ts';
 import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
@@ -72,6 +71,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
     return { path, host: host ?? members.self().aid, hostName: host ?? members.self().name };
   };
+  const whereOf = ({ node, ...place }: Place & { readonly node?: string | undefined }): Location =>
+    node === undefined || isRemoteAddress(place.path, true) ? locationOf(place) : registry.named(node, place.path);
   const policy: ExportPolicy = {
     recoveryKey: () => registry.recoveryKey(),
     runsSchedule: (node) =>
@@ -109,6 +110,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   let unsubscribe: (() => void) | undefined;
 
   return {
+    touches: touchesOf({ platform, registry, policy, whereOf, serviceKeys }),
     // A run calls the API, so none starts before it answers.
     ready: () => {
       const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
@@ -177,38 +179,22 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
         return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
       },
-      'backups.may-browse': async ({ path }, { principal }) => {
-        (await import('./browse-service.ts')).checkBrowsing(platform, path, principal);
-        return null;
-      },
+      'backups.may-browse': () => null,
       'backups.set-up': async (input, { principal }) =>
         (await import('./set-up.ts')).setUp(platform.as(principal), input),
       'backups.key': (_, { principal }) => backupKeyOf(platform.as(principal)),
       'backups.inherit': (input) => requestInheritance(platform, input),
-      'backups.credentials': ({ path }, { principal }) => {
-        if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal))
-          throw new Fault('RN-MESH-131', "the credentials of a backup need an admin's key");
+      'backups.credentials': ({ path }) => {
         const isReader = secrets.readers(secretOf(path)).includes(members.self().aid);
         return isReader ? secrets.read(secretOf(path), 'backups') : null;
       },
-      'backups.lock': ({ path }, { principal, signal }) => {
-        for (const backup of registry.list())
-          if (secretOf(backup.path) === secretOf(path)) checkBackup(platform, backup, principal, 'write to');
-        return holdLock(platform, path, signal);
-      },
-      'backups.record-drill': ({ name, ...result }, { principal }) => {
-        checkApps(platform, [name], principal, 'record its drill');
-        return registry.recordDrill(name, result, serviceKeys(), principal).then(() => null);
-      },
+      'backups.lock': ({ path }, { signal }) => holdLock(platform, path, signal),
+      'backups.record-drill': ({ name, ...result }, { principal }) =>
+        registry.recordDrill(name, result, serviceKeys(), principal).then(() => null),
       'backups.last-restore': () => lastRestore.safeParse(registry.restore.local.get('')?.value).data ?? null,
       'backups.record-restore': async (result, { principal }) => {
         const isByAdmin = authority.actsAsAdmin(principal);
         const last = (await registry.restore.get(''))?.value;
-        const hidesWarning = last?.isByAdmin === true && restoreProblem(last, serviceKeys()).length > 0;
-        if (hidesWarning && !isByAdmin)
-          throw new Fault('RN-MESH-131', "only an admin may replace the warning about an admin's restore", {
-            next: USE_ADMIN_KEY,
-          });
         const isSuccessor = result.isSuccessor || last?.isSuccessor === true;
         await registry.restore
           .as(principal)
@@ -218,7 +204,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.find': (place) => registry.find(locationOf(place)) ?? null,
       'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
-        const accepted = outcome && acceptedOutcome(platform, registry.find(where), outcome, principal);
+        const accepted = outcome && acceptedOutcome(platform, outcome, principal);
         await registry.record(where, accepted, scheduler.isUnattended(where), principal);
         if (outcome !== undefined) scheduler.reported(where);
         return null;
@@ -254,8 +240,6 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.run': ({ node, ...input }, { principal, signal }) => {
         const schedule = registry.schedules().find(({ path }) => path === input.path);
-        // Each run can delete the oldest generation.
-        checkBackup(platform, schedule && registry.find(schedule), principal, 'start');
         const isChosen = node !== undefined && schedule?.host !== ANY_NODE;
         const runner = isChosen ? node : schedule && scheduler.runnerOf(schedule);
         if (runner === undefined)
@@ -267,16 +251,11 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.restore-app': ({ name, dryRun }, { principal }) =>
         restoreApp({ platform, registry, scheduler }, name, dryRun, principal),
-      'backups.forget': async ({ node, dryRun, ...place }, { principal }) => {
-        const where =
-          node === undefined || isRemoteAddress(place.path, true)
-            ? locationOf(place)
-            : registry.named(node, place.path);
+      'backups.forget': async ({ dryRun, ...place }, { principal }) => {
+        const where = whereOf(place);
         const backup = registry.find(where);
         if (backup === undefined)
           throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
-        // Ending a schedule waits for approval.
-        if (backup.schedule === null) checkBackup(platform, backup, principal, 'forget');
         return { request: dryRun ? null : await registry.forget(where, principal) };
       },
     },
@@ -290,14 +269,14 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         await restoreScheduled(restoring, path, name, dryRun, signal);
         yield true;
       },
-      'backups.read-here': (file, { principal }) => readBackup(platform, file, principal),
+      'backups.read-here': (file) => readDisk(platform, file),
       async *'backups.restic-here'(job, context) {
         yield* (await import('./restic-jobs.ts')).runJobHere(platform, policy, job, context);
       },
       async *'backups.browse-here'(request, context) {
         yield* (await import('./browse-service.ts')).browseHere(platform, registry, request, context);
       },
-      'backups.blob-here': (blob, { principal }) => readBlobHere(platform, policy, blob, principal),
+      'backups.blob-here': (blob) => readBlobHere(platform, policy, blob),
     },
     problems: () => [
       ...restoreProblems(restoring),

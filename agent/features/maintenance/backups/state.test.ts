@@ -244,7 +244,7 @@ test('a member without a key can neither redirect a backup, change its key, nor 
   ];
   for (const { request } of requests) expect((await b.client.call('request', { request })).phase).toBe('open');
   expect(await b.client.call('backups.recovery-key', {})).toMatchObject({ key, canSetAtOnce: false });
-  await expect(b.client.call('backups.credentials', { path: 'other:home' })).rejects.toThrow("admin's key");
+  await expect(b.client.call('backups.credentials', { path: 'other:home' })).rejects.toThrow('only an admin');
   const read = (id) => text(b.client.stream('backups.blob', { kind: 'secret', id }));
   await expect(read('token outdated')).rejects.toThrow('another version');
   const sealed = await read((await itemsOf(b)).find(({ name }) => name === 'token').blobs[0].id);

@@ -11,7 +11,7 @@ export const contract = {
       summary: 'Record that the owner vouches for a member.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'undo',
       timeline: 'verify {node}',
       input: z.strictObject({ node: nodeReference, dryRun: z.boolean().optional() }),

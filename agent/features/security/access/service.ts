@@ -1,19 +1,19 @@
 import { recordIfUnsigned } from '#agent/features/cluster/members/public/unsigned-admissions.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
 
 export function start(platform: Platform): Service<'access'> {
   const { node, members } = platform;
   return {
+    touches: {
+      'access.verify': (input, { principal }) => verificationOf(platform, members.find(input.node), principal),
+    },
     api: {
       'access.verify': async ({ node: reference, dryRun }, { principal }) => {
-        const member = members.find(reference);
-        const { aid, name, fingerprint, access } = member;
+        const { aid, name, fingerprint, access } = members.find(reference);
         const isChange = access?.admission !== 'verified';
-        if (isChange) checkRights(platform, member, principal);
         if (dryRun === true) return { aid, name, fingerprint };
         const verified = await node.verify(aid);
         if (isChange) await recordIfUnsigned(platform, principal, aid);
@@ -26,10 +26,8 @@ export function start(platform: Platform): Service<'access'> {
 }
 
 /** Only a ban reverts a verification, and `sentinel undo` bans only machines that joined through the suspect. */
-function checkRights({ authority, node }: Platform, { aid, name }: NodeView, by: Principal): void {
-  if (authority.actsAsAdmin(by)) return;
-  if (node.credentials.admittedThrough(by.node, 0).members.some((member) => member.aid === aid)) return;
-  throw new Fault('RN-MESH-131', `only an admin, or the node that invited ${name}, may verify it`, {
-    next: USE_ADMIN_KEY,
-  });
+function verificationOf({ node }: Platform, { aid, name, access }: NodeView, by: Principal): readonly Touch[] {
+  const wasInvitedByCaller = node.credentials.admittedThrough(by.node, 0).members.some((member) => member.aid === aid);
+  if (access?.admission === 'verified' || wasInvitedByCaller) return [];
+  return [{ kind: 'admin', action: 'verify it', reason: `${name} was not invited through this node` }];
 }

@@ -166,11 +166,12 @@ export const contract = {
       input: nothing,
       output: strikerList,
     },
+    // A server receives the private prompts that its node is trusted with, and no undo brings back a removed one's key.
     'forge.add': {
       summary: 'Probe a model server and register it on a node.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: { node: 'node', action: 'change the model servers' },
       safeguard: 'own-node',
       timeline: 'add a model server',
       input: z.strictObject({
@@ -184,7 +185,7 @@ export const contract = {
       summary: 'Remove a striker. A server that `forge serve` started is stopped.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: { node: 'node', action: 'change the model servers' },
       safeguard: 'own-node',
       timeline: 'remove the model server {name}',
       input: z.strictObject({ node: nodeReference, name: strikerName, dryRun: z.boolean().optional() }),
@@ -272,14 +273,14 @@ export const contract = {
     'forge.register': {
       summary: 'Probe a server and register it here.',
       access: 'work',
-      touches: 'unprotected',
+      touches: { ownNode: 'change the model servers' },
       input: z.object({ config: strikerConfig, dryRun: z.boolean() }),
       output: strikerReport,
     },
     'forge.unregister': {
       summary: 'Remove a striker here.',
       access: 'work',
-      touches: 'unprotected',
+      touches: { ownNode: 'change the model servers' },
       input: z.object({ name: strikerName }),
       output: strikerReport,
     },

@@ -2,8 +2,7 @@ import type { Server } from 'node:http';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
-import { requireOwnNode } from '#agent/platform/definitions/own-node.ts';
-import { fixedName, type Principal } from '#agent/platform/contract/principal.ts';
+import { fixedName } from '#agent/platform/contract/principal.ts';
 import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
@@ -22,7 +21,7 @@ import { Router } from './router.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {
-  const { members, rpc, settings } = platform;
+  const { members, settings } = platform;
   const local = new LocalStrikers(platform);
   const directory = new Directory(platform);
   const usage = new Usage(platform);
@@ -49,9 +48,6 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
     if (!settings.tasks && from !== members.self().aid)
       throw new Fault('RN-TASK-002', `${members.self().name} accepts no work from other nodes (\`tasks: false\`)`);
   };
-  // A server receives the private prompts that its node is trusted with, and no undo brings back a removed one's key.
-  const checkRights = (node: string, principal: Principal): void =>
-    requireOwnNode(platform, node, principal, 'change the model servers');
   offerModelFiles();
   await endpoint.restore();
   return {
@@ -62,16 +58,16 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       },
       'forge.add': async ({ node, config, dryRun }, { principal, signal }) => {
         const member = node === undefined ? members.self() : members.find(node);
-        checkRights(member.aid, principal);
         return directory.view(
           member,
-          await rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }),
+          await platform
+            .as(principal)
+            .rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }),
         );
       },
       'forge.remove': async ({ node, name, dryRun }, { principal, signal }) => {
-        checkRights(node, principal);
         if (dryRun) return null;
-        const { service } = await rpc.call(node, 'forge.unregister', { name }, { signal });
+        const { service } = await platform.as(principal).rpc.call(node, 'forge.unregister', { name }, { signal });
         if (service !== null)
           await platform
             .as(principal)

@@ -35,7 +35,7 @@ export async function lossesOfDeparture(
     const { losses } = listed;
     return { losses, acceptance: losses.length === 0 ? {} : { acceptLosses: losses.map(({ id }) => id) } };
   }
-  // An agent up to 0.5 lists only holdings, and one up to 0.3 always asks the node itself.
+  // An agent up to 0.4 lists only holdings, and one up to 0.3 always asks the node itself.
   const ask = (more: { readonly distrust?: true }): Promise<{ readonly holdings: readonly Holding[] }> =>
     client.call('members.holdings', { node: aid, ...more }, options);
   const distrusted = method === 'bar' ? await ask({ distrust: true }).catch(ifUnsupported(undefined)) : undefined;

@@ -3,7 +3,6 @@ import { text } from 'node:stream/consumers';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
-import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -44,8 +43,6 @@ export async function* readBlob(
   { kind, id, on = [platform.members.self().aid] }: BlobReference,
   { principal, signal }: ApiContext,
 ): AsyncGenerator<Uint8Array> {
-  const access = (await kindsOf(platform.features)).get(kind)?.state.blobAccess?.(id);
-  if (access === 'host') checkHostCaller(platform, principal);
   let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
   for (const { aid } of platform.members.online().filter((node) => on.includes(node.aid))) {
     let hasBegun = false;
@@ -69,12 +66,10 @@ export async function* readBlobHere(
   platform: Platform,
   policy: ExportPolicy,
   { kind, id }: BlobReference,
-  principal: Principal,
 ): AsyncGenerator<Uint8Array> {
   const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
   if (feature === undefined || state?.readBlob === undefined) throw new Fault('RN-AGENT-008', `${kind} has no blobs`);
   const access = state.blobAccess?.(id);
-  if (access === 'host') checkHostReader(platform, policy, principal);
   const content = state.readBlob(platform.platformOf(feature), id);
   if (access !== 'private') {
     yield* content;
@@ -87,28 +82,13 @@ export async function* readBlobHere(
   yield Buffer.from(JSON.stringify(seal(blobName(kind, id), await text(content), [{ aid: 'recovery', key }])));
 }
 
-export async function hostPathHere(
-  platform: Platform,
-  policy: ExportPolicy,
-  { kind, id }: BlobReference,
-  principal: Principal,
-): Promise<string> {
-  checkHostReader(platform, policy, principal);
+export async function hostPathHere(platform: Platform, { kind, id }: BlobReference): Promise<string> {
   const { feature, state } = (await kindsOf(platform.features)).get(kind) ?? {};
   if (feature === undefined || state?.hostPath === undefined)
     throw new Fault('RN-AGENT-008', `${kind} has no host paths`);
   return state.hostPath(platform.platformOf(feature), id);
 }
 
-/** The node with the path cannot tell this node's scheduled run from a user of its socket. */
-export function checkHostCaller({ authority }: Platform, principal: Principal): void {
-  if (principal.kind !== 'agent' && !authority.actsAsAdmin(principal)) throw onlyAdmins();
-}
-
-function checkHostReader({ authority }: Platform, policy: ExportPolicy, principal: Principal): void {
-  if (!authority.actsAsAdmin(principal) && !policy.mayReadHostPaths(principal.node)) throw onlyAdmins();
-}
-
-function onlyAdmins(): Fault {
-  return new Fault('RN-MESH-131', "only an admin or an approved schedule may read an app's host paths");
+export async function isHostBlob({ features }: Platform, { kind, id }: BlobReference): Promise<boolean> {
+  return (await kindsOf(features)).get(kind)?.state.blobAccess?.(id) === 'host';
 }

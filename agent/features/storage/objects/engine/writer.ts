@@ -22,7 +22,7 @@ import {
   type Version,
   writerOf,
 } from '#agent/features/storage/objects/public/version.ts';
-import { refuseInDryRun } from '#agent/platform/policy/dry-run.ts';
+import { refuseInDryRun } from '#agent/platform/control/dry-run.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);

@@ -1,0 +1,40 @@
+/** What the methods of services touch. */
+import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
+import type { Touches } from '#agent/platform/feature.ts';
+import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
+import type { Jobs } from './deployment-jobs.ts';
+import type { Parts } from './parts.ts';
+import { privateFilesOf } from './stored-source.ts';
+
+export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches<'services'> {
+  const app =
+    (action: string) =>
+    ({ name }: { readonly name: string }): readonly Touch[] => [permissions.touchOf(name, action)];
+  const exec = app('run commands in it');
+  const restart = app('restart its containers');
+  const drill = app('start a copy of it');
+  /** The node that serves a manager plans the change, and needs the app's private files for that. */
+  const isPlanning = (name: string, { principal }: PolicyContext): boolean => permissions.isManagedBy(name, principal);
+  return {
+    'services.exec': exec,
+    'services.exec-here': exec,
+    'services.restart-container': restart,
+    'services.restart-here': restart,
+    'services.drill': drill,
+    'services.drill-here': async (input, { from }) => ((await isFromBackupRunner(platform, from)) ? [] : drill(input)),
+    'services.dismiss': app('dismiss the warning about its data'),
+    'services.cancel': ({ id }, { principal }) => {
+      const author = jobs.authorOf(id);
+      if (author === undefined || author.key === principal.key) return [];
+      return [{ kind: 'admin', action: 'cancel it', reason: `${author.name} started this deployment` }];
+    },
+    'services.source': ({ name, withPrivate }, { principal }) =>
+      withPrivate && principal.isManager === true
+        ? [{ kind: 'admin', action: `read the private files of ${name}`, excludesManagers: true }]
+        : [],
+    'services.private-source': ({ name }, context) =>
+      isPlanning(name, context) ? [] : [privateFilesOf(platform, name, context.principal)],
+    'services.compare-files': (input, context) =>
+      isPlanning(input.name, context) ? [] : app('read its volumes')(input),
+  };
+}
