@@ -55,6 +55,7 @@ const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.
 /** A project with its own `exclude` ignores the option `--exclude`, so `scripts/test.ts` sets this. */
 const skipped = process.env['ROBONET_SKIP_LONG_TESTS'] === '1' ? ['**/*.long.test.ts'] : [];
 const unit = {
+  setupFiles: process.env['ROBONET_MUTATE'] === '1' ? ['scripts/mutate/setup.ts'] : [],
   // Tests of `provision --found` must not touch the developer's own operator key.
   env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
   // These only end a test that hangs. Four workers on two slow cores need over a minute for some.
@@ -124,7 +125,7 @@ export default defineConfig({
           ...unit,
           experimental,
           name: 'unit',
-          setupFiles: ['test/kit/unit-setup.ts'],
+          setupFiles: ['test/kit/unit-setup.ts', ...unit.setupFiles],
           env: { ...unit.env, ROBONET_VIRTUAL_TIME: process.env['ROBONET_VIRTUAL_TIME'] ?? '1' },
           // Later files run the same code again, and the other processors are busy.
           execArgv: ['--no-flush-bytecode', '--min-semi-space-size=16', '--single-threaded-gc'],

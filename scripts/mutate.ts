@@ -5,25 +5,29 @@ import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { tryLock } from '#core/node/process-lock.ts';
 import { Firings } from '#scripts/mutate/firings.ts';
-import { draw, judge } from '#scripts/mutate/judge.ts';
+import { draw, judge, type Verdict } from '#scripts/mutate/judge.ts';
 import { AREA_NAMES, findGuards, type Guard } from '#scripts/mutate/population.ts';
 import type { TestResult, Trial } from '#scripts/mutate/protocol.ts';
 import { describeReport, guardReport, type Report } from '#scripts/mutate/report.ts';
-import { isTestOfNpmTest, projectFiles, Sandbox } from '#scripts/mutate/sandbox.ts';
+import { projectFiles, Sandbox, sandboxName } from '#scripts/mutate/sandbox.ts';
+import { SCOPES, testFilesFor } from '#scripts/mutate/test-files.ts';
 import { count, isWrong, readFlags, unknownWord, type Wrong } from '#scripts/words.ts';
 
 const HELP = `npm run mutate -- [options]
 
 Removes guards from the code that protects data or rights, one at a time in a copy of the project, and runs the unit and
 simulator tests of npm test that make each fire. A guard is noticed if one then fails, other than by a TypeError or a timeout.
-The first run records which tests those are, and takes as long as all of them. Later runs record only what has changed.
+The first run records which tests those are, in several minutes. Later runs record only what has changed.
 
   --seed N        the draw (default: a new one, which the report names)
   --count N       how many guards to draw (default 60); a number beyond the population takes all
   --area NAME     draw only from ${AREA_NAMES.join(', ')}
   --guard GUARD   draw nothing and try this guard: an id, FILE:LINE, or a file or folder for all of its guards; repeatable
-  --files N       how many test files to try for a guard, cheapest first (default 5)
+  --files N       how many test files to try for a guard in each scope, cheapest first (default 5)
+  --tests SCOPE   how far to go for a survivor: light (its component's tests that start no agent or program),
+                  near (all of its component's tests; the default) or all (every unit and simulator test)
   --record-all    discard the recording first; do this after a change of a test kit, or of which code a test reaches
   --json          the report as JSON
   --help          this text
@@ -32,7 +36,7 @@ The first run records which tests those are, and takes as long as all of them. L
   npm run mutate -- --seed 7 --count 20 --area volumes
   npm run mutate -- --guard mesh/store/rules.ts
 
-Exit: 0 all were noticed · 1 some survived · 64 a wrong option.
+Exit: 0 all were noticed · 1 some survived · 64 a wrong option · 69 another run is using this checkout.
 `;
 
 const FLAGS = {
@@ -41,6 +45,7 @@ const FLAGS = {
   area: { type: 'string' },
   guard: { type: 'string', multiple: true },
   files: { type: 'string', default: '5' },
+  tests: { type: 'string', default: 'near' },
   'record-all': { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', short: 'h', default: false },
@@ -67,6 +72,7 @@ function select(flags: Flags, all: readonly Guard[]): Selection | Wrong {
   const notNumber = (['seed', 'count', 'files'] as const).find((flag) => count(flags[flag] ?? '1') === undefined);
   if (notNumber !== undefined) return { wrong: `--${notNumber} takes a whole number from 1` };
   if (area !== undefined && !AREA_NAMES.includes(area)) return unknownWord('area', area, AREA_NAMES);
+  if (!SCOPES.some((scope) => scope === flags.tests)) return unknownWord('scope', flags.tests, SCOPES);
   const population = all.filter((guard) => area === undefined || guard.area === area);
   if (population.length === 0) return { wrong: `the area ${area} has no guards` };
   if (names === undefined) {
@@ -102,25 +108,42 @@ async function runTrials(
   return ended;
 }
 
-async function mutate(selection: Selection, all: readonly Guard[], filesMax: number): Promise<Report> {
-  const words = ['describe', '--always', '--dirty', '--exclude=*'];
-  const commit = execFileSync('git', words, { cwd: root, encoding: 'utf8' }).trim();
-  using sandbox = new Sandbox(root, all, availableParallelism() + 2);
+async function judgeAll(guards: readonly Guard[], all: readonly Guard[], flags: Flags): Promise<Map<string, Verdict>> {
+  const files = projectFiles(root);
+  using sandbox = new Sandbox(root, files, all, availableParallelism());
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => {
       sandbox[Symbol.dispose]();
       process.kill(process.pid, signal);
     });
-  const firings = new Firings(CACHE, root, projectFiles(root).filter(isTestOfNpmTest));
-  const outdated = firings.outdated(all).map((file) => ({ file }));
-  await runTrials(sandbox, 'Recording test files', outdated, ({ file }, results) => firings.record(file, results));
-
   const run = (trials: readonly Trial[]): ReturnType<typeof runTrials> =>
     runTrials(sandbox, trials[0]?.removed === undefined ? 'Confirming failures' : 'Removing guards', trials);
-  const ids = selection.guards.map(({ id }) => id);
-  const verdicts = await judge(ids, { firings, run, filesMax });
-  for (const [id, verdict] of verdicts)
-    if (verdict.outcome === 'noticed') firings.rememberNoticed(id, verdict.testFile);
+  const verdicts = new Map<string, Verdict>();
+  const tried = new Set<string>();
+  for (const scope of SCOPES.slice(0, SCOPES.findIndex((each) => each === flags.tests) + 1)) {
+    const open = guards.filter(({ id }) => verdicts.get(id)?.outcome !== 'noticed');
+    if (open.length === 0) break;
+    const sources = open.map(({ file }) => file);
+    const tests = testFilesFor(root, files, sources, scope).filter((file) => !tried.has(file));
+    const firings = new Firings(CACHE, sandbox.folder, tests);
+    const outdated = firings.outdated(all).map((file) => ({ file }));
+    await runTrials(sandbox, `Recording ${scope} tests`, outdated, ({ file }, results) =>
+      firings.record(file, results),
+    );
+    const ids = open.map(({ id }) => id);
+    for (const [id, verdict] of await judge(ids, { firings, run, filesMax: Number(flags.files) })) {
+      if (verdict.outcome === 'noticed') firings.rememberNoticed(id, verdict.testFile);
+      if (verdict.outcome !== 'never-fires') verdicts.set(id, verdict);
+    }
+    for (const file of tests) tried.add(file);
+  }
+  return verdicts;
+}
+
+async function mutate(selection: Selection, all: readonly Guard[], flags: Flags): Promise<Report> {
+  const words = ['describe', '--always', '--dirty', '--exclude=*'];
+  const commit = execFileSync('git', words, { cwd: root, encoding: 'utf8' }).trim();
+  const verdicts = await judgeAll(selection.guards, all, flags);
   const guards = selection.guards.map((guard) =>
     guardReport(guard, verdicts.get(guard.id) ?? { outcome: 'never-fires' }),
   );
@@ -143,8 +166,12 @@ async function main(): Promise<number> {
   const all = findGuards(root, projectFiles(root));
   const selection = select(flags, all);
   if (isWrong(selection)) return refuse(selection);
+  if ((await tryLock(sandboxName(root))) === undefined) {
+    process.stderr.write('mutate: another run is using this checkout. Wait until it has ended.\n');
+    return EXIT.unavailable;
+  }
   if (flags['record-all']) rmSync(CACHE, { force: true });
-  const report = await mutate(selection, all, Number(flags.files));
+  const report = await mutate(selection, all, flags);
   process.stdout.write(flags.json ? `${JSON.stringify(report, null, 2)}\n` : describeReport(report));
   return report.noticed === report.guards.length ? 0 : 1;
 }

@@ -1,27 +1,23 @@
 /** The guards that `npm run mutate` draws from: the code that protects data or rights, and what counts as a guard there. */
 import { readFileSync } from 'node:fs';
-import { join, matchesGlob } from 'node:path';
+import { join } from 'node:path';
 import { type Condition, findConditions } from './conditions.ts';
 
-const OBJECTS = 'agent/features/storage/objects';
-
 /** A file belongs to the first area that matches it. */
-const AREAS: Readonly<Record<string, readonly string[]>> = {
-  operations: ['agent/**/operations/**', 'agent/platform/calls/operations.ts'],
-  policy: ['agent/**/policy/**', 'agent/{api,runtime,platform}/**/{*policy*,*losses*,roles}.ts'],
-  authority: ['agent/platform/authority/**', 'agent/features/security/access/**'],
-  approvals: ['mesh/approvals/**', 'mesh/node/approvals/**', 'mesh/ledger/**', 'agent/features/cluster/approvals/**'],
-  admission: ['mesh/admission/**', 'mesh/node/admission/**'],
-  rights: ['mesh/trust/{rights,permissions}.ts', 'mesh/node/links/peer-access.ts'],
-  store: ['mesh/store/**', 'agent/platform/store/**'],
-  secrets: ['agent/lib/secrets/**', 'agent/features/security/secrets/**'],
-  volumes: ['agent/features/deploy/volumes/**'],
-  backups: ['agent/features/maintenance/backups/**'],
-  disks: ['agent/features/maintenance/disks/**', 'agent/platform/state/data-disk.ts'],
-  objects: [
-    `${OBJECTS}/engine/{retention,trash,free-lists,holder,record-log,repair,revert}.ts`,
-    `${OBJECTS}/{approved-records,freeing,only-copies,read-only-folders}.ts`,
-  ],
+const AREAS: Readonly<Record<string, RegExp>> = {
+  operations: /^agent\/.*\/operations\/|^agent\/platform\/calls\/operations\.ts$/,
+  policy: /^agent\/.*\/policy\/|^agent\/(?:api|runtime|platform)\/(?:.*\/)?(?:[^/]*(?:policy|losses)[^/]*|roles)\.ts$/,
+  authority: /^agent\/(?:platform\/authority|features\/security\/access)\//,
+  approvals: /^(?:mesh\/(?:approvals|node\/approvals|ledger)|agent\/features\/cluster\/approvals)\//,
+  admission: /^mesh\/(?:node\/)?admission\//,
+  rights: /^mesh\/(?:trust\/(?:rights|permissions)|node\/links\/peer-access)\.ts$/,
+  store: /^(?:mesh|agent\/platform)\/store\//,
+  secrets: /^agent\/(?:lib|features\/security)\/secrets\//,
+  volumes: /^agent\/features\/deploy\/volumes\//,
+  backups: /^agent\/features\/maintenance\/backups\//,
+  disks: /^agent\/(?:features\/maintenance\/disks\/|platform\/state\/data-disk\.ts$)/,
+  objects:
+    /\/objects\/(?:engine\/(?:retention|trash|free-lists|holder|record-log|repair|revert)|approved-records|freeing|only-copies|read-only-folders)\.ts$/,
 };
 
 /** Tests, and the code that only asks and prints: the agent must protect itself from any client. */
@@ -67,7 +63,7 @@ export function kindOf(condition: Condition): Guard['kind'] | undefined {
 
 export function areaOf(file: string): string | undefined {
   if (!/^(?:agent|mesh)\/.*\.ts$/.test(file) || NOT_PROTECTING.test(file)) return undefined;
-  return AREA_NAMES.find((name) => AREAS[name]?.some((glob) => matchesGlob(file, glob)));
+  return AREA_NAMES.find((name) => AREAS[name]?.test(file));
 }
 
 export function findGuards(root: string, files: readonly string[]): Guard[] {

@@ -1,16 +1,8 @@
-/** A temporary copy of the project with instrumented guards, in which the tests run. The working tree is never changed. */
+/** A copy of the project with instrumented guards, in which the tests run. The working tree is never changed. */
 import { execFileSync, spawn } from 'node:child_process';
-import {
-  copyFileSync,
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, cpSync, existsSync, lstatSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Condition, instrument } from './conditions.ts';
@@ -18,6 +10,10 @@ import { EVENT_PREFIX, type RunEvent, type TestResult, type Trial, TRIALS_FILE }
 
 /** Longer than the timeout of a unit test, which cannot end a synchronous endless loop. */
 const SILENCE_MS_MAX = 300_000;
+
+const CACHE_HOME = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
+
+export const sandboxName = (root: string): string => `mutate-${hash('sha256', root).slice(0, 8)}`;
 
 export type OnResults = (trial: Trial, results: readonly TestResult[]) => void;
 
@@ -29,25 +25,39 @@ export function projectFiles(root: string): string[] {
     .filter((file) => file !== '' && existsSync(join(root, file)));
 }
 
-/** The unit and simulator tests of `npm test`, but for those of the folders that have no guards. */
-export function isTestOfNpmTest(file: string): boolean {
-  return /^(?:(?:core|mesh|agent|test\/sim)\/.*|test\/[^/]+)(?<!\.long)\.test\.ts$/.test(file);
-}
-
+/** Kept between runs, so that only changed files are copied and compiled again. The caller holds `sandboxName` as a lock. */
 export class Sandbox implements Disposable {
-  readonly folder = mkdtempSync(join(tmpdir(), 'robonet-mutate-'));
+  readonly folder: string;
   readonly #workers: number;
   #processGroup: number | undefined;
 
-  constructor(root: string, guards: readonly Condition[], workers: number) {
+  constructor(root: string, files: readonly string[], guards: readonly Condition[], workers: number) {
+    this.folder = join(CACHE_HOME, 'robonet', sandboxName(root));
     this.#workers = workers;
-    const options = { recursive: true, verbatimSymlinks: true };
-    for (const file of projectFiles(root)) cpSync(join(root, file), join(this.folder, file), options);
-    symlinkSync(join(root, 'node_modules'), join(this.folder, 'node_modules'));
-    for (const [file, inFile] of Map.groupBy(guards, (guard) => guard.file)) {
-      const path = join(this.folder, file);
-      writeFileSync(path, instrument(readFileSync(path, 'utf8'), inFile));
+    const guardsByFile = Map.groupBy(guards, ({ file }) => file);
+    const versionOf = (file: string): string => {
+      const { mtimeMs, size } = lstatSync(join(root, file));
+      return `${mtimeMs} ${size} ${
+        guardsByFile
+          .get(file)
+          ?.map(({ id }) => id)
+          .join() ?? ''
+      }`;
+    };
+    const versions = Object.fromEntries(files.map((file) => [file, versionOf(file)]));
+    const manifest = join(this.folder, '.versions.json');
+    const copied = existsSync(manifest) ? (JSON.parse(readFileSync(manifest, 'utf8')) as Record<string, string>) : {};
+    for (const file of Object.keys(copied))
+      if (versions[file] !== copied[file]) rmSync(join(this.folder, file), { force: true });
+    for (const file of files.filter((each) => versions[each] !== copied[each])) {
+      const target = join(this.folder, file);
+      cpSync(join(root, file), target, { recursive: true, verbatimSymlinks: true });
+      const inFile = guardsByFile.get(file);
+      if (inFile !== undefined) writeFileSync(target, instrument(readFileSync(target, 'utf8'), inFile));
     }
+    writeFileSync(manifest, JSON.stringify(versions));
+    const modules = join(this.folder, 'node_modules');
+    if (!existsSync(modules)) symlinkSync(join(root, 'node_modules'), modules);
   }
 
   /** Runs the trials in shared processes, which load the product once. A trial that hangs or ends its process gets no results. */
@@ -69,7 +79,6 @@ export class Sandbox implements Disposable {
 
   [Symbol.dispose](): void {
     this.#kill();
-    rmSync(this.folder, { recursive: true, force: true });
   }
 
   /** Takes each trial that it starts out of `pending`. */
@@ -77,7 +86,8 @@ export class Sandbox implements Disposable {
     const trials = new Map(pending);
     writeFileSync(join(this.folder, TRIALS_FILE), JSON.stringify(Object.fromEntries(trials)));
     const options = [
-      '--config=scripts/mutate/vitest.config.ts',
+      '--configLoader=native',
+      `--maxWorkers=${this.#workers}`,
       '--reporter=./scripts/mutate/reporter.ts',
       '--silent=true',
     ];
@@ -90,7 +100,7 @@ export class Sandbox implements Disposable {
         ...process.env,
         NODE_COMPILE_CACHE: join(this.folder, '.compile-cache'),
         ROBONET_SKIP_LONG_TESTS: '1',
-        ROBONET_MUTATE_WORKERS: String(this.#workers),
+        ROBONET_MUTATE: '1',
       },
     });
     this.#processGroup = child.pid;
