@@ -14,6 +14,7 @@ import type { EventRecord } from '#mesh/node/state/views.ts';
 import { endWords, lastEnd } from './last-end.ts';
 import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
 import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** Where the agent listens unless told otherwise. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
@@ -117,7 +118,7 @@ export function createClient(
           await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
       } catch (error) {
         // An older agent cannot tell.
-        if (!isFault(error, 'RN-AGENT-008')) throw error;
+        if (!isUnsupportedByPeer(error)) throw error;
       }
     },
     originOf: (id) => origins.get(id),

@@ -1,17 +1,12 @@
 /** Recognizes what an older agent lacks. It answers with the code of an invalid request, so only the message tells them apart. */
-import { type Fault, isFault } from '#core/errors/fault.ts';
+import { isFault } from '#core/errors/fault.ts';
 
 /** As every release words it; "no method" is from 0.1. */
 const UNKNOWN_METHOD = /does not support this request|^no method /;
 const UNKNOWN_FIELD = /: (?:unknown field |Unrecognized key)/;
 
-/** The agent that was called does not have the method. */
-export function isUnknownMethod(error: unknown): error is Fault {
-  return isFault(error, 'RN-AGENT-008') && UNKNOWN_METHOD.test(error.message);
-}
-
 /** The agent that was called does not have the method, or a field of its input. */
-export function isUnsupportedByPeer(error: unknown): error is Fault {
+export function isUnsupportedByPeer(error: unknown): boolean {
   return isFault(error, 'RN-AGENT-008') && (UNKNOWN_METHOD.test(error.message) || UNKNOWN_FIELD.test(error.message));
 }
 

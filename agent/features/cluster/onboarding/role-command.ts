@@ -20,6 +20,7 @@ import { readValue } from '#agent/lib/secrets/read-value.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
 import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 3 * MINUTE;
 const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
@@ -27,7 +28,7 @@ const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
 /** Null also if no agent runs here, or an older one. */
 export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
   return client.call('onboarding.role', {}, { signal }).catch((error: unknown) => {
-    if (isFault(error, 'RN-AGENT-001') || isFault(error, 'RN-AGENT-008')) return null;
+    if (isFault(error, 'RN-AGENT-001') || isUnsupportedByPeer(error)) return null;
     throw error;
   });
 }

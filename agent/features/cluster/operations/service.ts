@@ -11,11 +11,12 @@ import { Records } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Runner } from '#agent/platform/operations/runner.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
-import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { approveSteps } from './approver.ts';
 import { follow, type Parts, poll } from './follower.ts';
 import { problemsOf, viewOf } from './views.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** A kind's check may ask other nodes. */
 const START_MS = MINUTE;
@@ -108,7 +109,7 @@ async function startAnywhere(parts: Parts, given: Start, by: Principal): Promise
     try {
       return await startOn(aid);
     } catch (error) {
-      if (!isTransient(error) && !isFault(error, 'RN-AGENT-008')) throw error;
+      if (!isTransient(error) && !isUnsupportedByPeer(error)) throw error;
     }
   }
   return startOn(self.aid);

@@ -6,6 +6,7 @@ import { type Instant, type Millis, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { HealthReport } from './public/report.ts';
 import type { Check } from './public/verdict.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const TIMEOUT_MS = 3 * SECOND;
 /** A report must fit one frame, and frames between nodes that do not yet trust each other are small. */
@@ -109,8 +110,7 @@ export class HealthChecks {
       this.noteMeshUptime(node, report.meshUptimeMs);
       return { report };
     } catch (error) {
-      if (isFault(error, 'RN-AGENT-008') && error.message.includes('does not support'))
-        return { failure: 'older-version', detail: '' };
+      if (isUnsupportedByPeer(error)) return { failure: 'older-version', detail: '' };
       if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002'))
         return { failure: 'silent', detail: 'it did not answer in time' };
       return { failure: isFault(error, 'RN-MESH-023') ? 'silent' : 'refused', detail: messageOf(error) };

@@ -9,6 +9,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isSuffixedName } from '#mesh/admission/names.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const DEADLINE = { timeoutMs: 5 * SECOND };
 
@@ -53,7 +54,7 @@ export class FormerVolumes {
       } catch (error) {
         if (!isFault(error)) throw error;
         // An older agent has no answer to give.
-        return error.code === 'RN-AGENT-008';
+        return isUnsupportedByPeer(error);
       }
     };
     const voters = members.online().filter(({ voter }) => voter);

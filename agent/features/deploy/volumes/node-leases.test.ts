@@ -9,7 +9,7 @@ function holderOf(standby) {
   const call = async (_node, method, input) => {
     calls += 1;
     if (method === 'volumes.renew') return { ...renew(input), ...(standby.isNew && { acceptsBatches: true }) };
-    if (!standby.isNew) throw new Fault('RN-AGENT-008', 'unsupported');
+    if (!standby.isNew) throw new Fault('RN-AGENT-008', 'the agent on b does not support this request');
     return renewAll(input.renewals, renew);
   };
   const leases = new NodeLeases({ rpc: { call } });

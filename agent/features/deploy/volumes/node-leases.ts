@@ -5,11 +5,11 @@ import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { BatchedRenewal, BatchedRequest, Renewal, RenewalRequest } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { notFound } from './public/errors.ts';
 import type { VolumeSet } from './records.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const CALL_OPTIONS = { timeoutMs: LIMITS.latePromiseMsMax };
 
@@ -75,7 +75,7 @@ class Peer {
 
 /** The peer was downgraded. */
 function ignoreUnsupported(error: unknown): undefined {
-  if (!isFault(error, 'RN-AGENT-008')) throw error;
+  if (!isUnsupportedByPeer(error)) throw error;
 }
 
 export class NodeLeases {

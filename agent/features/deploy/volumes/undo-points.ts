@@ -11,6 +11,7 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import type { Parts } from './parts.ts';
 import { isEmpty, volumesOfKind } from './records.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 type Request = ParsedInputOf<Rpc['volumes.edit-undo-points']>;
 
@@ -51,7 +52,7 @@ export async function editUndoPoints({ platform, sets }: Parts, request: Request
   try {
     await platform.rpc.call(record.holder, 'volumes.edit-undo-points', request, { timeoutMs: LIMITS.stallMsMax });
   } catch (error) {
-    const isOlderAgent = isFault(error, 'RN-AGENT-008');
+    const isOlderAgent = isUnsupportedByPeer(error);
     if (!isOlderAgent) throw error;
   }
 }

@@ -1,12 +1,13 @@
 /** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from './storage/errors.ts';
 import type { Registry } from './registry.ts';
 import type { Scheduler } from './scheduler.ts';
 import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const POLL_MS = 500;
 
@@ -51,7 +52,7 @@ async function checkImport({ api, rpc }: Platform, service: string, runner: stri
     await rpc.call(runner, 'volumes.has-lost', { service });
     return true;
   } catch (error) {
-    if (isFault(error, 'RN-AGENT-008')) return false;
+    if (isUnsupportedByPeer(error)) return false;
     throw error;
   }
 }

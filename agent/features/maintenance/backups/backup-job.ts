@@ -26,6 +26,7 @@ import { countKinds, reportRun, type RunReport, type WholeRun } from './run-repo
 import { BackupRun, type RunOptions } from './run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
 import { SavedState } from './saved-state.ts';
+import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface BackupInput extends Omit<RunOptions, 'policy'> {
   /** It counts only for a target without a schedule. Default: as in the last run. */
@@ -89,7 +90,7 @@ function record(place: Place, outcome: Outcome, { client, output }: BackupContex
   return client.call('backups.record', { ...place, outcome }).then(
     () => true,
     (error: unknown) => {
-      if (isFault(error, 'RN-AGENT-008')) return true;
+      if (isUnsupportedByPeer(error)) return true;
       output.note(printable(`\`robonet status\` will not show this run: ${messageOf(error)}`));
       return false;
     },
@@ -106,9 +107,7 @@ async function withTarget<Result>(
   // A run may read back what an interrupted one has uploaded, which must not take as long again.
   const target = await openTarget(input.target, await context.keys(), context, input.drill ? 'both' : 'uploads');
   try {
-    const known = await client
-      .call('backups.find', place)
-      .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
+    const known = await client.call('backups.find', place).catch(ifUnsupported(null));
     const job = { ...target, input, place, known };
     const mountPoint = await checkTarget(job, client);
     const { isDue, verifiesAll, allowsShrink } = input;

@@ -1,10 +1,10 @@
 import { clientFor } from '#agent/cli/connection.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { describeRestore, subjectOf } from './public/restore.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** `--dismiss` ends the reports on restores that have stopped, and `--cancel` also ends those that run. */
 export async function dismiss(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -13,7 +13,7 @@ export async function dismiss(invocation: Invocation, context: VerbContext): Pro
   const last = app === undefined && invocation.flag('dismiss') ? await client.call('backups.last-restore', {}) : null;
   const all = await client
     .call('backups.restores', {})
-    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? [] : Promise.reject(error)));
+    .catch((error: unknown) => (isUnsupportedByPeer(error) ? [] : Promise.reject(error)));
   const ended = all
     .filter(({ request }) => app === undefined || subjectOf(request) === app)
     .filter(({ failure }) => failure !== null || invocation.flag('cancel'));

@@ -19,6 +19,7 @@ import { printable } from '#core/terminal/table.ts';
 import { keyOfBackups, privateKeyOf } from './recovery-key.ts';
 import { PLAIN_RESTIC } from './restic/instructions.ts';
 import { errors } from './storage/errors.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 const ADVICE = 'Print it or copy it to a safe place, and keep it on no node. Nothing else opens the backup.';
 
@@ -34,9 +35,7 @@ export async function handOverKey(
 ): Promise<void> {
   const own = await recoveryFileOfMesh(client, context);
   const file = { ...own, targets: { ...own.targets, ...targets } };
-  const state = await client
-    .call('backups.recovery-key', {})
-    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+  const state = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
   // A restored mesh waits for the owner's key, which a repeated restore brings.
   const isRestored = (state?.lineage?.length ?? 1) > 1;
   if (state?.key === null && state.canSetAtOnce && !isRestored) {

@@ -1,10 +1,10 @@
 /** The step of a whole restore that keeps the owner's recovery key valid. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { OpenBackup } from './open-backup.ts';
 import { chooseState } from './restore-choice.ts';
 import type { Approve, Planned } from './restore-plan.ts';
 import { savedItem } from './state/manifest.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 export const RECOVERY_ITEM = savedItem.parse({ kind: 'recovery', name: 'key', value: null });
 
@@ -15,9 +15,7 @@ export async function planInheritance(
   recoveryKey: string | null,
   approve: Approve,
 ): Promise<Planned | string | undefined> {
-  const own = await client
-    .call('backups.recovery-key', {})
-    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+  const own = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
   const writers = (await chooseState(folder, undefined, undefined, []))?.manifest.lineage ?? [''];
   const keepsOwn =
     'This mesh keeps its own recovery key. The key of this backup will NOT open later backups; see `robonet backup key`.';

@@ -1,18 +1,15 @@
 /** Tells the mesh how the restore of a whole backup has gone, so that `status` reports an incomplete one. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { LastRestore } from './contract.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { SERVICE } from './state/manifest.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 export function isSuccessor(client: AgentClient): Promise<boolean> {
-  return client.call('backups.last-restore', {}).then(
-    (last) => last?.isSuccessor === true,
-    (error: unknown) => (isFault(error, 'RN-AGENT-008') ? false : Promise.reject(error)),
-  );
+  return client.call('backups.last-restore', {}).then((last) => last?.isSuccessor === true, ifUnsupported(false));
 }
 
 /** Files can be restored without a quorum or an admin, so a failure is only noted. */

@@ -1,20 +1,19 @@
 /** The store's retention in a backup. A change needs the voters' approval, so a restore only names the commands. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { Generation } from './generations.ts';
 import { shellWord } from './report.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Retention = Generation['retention'];
 
 /** Undefined for an older agent. */
 export function retentionOf(client: AgentClient, context: WorkContext): Promise<Retention> {
-  return client.call('objects.retention', {}, patient(context)).then(
-    ({ keepMs, folders }) => ({ keepMs, folders }),
-    (error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)),
-  );
+  return client
+    .call('objects.retention', {}, patient(context))
+    .then(({ keepMs, folders }) => ({ keepMs, folders }), ifUnsupported(undefined));
 }
 
 /** `only` is the name or folder that is restored, or empty. */

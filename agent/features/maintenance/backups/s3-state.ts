@@ -9,10 +9,11 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { VERSIONS_PER_CALL } from './contract.ts';
 import type { Bucket } from './generations.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** An older agent knows neither method. */
 function ignoreUnsupported(error: unknown): [] {
-  if (!isFault(error, 'RN-AGENT-008')) throw error;
+  if (!isUnsupportedByPeer(error)) throw error;
   return [];
 }
 

@@ -14,6 +14,7 @@ import type { Session } from './restic/session.ts';
 import type { Tunnel } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
 import { errors } from './storage/errors.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface SnapshotOptions {
   readonly time: number;
@@ -67,7 +68,7 @@ export class Snapshots {
       return entry;
     } catch (cause) {
       this.hasUnfinishedUpload ||= this.writer.copiedBytes > copiedBefore;
-      const error = isFault(cause, 'RN-AGENT-008')
+      const error = isUnsupportedByPeer(cause)
         ? new Fault(errors['RN-BACKUP-020'], 'a node runs an earlier version', {
             next: 'Run `robonet update --everywhere`.',
           })

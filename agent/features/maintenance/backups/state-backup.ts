@@ -24,6 +24,7 @@ import {
 } from './state/manifest.ts';
 import { readManifest } from './saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface Listing {
   readonly items: SavedItem[];
@@ -61,7 +62,7 @@ export async function stateOfMesh(
       else listing.unlisted.push(line);
     }
   } catch (error) {
-    if (isFault(error, 'RN-AGENT-008')) return undefined;
+    if (isUnsupportedByPeer(error)) return undefined;
     throw error;
   }
   return listing;

@@ -1,11 +1,11 @@
 import { clientFor } from '#agent/cli/connection.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readKey, readText, parseKey } from '#agent/features/storage/objects/public/read-key.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { grouped, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { recoveryFileOfMesh } from './key-command.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** A comment to earlier releases, and to a restore from a backup, which needs only the first key. */
 const DATA_KEY_LABEL = '# data key:';
@@ -16,7 +16,7 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
   const secret = file === undefined ? await client.call('objects.key', {}, patient(context)) : readKey(file);
   // An older agent has no data keys, and knows neither the method nor the field.
   const none = (error: unknown): string[] | Promise<never> =>
-    isFault(error, 'RN-AGENT-008') ? [] : Promise.reject(error as Error);
+    isUnsupportedByPeer(error) ? [] : Promise.reject(error as Error);
   const dataKeys =
     file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
   if (file !== undefined)

@@ -1,10 +1,10 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { VERSIONS_PER_CALL } from './contract.ts';
 import type { Entry } from './generations.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The versions that the store has no record of, not even of their purge. Undefined if the agent is too old to tell. */
 export async function unknownVersions(
@@ -22,7 +22,7 @@ export async function unknownVersions(
       ))
         unknown.add(version);
   } catch (error) {
-    if (isFault(error, 'RN-AGENT-008')) return undefined;
+    if (isUnsupportedByPeer(error)) return undefined;
     throw error;
   }
   return unknown;

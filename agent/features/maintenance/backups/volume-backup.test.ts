@@ -29,7 +29,7 @@ const client = {
       ? JSON.stringify(contents)
       : { volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })), removed },
   async *stream(method, { volume }) {
-    if (method === 'backups.restic') throw new Fault('RN-AGENT-008', 'no such method');
+    if (method === 'backups.restic') throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
     yield Buffer.from(contents[volume.slice('db/'.length)]);
   },
 };
@@ -124,7 +124,7 @@ async function restoreOnOldAgent(volumes) {
   await run();
   const imported = [];
   const call = async (method, { volume }, { body }) => {
-    if (method === 'volumes.import-all') throw new Fault('RN-AGENT-008', 'no such method');
+    if (method === 'volumes.import-all') throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
     if (body !== undefined) imported.push(`${volume} ${await Array.fromAsync(body)}`);
     return { volumes, undo: null };
   };

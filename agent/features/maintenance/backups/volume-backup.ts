@@ -16,6 +16,7 @@ import { diskFault } from './disk.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
@@ -43,7 +44,7 @@ export const referenceOf = ({ service, name }: { readonly service: string; reado
 
 export async function volumesOfMesh(client: AgentClient, context: WorkContext): Promise<MeshVolumes> {
   return client.call('volumes.inventory', {}, patient(context)).catch((error: unknown) => {
-    if (isFault(error, 'RN-AGENT-008')) return { volumes: [], removed: [] }; // an agent from before volumes
+    if (isUnsupportedByPeer(error)) return { volumes: [], removed: [] }; // an agent from before volumes
     throw error;
   });
 }
@@ -167,7 +168,7 @@ export class VolumeBackup {
   #fingerprint(service: string): Promise<string | undefined> {
     return this.#client
       .call('volumes.fingerprint', { volume: service }, patient(this.#context))
-      .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+      .catch(ifUnsupported(undefined));
   }
 
   #export(name: string, etag: string): AsyncIterable<Uint8Array> {

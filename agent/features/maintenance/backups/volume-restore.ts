@@ -17,6 +17,7 @@ import type { RestoreStep } from '#agent/platform/contract/backup.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 type Failures = TransferReport['failed'];
 type Archive = readonly [volume: string, entries: readonly Entry[]];
@@ -270,7 +271,7 @@ export class VolumeRestore {
         { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
         patient(this.#context),
       )
-      .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? undefined : Promise.reject(error)));
+      .catch(ifUnsupported(undefined));
   }
 
   async #import(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {

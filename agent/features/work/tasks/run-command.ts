@@ -23,6 +23,7 @@ import { SECOND } from '#core/time/time.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import type { ResultFiles } from './public/result-files.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
@@ -157,7 +158,7 @@ async function submit(
   } catch (error) {
     if (!isFault(error, 'RN-TASK-001') || request.on !== null) throw error;
     return client.call('run', { ...request, federated }, options).catch((second: unknown) => {
-      throw isFault(second, 'RN-AGENT-008') ? error : second;
+      throw isUnsupportedByPeer(second) ? error : second;
     });
   }
 }

@@ -2,9 +2,9 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** `check` runs first if a grant is needed, so that nothing is approved for a command that would be refused. */
 export async function approveGrants(
@@ -17,7 +17,7 @@ export async function approveGrants(
     .call('workflows.grant-request', wanted, { signal: context.signal })
     .catch((error: unknown) => {
       // An older agent has no such method, and no steps with grants.
-      if (!isFault(error, 'RN-AGENT-008')) throw error;
+      if (!isUnsupportedByPeer(error)) throw error;
       return null;
     });
   if (request === null) return;

@@ -8,7 +8,7 @@ import { conclusionDocument, printConclusion } from './public/plans/print-conclu
 import { graphFault } from './public/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -17,6 +17,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
 import { isScheduledSentence, nextRuns } from './next-runs.ts';
 import { installedVerbs } from './run-query.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 const POLL_MS = 250;
 
 /** With the zone's name, because a workflow's trigger can have another `timezone`. */
@@ -29,7 +30,7 @@ export async function listSchedules(invocation: Invocation, { output, signal }: 
   const schedules = await client.call('schedules', {}, { signal });
   const { workflows } = await client.call('workflows.list', {}, { signal }).catch((error: unknown) => {
     // An older agent has no workflows.
-    if (isFault(error, 'RN-AGENT-008')) return { workflows: [] };
+    if (isUnsupportedByPeer(error)) return { workflows: [] };
     throw error;
   });
   const runs = nextRuns(workflows);

@@ -8,7 +8,6 @@ import { identifyRun } from '#agent/features/work/tasks/public/run-identity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { isAsWritten, isOpen } from './authorizations.ts';
 import { activitiesOf, checkInputs, defaultsOf } from './public/check.ts';
@@ -24,6 +23,7 @@ import { renderActivity, withoutScript } from './public/render.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { type Repository, versionOf } from './repository.ts';
 import { commandOf } from './run-task.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** A run may wait for a person before its first step with a grant. */
 const UNUSED_MS_MAX = 7 * DAY;
@@ -121,7 +121,7 @@ export class StepGrants {
       .call(node, 'workflows.claim-grant', { workflow, inputs, request, files })
       .catch((error: unknown) => {
         // An older agent.
-        if (!isFault(error, 'RN-AGENT-008')) throw error;
+        if (!isUnsupportedByPeer(error)) throw error;
         return null;
       });
   }

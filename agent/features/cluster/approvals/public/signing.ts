@@ -9,6 +9,7 @@ import { decodeRequestEntry, type Order } from '#mesh/approvals/request.ts';
 import { formatPublicKey, loadOperatorKey, operatorSigner } from '#mesh/driver/operator-key.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { describeOrder } from './intent.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 export interface Admin {
   readonly name: string;
@@ -41,7 +42,7 @@ export async function nameOfCaller(client: AgentClient, context: ClientContext):
 
 /** The running agent lacks the method, or the mesh is still at version 1. */
 export function predatesOperators(error: unknown): boolean {
-  return isFault(error, 'RN-AGENT-008') || isFault(error, 'RN-MESH-110');
+  return isUnsupportedByPeer(error) || isFault(error, 'RN-MESH-110');
 }
 
 /** `isIntended` sees the order that the signature would cover, and a summary that does not rely on the agent. */

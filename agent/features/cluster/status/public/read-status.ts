@@ -1,7 +1,7 @@
 /** For clients that show the health of the mesh. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { isFault } from '#core/errors/fault.ts';
 import type { StatusAnswer } from './status-answer.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The status after asking every member for its problems. */
 export async function readCheckedStatus(api: ApiCaller, signal?: AbortSignal): Promise<StatusAnswer> {
@@ -9,7 +9,7 @@ export async function readCheckedStatus(api: ApiCaller, signal?: AbortSignal): P
   try {
     return await api.call('status.checked', {}, options);
   } catch (error) {
-    if (!isFault(error, 'RN-AGENT-008')) throw error;
+    if (!isUnsupportedByPeer(error)) throw error;
     // An older agent knows only its own problems.
     const status = await api.call('status', {}, options);
     const problems = status.problems.map((problem) => ({ ...problem, node: null, nodes: [] }));

@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** Returns the nodes on which it may still run. */
 export async function stopAndWait(client: AgentClient, name: string, context: VerbContext): Promise<readonly string[]> {
@@ -26,7 +27,7 @@ export async function conditionOfStop(client: AgentClient, name: string, { signa
       : '';
   } catch (error) {
     // An older agent protects no service.
-    if (isFault(error, 'RN-AGENT-008')) return '';
+    if (isUnsupportedByPeer(error)) return '';
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -16,6 +16,7 @@ import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
 import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
 import { finish, finishDryRun } from './transfer-output.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 interface State {
   readonly isFolder: boolean;
@@ -93,7 +94,7 @@ async function whyIncomplete(
 }
 
 function ifOlderAgent(error: unknown): undefined {
-  if (!isFault(error, 'RN-AGENT-008')) throw error;
+  if (!isUnsupportedByPeer(error)) throw error;
 }
 
 /** Adds versions and removes none, so it can be undone in the same way. */

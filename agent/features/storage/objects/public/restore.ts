@@ -1,12 +1,13 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from './errors.ts';
 import { asFolder, latestUnder } from './names.ts';
 import { patient, requireCopy, transfer } from './transfer.ts';
 import { finish, finishDryRun } from './transfer-output.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The deleted objects in a folder, and the purged ones that have not been stored again. */
 async function goneFrom(
@@ -22,7 +23,7 @@ async function goneFrom(
       if (!known.has(object.name) && known.add(object.name)) gone.push(object);
   } catch (error) {
     // An older agent lacks the method.
-    if (!isFault(error, 'RN-AGENT-008')) throw error;
+    if (!isUnsupportedByPeer(error)) throw error;
   }
   return gone;
 }

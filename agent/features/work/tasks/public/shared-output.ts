@@ -1,8 +1,9 @@
 /** Reads the output of many tasks over one connection. From a laptop, each further connection would cost a login. */
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { TaskOutput } from './task-output.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** Returns the stored output of each task, as it grows. Nothing slows the source, so start reading all of them at once. */
 export function shareOutput(
@@ -27,7 +28,7 @@ export function shareOutput(
       yield* queues.get(id) ?? [];
     } catch (error) {
       // An older agent lacks the method.
-      if (isSupported || !isFault(error, 'RN-AGENT-008')) throw error;
+      if (isSupported || !isUnsupportedByPeer(error)) throw error;
       yield* client.stream('tasks.output', { task: id, live: false }, { signal });
     }
   };
