@@ -218,7 +218,7 @@ export const contract = {
       summary: 'Remove the images that no service needs. A pushed image stays while it has a tag, unless it is named.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'undo',
       timeline: 'remove unused images',
       input: z.strictObject({ image: imageReference.optional(), dryRun: z.boolean().default(false) }),

@@ -87,14 +87,14 @@ export class Library {
   }
 
   /** Throws if a protected service would take its next image from one of these tags, and no member has set that tag. */
-  async requireUnprotected(tags: readonly string[], nonAdmin: string): Promise<void> {
-    const use = await this.#protectedUse(tags);
+  async #requireUnprotected(tags: readonly string[], nonAdmin: string): Promise<void> {
+    const use = await this.protectedUse(tags);
     if (use === undefined) return;
     const text = `${use.user} is protected, so only an admin may change its image ${use.image}; ${nonAdmin} is none`;
     throw new Fault('RN-MESH-131', text, { next: `Use another tag. Or: ${USE_ADMIN_KEY}` });
   }
 
-  async #protectedUse(tags: readonly string[]): Promise<{ user: string; image: string } | undefined> {
+  async protectedUse(tags: readonly string[]): Promise<{ user: string; image: string } | undefined> {
     const uses = await usesOf(this.#platform);
     return uses
       .flatMap(({ user, protectedNames = [] }) => protectedNames.map((image) => ({ user, image })))
@@ -159,7 +159,7 @@ export class Library {
     const client = new ImageSource(this.#platform, reference, signal);
     const digest = await client.resolve(known?.key);
     const pusher = this.#isLikePush(reference, digest) ? nonAdmin : undefined;
-    if (pusher !== undefined) await this.requireUnprotected([reference.name], pusher);
+    if (pusher !== undefined) await this.#requireUnprotected([reference.name], pusher);
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
     const variants = await this.#variantsFor(image, digest, async (each, kind) => {
@@ -183,7 +183,7 @@ export class Library {
 
   async tag(image: string, digest: string, pusher: string | undefined, isPushed = true): Promise<ImagePin> {
     const reference = parseReference(image);
-    if (pusher !== undefined) await this.requireUnprotected([reference.name], pusher);
+    if (pusher !== undefined) await this.#requireUnprotected([reference.name], pusher);
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
@@ -191,7 +191,7 @@ export class Library {
       throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
     // No registry is asked about a pushed image, so a second tag could end the updates of a protected service.
     const { tags = [] } = this.records.local.get(digest)?.value ?? {};
-    const staysAsItIs = pusher !== undefined && (await this.#protectedUse(tags)) !== undefined;
+    const staysAsItIs = pusher !== undefined && (await this.protectedUse(tags)) !== undefined;
     return this.#name(reference, digest, variants, isPushed && !staysAsItIs, pusher);
   }
 

@@ -45,6 +45,11 @@ export function start(platform: Platform): Service<'images'> {
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {
     touches: {
+      'images.prune': async ({ image }) => {
+        const use = image === undefined ? undefined : await library.protectedUse(library.find(image)?.value.tags ?? []);
+        if (use === undefined) return [];
+        return [{ kind: 'admin', action: `change its image ${use.image}`, reason: `${use.user} is protected` }];
+      },
       // Podman reads the Dockerfile as root, and the cache serves the builds of protected apps.
       'images.build-here': (_, { principal, from }) =>
         from === platform.members.self().aid && principal.isManager !== true
@@ -81,9 +86,6 @@ export function start(platform: Platform): Service<'images'> {
         ),
       }),
       'images.prune': async ({ image, dryRun }, { principal }) => {
-        const nonAdmin = nonAdminOf(principal);
-        if (nonAdmin !== undefined && image !== undefined)
-          await library.requireUnprotected(library.find(image)?.value.tags ?? [], nonAdmin);
         const removed = await collector.prune(image, dryRun, principal);
         for (const { name, digest } of dryRun ? [] : removed)
           authority.record(principal, {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
-import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
+import { acceptLosses, approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { Advice } from '#agent/platform/health/remedy.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { errors } from './public/errors.ts';
@@ -496,9 +496,20 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       touches: 'computed',
+      loses: {
+        what: 'the changes that the copy lacks',
+        acceptedBy: 'acceptLoss',
+        error: { ...errors['RN-VOLUME-002'], next: 'Bring the holder back, or add --accept-loss.' },
+      },
       safeguard: 'undo',
       timeline: 'move the volume {volume} to {to}',
-      input: z.strictObject({ volume: reference, to: nodeReference, acceptLoss: z.boolean().default(false), dryRun }),
+      input: z.strictObject({
+        volume: reference,
+        to: nodeReference,
+        acceptLoss: z.boolean().default(false),
+        acceptLosses,
+        dryRun,
+      }),
       output: moved,
     },
     'volumes.take-over-from': {
@@ -507,6 +518,7 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       touches: 'computed',
+      loses: { what: 'the changes that the copies lack', acceptedBy: 'call' },
       safeguard: 'approval',
       timeline: 'take over the volumes of {node}',
       input: z.strictObject({ node: nodeReference, dryRun }),

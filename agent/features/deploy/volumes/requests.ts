@@ -23,6 +23,7 @@ import { keepUndoPoint } from './undo-points.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 import { newHolderOf } from './node-set-holders.ts';
 import { isNodeSet } from './public/node-sets.ts';
+import { lostChangesOf } from './lost-changes.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
 export type Input<Name extends Method> = ParsedInputOf<Api[Name]>;
@@ -41,7 +42,13 @@ export class Requests {
     this.#peers = parts.platform.as(principal);
   }
 
-  async move({ volume, to: reference, acceptLoss, dryRun }: Input<'volumes.move'>): Output<'volumes.move'> {
+  async move({
+    volume,
+    to: reference,
+    acceptLoss,
+    acceptLosses = [],
+    dryRun,
+  }: Input<'volumes.move'>): Output<'volumes.move'> {
     const parts = this.#parts;
     const { service, record } = await this.#current(volume);
     const { aid: to, name } = parts.platform.members.find(reference);
@@ -73,11 +80,10 @@ export class Requests {
     if (newest === undefined || !record.standbys.includes(to))
       throw refused(`${result.from} cannot hand over, and ${name} has no copy`);
     await this.#requireNewestCopy(service, record, newest);
-    if (!acceptLoss)
-      throw refused(
-        `${result.from} cannot hand over, and the copy on ${name} lacks any changes after ${formatTimestamp(newest.at)}`,
-        `Bring ${result.from} back, or add --accept-loss.`,
-      );
+    // The holder may have failed since the policy listed the losses.
+    const unaccepted = lostChangesOf({ ...result, lostSince: newest.at }).find(({ id }) => !acceptLosses.includes(id));
+    if (!acceptLoss && unaccepted !== undefined)
+      throw refused(unaccepted.text, `Bring ${result.from} back, or add --accept-loss.`);
     if (dryRun) return { ...result, lostSince: newest.at };
     const lostSince = await this.#peers.rpc.call(to, 'volumes.take-over', { service, epoch: record.epoch });
     this.#record(`the volumes of ${service} were taken over by ${name}`);

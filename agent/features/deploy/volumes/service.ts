@@ -11,7 +11,7 @@ import { importAll } from './import-request.ts';
 import { importVolumes } from './imports.ts';
 import { Integrity } from './integrity.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { retentionOf } from './local-set.ts';
+import { type LocalSet, retentionOf } from './local-set.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { sealLastChanges } from './last-changes.ts';
@@ -40,6 +40,7 @@ import { ownSetOf } from './node-set-holders.ts';
 import { parseSnapshot } from './snapshots.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
+import { lostChangesOf } from './lost-changes.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -86,9 +87,20 @@ export function start(platform: Platform): Service<'volumes'> {
     integrity.round(local.all().map(({ set }) => set)),
   );
   round();
+  const localSets = (): readonly LocalSet[] => local.all().map(({ set }) => set);
 
   return {
     touches: touchesOf(parts),
+    losses: {
+      'volumes.move': async (input, context) => {
+        replan?.();
+        return lostChangesOf(await new Requests(parts, context).move({ ...input, acceptLoss: true, dryRun: true }));
+      },
+      'volumes.take-over-from': async ({ node }, { principal }) => {
+        const { moved } = await takeOverFrom(parts, localSets(), { node, dryRun: true }, principal);
+        return moved.flatMap(lostChangesOf);
+      },
+    },
     api: {
       'volumes.list': ({ volume }) => listVolumes(parts, volume),
       'volumes.snapshots': ({ volume }) => listSnapshots(parts, find(parts, volume)),
@@ -122,13 +134,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       'volumes.import-all': (input, context) => importAll(parts, input, context),
       'volumes.fingerprint': (input, context) => new Requests(parts, context).fingerprint(input),
-      'volumes.take-over-from': (input, { principal }) =>
-        takeOverFrom(
-          parts,
-          local.all().map(({ set }) => set),
-          input,
-          principal,
-        ),
+      'volumes.take-over-from': (input, { principal }) => takeOverFrom(parts, localSets(), input, principal),
       'volumes.recover': async ({ on = members.self().aid, service, dryRun }, { principal, signal }) => {
         const { streams } = platform.as(principal);
         const planned = await Array.fromAsync(

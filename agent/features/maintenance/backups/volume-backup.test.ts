@@ -124,7 +124,8 @@ async function restoreOnOldAgent(volumes) {
   await run();
   const imported = [];
   const call = async (method, { volume }, { body }) => {
-    if (method === 'volumes.import-all') throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
+    if (method === 'volumes.import-all')
+      throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
     if (body !== undefined) imported.push(`${volume} ${await Array.fromAsync(body)}`);
     return { volumes, undo: null };
   };
