@@ -44,6 +44,7 @@ export async function bundleSimulator(
   const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
     loader: 'ts',
     contents: withMeshTime(path, changedSource(path, changes))
+      .replaceAll('import.meta.main', 'false')
       .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
       .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
   });

@@ -48,7 +48,7 @@ function unpatched<Result>(work: () => Result): Result {
 /** A URL or a path of the project names a source file, which belongs to no machine. */
 export function realPathOf<Path>({ root }: Host, path: Path): Path | string {
   if (typeof path !== 'string' || path.startsWith(`${PROJECT}/`) || path.startsWith(dirname(root))) return path;
-  if (path === process.execPath) return path;
+  if (path === process.execPath || path.startsWith('/proc/self/fd/')) return path;
   const absolute = resolve(path);
   return (absolute.startsWith(dirname(SHARED_FOLDER)) ? dirname(root) : root) + absolute;
 }
