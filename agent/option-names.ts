@@ -45,6 +45,7 @@ declare module '#core/node/command-line/invocation.ts' {
     jsonInput: true;
     jsonLines: true;
     keep: true;
+    keepByTime: true;
     keepData: true;
     keepNodes: true;
     keysOnly: true;

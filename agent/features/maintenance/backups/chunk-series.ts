@@ -1,4 +1,5 @@
 /** Generations whose entries are snapshots of restic, or the chunks of streams in order. Equal chunks share a file. */
+import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -7,7 +8,7 @@ import { chunksOf } from './archive-chunks.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { errors } from './storage/errors.ts';
 import type { Failure } from './contract.ts';
-import { type Entry, snapshotOf, totalBytes } from './generations.ts';
+import { type Entry, type Generation, snapshotOf, totalBytes } from './generations.ts';
 import { type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from './history.ts';
 import { type Head, Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
@@ -34,8 +35,8 @@ export interface SeriesOutcome {
   readonly isPartial?: boolean;
   /** The same holds for no earlier part of the run. Default: the opposite of `isPartial`. */
   readonly isRunComplete?: boolean;
-  /** For the folder `mesh`: the generation of volumes that its manifest names. */
-  readonly volumes?: number | undefined;
+  /** For the folder `mesh`. */
+  readonly details?: Pick<Generation, 'volumes' | 'apps' | 'holds'>;
 }
 
 export interface SeriesResult {
@@ -180,11 +181,13 @@ export class ChunkSeries {
     const folder = this.#folder;
     const inventory = this.#inventory;
     const { policy, time, isDue } = this.#options;
-    const { hasFailures, isPartial = hasFailures, isRunComplete = !isPartial, volumes } = outcome;
+    const { hasFailures, isPartial = hasFailures, isRunComplete = !isPartial, details } = outcome;
     const { newest } = inventory;
     const run = { time, isDue, isComplete: isRunComplete };
     const keep = keepForOlderVersions(policy);
-    const hasChanged = JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat());
+    const hasChanged =
+      JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat()) ||
+      !isDeepStrictEqual(details?.holds ?? [], newest?.holds ?? []);
     const promotion = hasChanged ? undefined : promotionOf(inventory.heads(), policy, run);
     if (hasChanged)
       await inventory.write({
@@ -192,7 +195,7 @@ export class ChunkSeries {
         time,
         keep,
         run: stampOf(inventory.heads(), policy, run),
-        volumes,
+        ...details,
         isFinished: true,
         ...(isPartial && { isPartial }),
         entries,
@@ -233,6 +236,10 @@ export class ChunkSeries {
     };
   }
 
+  get newest(): Generation | undefined {
+    return this.#inventory.newest;
+  }
+
   /** Oldest first. */
   heads(): Head[] {
     return this.#inventory.heads();
@@ -269,7 +276,9 @@ export class ChunkSeries {
     // Version 0.4 names the generation only inside the manifest.
     const byDate = ({ run, time }: Head): number | undefined =>
       run === undefined ? heads.findLast((head) => (head.time ?? 0) <= (time ?? 0))?.number : undefined;
-    return new Set(this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []));
+    const referred = this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []);
+    const held = this.newest?.holds?.flatMap(({ generation }) => generation ?? []);
+    return new Set([...(referred ?? []), ...(held ?? [])]);
   }
 
   async #freeSpace(): Promise<Failure | undefined> {

@@ -51,6 +51,7 @@ const backup: VerbSpec = {
       text: 'generations to keep (default: as before, at first 30; for a schedule, 30 daily, 8 weekly and 12 monthly)',
       parse: parseCount,
     },
+    { flags: '--keep-by-time', text: 'with --every: also keep those 30 daily, 8 weekly and 12 monthly generations' },
     {
       flags: '--include <parts>',
       text: 'also images (the pulled ones), host-paths, both with a comma, or none (default: as before)',
@@ -65,7 +66,7 @@ const backup: VerbSpec = {
     { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off', 'every'] },
     {
       flags: '--allow-shrink',
-      text: 'drop the objects and volumes that the mesh has lost',
+      text: 'drop the objects and volumes that the mesh has lost, and the generations held for a loss',
       conflicts: ['on', 'off', 'every'],
     },
     { flags: '--system-disk', text: 'write although no disk is mounted there' },

@@ -7,6 +7,8 @@ import { errors } from './storage/errors.ts';
 import { setName } from '#agent/features/deploy/volumes/contract.ts';
 import { bucket } from './generations.ts';
 import { periods } from './history.ts';
+import { loss } from './holds.ts';
+import { space } from './space.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
@@ -43,6 +45,8 @@ const place = z.strictObject({
 });
 export type Place = z.infer<typeof place>;
 
+const losses = z.array(loss).optional().describe('sudden losses of data, for which the backup holds a generation');
+
 export const good = z.object({
   mountPoint: path,
   generation: count,
@@ -52,6 +56,9 @@ export const good = z.object({
   keep: count.optional().describe('the generations that the backup keeps'),
   apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),
   partialApps: z.array(z.string()).readonly().optional().describe('those with a part in `omitted`'),
+  reach: z.record(z.string(), time).optional().describe('by app, the date of its oldest generation'),
+  losses,
+  space: space.optional().describe("of the target's disk; absent for a remote target"),
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
   sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
@@ -79,6 +86,7 @@ export const failure = z.object({
   cause: z.string(),
   next: z.string(),
   service: z.string().max(100).optional().describe('whose volumes could not be read'),
+  losses,
 });
 export type Failure = z.infer<typeof failure>;
 const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })]);
@@ -116,6 +124,7 @@ const appBackup = z.strictObject({
   name: z.string(),
   hasData: z.boolean().describe('it has volumes or host paths'),
   backedUpAt: time.nullable(),
+  since: time.nullable().describe('of its oldest generation in any backup'),
   target: z.string().nullable().describe('of that backup'),
   isPartial: z.boolean().describe('that backup leaves out a part of it, such as a host path'),
   drill: drill.nullable(),
@@ -132,6 +141,11 @@ export const destination = z.strictObject({
       everyMs: count,
       keep: count,
       ...scheduleOptions.shape,
+      systemDisk: z.boolean().optional(),
+      hasFormerDefault: z
+        .boolean()
+        .optional()
+        .describe('it is from before schedules kept weekly and monthly generations'),
       author: z.string(),
       since: time,
       ended: z.string().nullable().describe('why its author may no longer run it'),
@@ -181,6 +195,10 @@ export const contract = {
     BACKUP_FAILED:
       'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
+    BACKUP_DATA_LOST:
+      'A volume or host path has lost most of its data since the run before. The backup keeps the generation that has it.',
+    BACKUP_DISK_FILLING: 'The disk of a scheduled backup has less than a tenth free, or will be full within 60 days.',
+    BACKUP_SHORT_HISTORY: 'A schedule from an earlier version keeps no weekly or monthly generations.',
     BACKUP_MISSING: 'Data is in no scheduled backup, and in none that was made by hand in the last 35 days.',
     BACKUP_INCOMPLETE:
       'No current key opens the secrets of a backup: the mesh has no recovery key, or has replaced it since the last run.',

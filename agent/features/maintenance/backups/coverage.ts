@@ -51,10 +51,14 @@ export function appBackupOf(
   const newest =
     holding.find((each) => isCurrent(each, latestAt) && each.lastGood?.partialApps?.includes(name) !== true) ??
     holding[0];
+  const reaches = holding
+    .flatMap(({ lastGood }) => Object.entries(lastGood?.reach ?? {}))
+    .flatMap(([app, at]) => (app === name ? [at] : []));
   return {
     name,
     hasData,
     backedUpAt: newest?.lastGood?.at ?? null,
+    since: reaches.length === 0 ? null : Math.min(...reaches),
     target: newest?.path ?? null,
     isPartial: newest?.lastGood?.partialApps?.includes(name) === true,
     drill: drill ?? null,

@@ -1,5 +1,5 @@
 /** The disk under a backup folder: whether it is mounted, and that one run at a time writes to it. */
-import { readFile, realpath, stat } from 'node:fs/promises';
+import { readFile, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, sep } from 'node:path';
 import { localFault } from '#agent/features/storage/objects/public/transfer.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -7,6 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { ifExists } from './storage/local-storage.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
 import { tryLock } from '#core/node/process-lock.ts';
+import type { Space } from './space.ts';
 import { errors } from './storage/errors.ts';
 
 /** By convention, only mount points are in these folders. */
@@ -45,6 +46,13 @@ export async function locate(absolute: string): Promise<Place> {
   while (dirname(mountPoint) !== mountPoint && (await deviceOf(dirname(mountPoint))) === device)
     mountPoint = dirname(mountPoint);
   return { path: (real ?? existing) + absolute.slice(existing.length), mountPoint };
+}
+
+/** Undefined if the file system does not tell. */
+export async function spaceOf(folder: string): Promise<Space | undefined> {
+  const found = await statfs(folder).catch(() => undefined);
+  if (found === undefined || found.blocks === 0) return undefined;
+  return { freeBytes: found.bavail * found.bsize, totalBytes: found.blocks * found.bsize };
 }
 
 export async function readFstab(): Promise<string> {

@@ -23,6 +23,7 @@ export const documents = {
   'store-generations': documentOf('store-generations', {
     generations: z.array(generation),
     volumeGenerations: z.array(volumeGeneration),
+    reach: z.record(z.string(), wall).describe('by app, the date of its oldest generation'),
   }).describe('`backup list FOLDER`'),
   'store-recovery-key': documentOf('store-recovery-key', { path: z.string(), isNew: z.boolean() }).describe(
     '`backup key`',

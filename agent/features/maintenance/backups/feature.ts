@@ -6,6 +6,7 @@ import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
 export const backups: Feature = {
   name: 'backups',
   requires: [
+    'alerts',
     'approvals',
     'config',
     'disks',

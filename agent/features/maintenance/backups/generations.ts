@@ -6,6 +6,7 @@ import { objectInfo } from '#agent/features/storage/objects/public/object-info.t
 import { keptSettings } from '#agent/features/storage/s3/public/settings-schema.ts';
 import { DAY } from '#core/time/time.ts';
 import { historyPolicy, runStamp } from './history.ts';
+import { hold } from './holds.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import type { Snapshot } from './restic/writer.ts';
 
@@ -43,6 +44,10 @@ export const generationRecord = z.object({
   run: runStamp.optional(),
   /** In the folder `mesh`: the generation of volumes that its manifest names. */
   volumes: z.int().optional(),
+  /** In the folder `mesh`: the apps that its run has copied whole. */
+  apps: z.array(z.string()).optional(),
+  /** In the folder `mesh`: the earlier generations that stay because data was lost after them. */
+  holds: z.array(hold).optional(),
   /** A generation is written before its content, and again when the run has ended. */
   isFinished: z.boolean(),
   /** Its run left something out, or kept an earlier copy of it. */
@@ -108,14 +113,16 @@ export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]):
   );
 }
 
+/** The count of a schedule without `--keep`. */
+export const daysOfRuns = (everyMs: number): number =>
+  Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / everyMs)));
+
 /** Without `--keep`, a schedule drops no generation that the backup has kept so far, and a count that was chosen for it stays. */
 export function keepOfSchedule(
   everyMs: number,
   earlier: { readonly everyMs: number; readonly keep: number } | undefined,
   keptSoFar = 0,
 ): number {
-  const daysOfRuns = (interval: number): number =>
-    Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / interval)));
   if (earlier !== undefined && earlier.keep !== daysOfRuns(earlier.everyMs)) return earlier.keep;
   return Math.min(LIMITS.keepMax, Math.max(daysOfRuns(everyMs), earlier?.keep ?? 0, keptSoFar));
 }

@@ -3,7 +3,7 @@ import type { BackupFolder } from './backup-folder.ts';
 import type { Entry, Generation } from './generations.ts';
 import { expired, type HistoryPolicy } from './history.ts';
 
-export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'run' | 'volumes'>;
+export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'run' | 'volumes' | 'apps'>;
 
 export class Inventory {
   newest: Generation | undefined;
@@ -83,9 +83,9 @@ export class Inventory {
   }
 
   #note(generation: Generation): void {
-    const { number, time, isFinished, run, volumes, entries, fallbacks } = generation;
+    const { number, time, isFinished, run, volumes, apps, entries, fallbacks } = generation;
     this.newest = generation;
-    this.#heads.set(number, { number, time, isFinished, run, volumes });
+    this.#heads.set(number, { number, time, isFinished, run, volumes, apps });
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
     for (const [version, { entry, generation: last }] of this.#files)
       if (last === number) this.#files.set(version, { entry, generation: 0 });

@@ -24,6 +24,22 @@ export const BACKUP_LIMITS = {
   repackBytesMax: 2 * 1024 ** 3,
   /** A host path of this size that is found empty keeps its last copy. */
   emptiedBytesMin: 100 * 1024 ** 2,
+  /** A smaller loss of bytes counts only if files are gone too, or all bytes. */
+  lostBytesMin: 4 * 1024,
+  /** The generation before a sudden loss of data is kept this long. */
+  holdMs: 365 * DAY,
+  /** `status` reports the loss for this long. A hold whose data has returned lasts as long, and a repeat is routine. */
+  lossReportedMs: 35 * DAY,
+  /** A routine loss, as of a cache, is reported if the data has not returned after this time. */
+  refillMsMax: 7 * DAY,
+  /** Holds for one volume or host path: the earliest ones, and the latest. */
+  holdsPerPathMax: 4,
+  /** `status` warns when less than this share of a backup's disk is free. */
+  freeShareMin: 0.1,
+  /** It also warns when the disk will be full within this time. */
+  fullWithinMs: 60 * DAY,
+  /** Daily measurements of the free space from which that is estimated. */
+  spaceSamplesMax: 15,
   /** Entries in the listing of a backup's folder. The others are counted, and can be fetched. */
   listedFilesMax: 10_000,
   /** Every file of a backup in a folder is read back within this many runs. */

@@ -11,6 +11,10 @@ import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { GenerationView } from './documents.ts';
 import { totalBytes } from './generations.ts';
+import { describePolicy } from './history.ts';
+import { keepByTime } from './history-report.ts';
+import { Inventory } from './inventory.ts';
+import { reachOf } from './reach.ts';
 import { withBackup } from './target-options.ts';
 import { lastGoodText, problemOf } from './report.ts';
 
@@ -23,8 +27,10 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     );
   const path = invocation.argument(0);
   if (path !== undefined) {
-    const [ofObjects, ofVolumes] = await withBackup(path, invocation, context, ({ folder }) =>
-      Promise.all([generationsOf(folder), generationsOf(folder.volumes(), true)]).catch(rethrowLocal),
+    const [ofObjects, ofVolumes, reach] = await withBackup(path, invocation, context, ({ folder }) =>
+      Promise.all([generationsOf(folder), generationsOf(folder.volumes(), true), reachIn(folder.mesh())]).catch(
+        rethrowLocal,
+      ),
     );
     const generations = ofObjects.map(({ view }) => view);
     const volumeGenerations = ofVolumes.map(({ view: { number, time, state, bytes }, names }) => ({
@@ -34,7 +40,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       bytes,
       volumes: names,
     }));
-    output.document('store-generations', { generations, volumeGenerations });
+    output.document('store-generations', { generations, volumeGenerations, reach });
     const rows = generations.map(({ number, time, state, objects, missing, bytes }) => [
       String(number),
       time === null ? '-' : formatLocal(time).slice(0, 19),
@@ -42,6 +48,10 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       formatBytes(bytes),
       missing === 0 ? state : `${missing} not copied`,
     ]);
+    if (Object.keys(reach).length > 0) {
+      table(['APP', 'REACHES BACK TO'], reachRows(reach));
+      output.line('');
+    }
     output.line('Stored files:');
     table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
     if (volumeGenerations.length === 0) return undefined;
@@ -75,10 +85,32 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
         : 'suspended',
     lastGoodText(backup, now),
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
+    backup.schedule === null ? '-' : describePolicy(backup.schedule),
   ]);
-  table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE'], rows);
+  table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE', 'KEEPS'], rows);
+  const reaches = backups.flatMap(({ path: folder, lastGood }) =>
+    reachRows(lastGood?.reach ?? {}).map((row) => [...row, folder]),
+  );
+  if (reaches.length > 0) {
+    output.line('');
+    table(['APP', 'REACHES BACK TO', 'IN'], reaches);
+  }
+  for (const backup of backups)
+    if (backup.schedule !== null && backup.schedule.periods === undefined)
+      output.note(
+        printable(`to keep weekly and monthly generations too, run \`${keepByTime(backup, backup.schedule).command}\``),
+      );
   for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? []))
     output.line('', printable(text), printable(`  ${next}`));
+}
+
+async function reachIn(mesh: BackupFolder): Promise<Record<string, number>> {
+  return reachOf(mesh, (await Inventory.read(mesh)).heads());
+}
+
+function reachRows(reach: Readonly<Record<string, number>>): string[][] {
+  const apps = Object.entries(reach).sort(([a], [b]) => a.localeCompare(b));
+  return apps.map(([app, time]) => [app, formatLocal(time).slice(0, 16)]);
 }
 
 async function generationsOf(

@@ -17,6 +17,8 @@ import { problemOf } from './report.ts';
 import type { AppBackup, Destination } from './contract.ts';
 import { filesPanel } from './files-panel.ts';
 import { followRun } from './follow-run.ts';
+import { describePolicy } from './history.ts';
+import { scheduleByTime } from './history-report.ts';
 import { restoreMeshAction, resumeAction } from './restore-actions.ts';
 import { keyAction, scheduleAction } from './set-up-actions.ts';
 
@@ -54,14 +56,14 @@ export const panels: readonly Panel[] = [
         {
           kind: 'table',
           title: 'Targets',
-          columns: ['Target', 'Last run', 'Last good run', 'Size', 'Every', 'Made by', 'Note'],
+          columns: ['Target', 'Last run', 'Last good run', 'Size', 'Every', 'Keeps', 'Made by', 'Note'],
           rows: destinations.map(targetRow),
           empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
         {
           kind: 'table',
           title: 'Apps',
-          columns: ['App', 'Last backup', 'Last drill', 'Note'],
+          columns: ['App', 'Last backup', 'Oldest backup', 'Last drill', 'Note'],
           rows: apps.map((app) => appRow(request, app)),
           empty: 'No apps yet.',
         },
@@ -119,6 +121,7 @@ function targetRow(backup: Destination): Row {
       lastGood === null ? NEVER : { value: lastGood.at, unit: 'time' },
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
       schedule === null ? 'not scheduled' : { value: schedule.everyMs, unit: 'ms' },
+      schedule && describePolicy(schedule),
       host,
       lastFailure?.cause ?? schedule?.ended ?? (omitted && `Not included: ${omitted}`),
     ],
@@ -132,8 +135,19 @@ function targetRow(backup: Destination): Row {
               true,
               `Back up to ${path}, then start a copy of each app from that backup? The real apps keep running.`,
             ),
+            ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
             { label: 'End', method: 'backups.forget', input: { node: host, path }, confirm: question, danger: true },
           ],
+  };
+}
+
+function keepByTimeAction(input: ReturnType<typeof scheduleByTime>): Action {
+  return {
+    label: 'Keep a year of backups',
+    method: 'backups.schedule',
+    input,
+    confirm: `Keep ${describePolicy(input)} in ${input.path}? They need more space there.`,
+    done: 'The backup now keeps weekly and monthly generations too.',
   };
 }
 
@@ -159,12 +173,13 @@ async function runBackup(
   return { message, tone: lacksData ? 'warning' : 'good' };
 }
 
-function appRow(request: PanelRequest, { name, hasData, backedUpAt, isPartial, drill }: AppBackup): Row {
+function appRow(request: PanelRequest, { name, hasData, backedUpAt, since, isPartial, drill }: AppBackup): Row {
   const omission: Cell = isPartial ? { text: 'Backed up only in part', tone: 'warning' } : null;
   return {
     cells: [
       { text: name, link: { panel: 'apps', item: name } },
       backedUpAt === null ? NEVER : { value: backedUpAt, unit: 'time' },
+      { value: since, unit: 'time' },
       drill === null
         ? 'never'
         : {

@@ -19,11 +19,13 @@ import {
   scheduleOptions,
   scheduleSettings,
 } from './contract.ts';
+import { daysOfRuns } from './generations.ts';
 import { describePolicy, keepForOlderVersions } from './history.ts';
 import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { type RestoreOperation, restoreOperation } from './public/restore.ts';
+import { withSample } from './space.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
 export const RECOVERY_KEY = 'approved/recovery-key';
@@ -36,14 +38,15 @@ export type Location = z.infer<typeof location>;
 export const schedule = z.object({
   ...location.shape,
   ...scheduleSettings.shape,
-  /** The schedule's own `keep`, if the stored one is higher so that a node of version 0.4 deletes no history. */
+  /** The schedule's own `keep`. The stored one may be higher, so that a node of version 0.4 deletes no history. That version writes none. */
   keepRuns: scheduleSettings.shape.keep.optional(),
   author: authorSchema,
 });
 export type Schedule = z.infer<typeof schedule>;
-const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
-const toStored = (own: Schedule): Schedule =>
-  own.periods === undefined ? own : { ...own, keep: keepForOlderVersions(own), keepRuns: own.keep };
+export const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
+const toStored = (own: Schedule): Schedule => ({ ...own, keep: keepForOlderVersions(own), keepRuns: own.keep });
+const hasFormerDefault = ({ keep, keepRuns, everyMs }: Schedule): boolean =>
+  keepRuns === undefined && keep === daysOfRuns(everyMs);
 const result = location.extend({
   lastGood: good.extend({ at: z.number() }).nullable(),
   lastFailure: failure.extend({ at: z.number() }).nullable(),
@@ -148,6 +151,8 @@ export class Registry {
               everyMs: planned.everyMs,
               keep: fromStored(planned).keep,
               ...scheduleOptions.parse(planned),
+              systemDisk: planned.systemDisk,
+              ...(hasFormerDefault(planned) && { hasFormerDefault: true }),
               author: describePrincipal(planned.author),
               since: planned.author.at,
               ended: this.whyEnded(planned),
@@ -197,18 +202,20 @@ export class Registry {
         vanished: outcome.good.vanished + (earlier?.vanished ?? 0),
         wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true,
       };
+      const space = outcome.good.space && withSample(outcome.good.space, known?.lastGood?.space, at);
       await this.#results.as(by).put(keyOf(where), {
         ...where,
-        lastGood: { ...outcome.good, ...findings, at },
+        lastGood: { ...outcome.good, ...findings, ...(space && { space }), at },
         lastFailure: null,
       });
     } else if (known !== undefined) {
       const cause = outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX);
       const next = outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX);
+      const losses = outcome.failure.losses ?? known.lastFailure?.losses;
       await this.#results.as(by).put(keyOf(where), {
         ...where,
         lastGood: known.lastGood,
-        lastFailure: { ...outcome.failure, cause, next, at },
+        lastFailure: { ...outcome.failure, cause, next, ...(losses && { losses }), at },
       });
     }
     const byHand = this.#results.local

@@ -1,18 +1,21 @@
 import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
+import { describePolicy } from './history.ts';
 import { INHERITANCE, inheritance } from './inheritance.ts';
 import { ANY_NODE, SCHEDULES } from './keys.ts';
-import { keyOf, RECOVERY_KEY, RESULTS, schedule } from './registry.ts';
+import { fromStored, keyOf, RECOVERY_KEY, RESULTS, schedule } from './registry.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {
     if (key !== keyOf(value)) return undefined;
-    const { host, path, everyMs, keep, parts = [] } = value;
+    const { host, path, everyMs, parts = [] } = value;
     const what = parts.includes('host-paths') ? "the whole mesh and its apps' host paths" : 'the whole mesh';
     const node = host === ANY_NODE ? ANY_NODE : nameOf(host);
     return [
-      access(`copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${keep} generations`),
+      access(
+        `copy ${what} to ${path} as root on ${node} every ${formatLimit(everyMs)}, keeping ${describePolicy(fromStored(value))}`,
+      ),
       ...(value.excludes ?? []).map((excluded) => loss(`leave ${excluded} out of that backup`)),
     ];
   }),

@@ -1,11 +1,14 @@
 /** Records how a run has ended, and words its report. */
 import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Destination, Failure, Outcome, Place } from './contract.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
+import { spaceOf } from './disk.ts';
 import { totalBytes } from './generations.ts';
+import { describeLoss, newLosses } from './history-report.ts';
 import { findingOf, shellWord } from './report.ts';
 import type { RunResult } from './run-backup.ts';
 import { type SavedItem, SERVICE } from './state/manifest.ts';
@@ -59,6 +62,7 @@ export async function reportRun(
     state?.pruneFailure;
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
   const apps = state?.items.filter(({ kind }) => kind === SERVICE);
+  const losses = state && [...state.losses];
   const good = {
     mountPoint,
     apps: apps?.map(({ name }) => name),
@@ -75,6 +79,9 @@ export async function reportRun(
     sample: generation.entries[0]?.version,
     bytes,
     keep: policy.keep,
+    reach: state?.reach,
+    losses,
+    space: folder.storage.isRemote ? undefined : await spaceOf(path),
   };
   const vanished = await folder.vanished();
   const vanishedOfVolumes = await folder.volumes().vanished();
@@ -87,7 +94,10 @@ export async function reportRun(
     vanished: vanished.length + vanishedOfVolumes.length + vanishedOfState.length,
     wasEmptied: await folder.wasRestarted(),
   };
-  if ((await record(failure === undefined ? { good: { ...good, ...lost } } : { failure })) && failure === undefined) {
+  if (
+    (await record(failure === undefined ? { good: { ...good, ...lost } } : { failure: { ...failure, losses } })) &&
+    failure === undefined
+  ) {
     await folder.forgetLosses(vanished);
     await folder.volumes().forgetLosses(vanishedOfVolumes);
     await folder.mesh().forgetLosses(vanishedOfState);
@@ -137,6 +147,7 @@ export async function reportRun(
     ...(state !== undefined && state.lostChunks + state.lostGenerations > 0
       ? ['damaged beyond repair: an earlier generation of apps and settings']
       : []),
+    ...newLosses(losses ?? [], known, systemClock.wall()).map(describeLoss),
     ...repaired.map((name) => `repaired: ${name}`),
     ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
     ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0

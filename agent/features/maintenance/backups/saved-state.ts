@@ -7,13 +7,21 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
 import { errors } from './storage/errors.ts';
-import type { Entry } from './generations.ts';
+import type { Entry, Generation } from './generations.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { privateKeyOf } from './recovery-key.ts';
 import { blobName, MANIFEST, type Manifest, manifestSchema, type SavedItem } from './state/manifest.ts';
 
 export async function readManifest(folder: BackupFolder, entries: readonly Entry[] = []): Promise<Manifest> {
   return manifestSchema.parse(await json(contentOf(folder, entries)));
+}
+
+/** Undefined if it is damaged. */
+export function intactManifestOf(folder: BackupFolder, { entries }: Generation): Promise<Manifest | undefined> {
+  const own = entries.filter(({ name }) => name === MANIFEST);
+  return readManifest(folder, own).catch((error: unknown) =>
+    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+  );
 }
 
 /** The first generation's date alone does not tell, because a clock may have been ahead. */

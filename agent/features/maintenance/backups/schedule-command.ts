@@ -18,8 +18,9 @@ import type { Destination } from './contract.ts';
 import { ANY_NODE, secretOf } from './keys.ts';
 import { ALWAYS_OMITTED } from './coverage.ts';
 import { excludesOf, partsOf } from './content-options.ts';
+import { describeLoss, newLosses } from './history-report.ts';
 import { handOverKey } from './key-command.ts';
-import { describePolicy } from './history.ts';
+import { DEFAULT_PERIODS, describePolicy } from './history.ts';
 import { checkedCredentials } from './schedule-credentials.ts';
 import { addressOf } from './storage/address.ts';
 import { findingOf, problemOf } from './report.ts';
@@ -71,6 +72,7 @@ export async function backupOrSchedule(invocation: Invocation, context: VerbCont
   const hasInterval = invocation.number('every') !== undefined;
   if (invocation.number('drillEvery') !== undefined && !hasInterval)
     throw new Fault('RN-CLI-001', '--drill-every needs --every');
+  if (invocation.flag('keepByTime') && !hasInterval) throw new Fault('RN-CLI-001', '--keep-by-time needs --every');
   if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
     throw new Fault('RN-CLI-001', '--credentials and --bandwidth are for a remote target');
   if (hasInterval || invocation.text('on') !== undefined || invocation.flag('off'))
@@ -152,6 +154,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
       path,
       everyMs,
       keep: invocation.number('keep'),
+      periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
       systemDisk: invocation.flag('systemDisk'),
       parts: partsOf(invocation),
       excludes: excludesOf(invocation),
@@ -188,6 +191,8 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
   const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
   const found = earlier && findingOf(earlier);
   if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
+  const losses = (result?.lastFailure ?? result?.lastGood)?.losses ?? [];
+  if (!output.json) output.complain(...newLosses(losses, earlier, systemClock.wall()).map(describeLoss).map(printable));
   if (problem !== undefined) {
     if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
     const isComplete = problem.code === 'BACKUP_DAMAGED' || problem.code === 'BACKUP_INCOMPLETE';

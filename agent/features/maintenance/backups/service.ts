@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { json } from 'node:stream/consumers';
 import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
@@ -10,6 +11,7 @@ import {
   type Destination,
   fileListing,
   lastRestore,
+  type Outcome,
   type Place,
   scheduleSettings,
 } from './contract.ts';
@@ -18,6 +20,7 @@ import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
 import { readDisk } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
+import { describeLoss, historyProblems, newLosses } from './history-report.ts';
 import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
 import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
@@ -42,6 +45,7 @@ import { isRemoteAddress } from './storage/address.ts';
 import { holdLock } from './target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 
+const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const CHECK_MS = 10 * SECOND;
 
 /** Throws if the listing fails. A node that may not have the store's key leaves this to the others. */
@@ -58,6 +62,17 @@ async function findLostFiles(platform: Platform, backups: readonly Destination[]
   if (sample === undefined || platform.members.self().access?.rights.work === false) return undefined;
   const unknown = await platform.api.call('backups.unknown-versions', { versions: [sample] });
   return unknown.length > 0 ? newest : undefined;
+}
+
+function notifyOfLosses({ api, clock, health }: Platform, outcome: Outcome, before: Destination | undefined): void {
+  const { losses = [] } = 'good' in outcome ? outcome.good : outcome.failure;
+  for (const loss of newLosses(losses, before, clock.wall())) {
+    const key = hash('sha256', `${loss.path} ${loss.at}`);
+    const summary = describeLoss(loss).slice(0, NOTIFICATION_CHARACTERS_MAX);
+    health
+      .loop(`sending the notification about ${loss.path}`)
+      .runUntilDone(() => api.call('alerts.notify', { source: 'backups', severity: 'warning', summary, key }));
+  }
 }
 
 export async function start(platform: Platform): Promise<Service<'backups'>> {
@@ -205,8 +220,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.record': async ({ outcome, ...place }, { principal }) => {
         const where = locationOf(place);
         const accepted = outcome && acceptedOutcome(platform, outcome, principal);
+        const before = registry.find(where);
         await registry.record(where, accepted, scheduler.isUnattended(where), principal);
         if (outcome !== undefined) scheduler.reported(where);
+        if (accepted !== undefined) notifyOfLosses(platform, accepted, before);
         return null;
       },
       'backups.unknown-versions': async ({ versions }) => {
@@ -291,6 +308,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       }),
       ...(lostFiles === undefined ? [] : [lostFilesProblem(lostFiles)]),
       ...registry.list().flatMap(archiveProblem),
+      ...historyProblems(registry.list(), clock.wall(), (code) => acceptedRisks(platform, code)),
       ...missingProblem(holdings(), clock.wall()),
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],

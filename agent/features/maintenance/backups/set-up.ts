@@ -21,7 +21,8 @@ export async function setUp(
   );
   const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
   const { periods: earlierPeriods, ...options } = scheduleOptions.parse(known?.schedule ?? {});
-  const defaultPeriods = known?.schedule == null ? DEFAULT_PERIODS : earlierPeriods;
+  const defaultPeriods =
+    known?.schedule == null || known.schedule.hasFormerDefault === true ? DEFAULT_PERIODS : earlierPeriods;
   const periods = given.periods ?? (given.keep === undefined ? defaultPeriods : undefined);
   const settings = { ...options, ...given, keep, periods, systemDisk };
   await api.call('backups.schedule', { ...settings, dryRun: true });

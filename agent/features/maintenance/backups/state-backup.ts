@@ -1,6 +1,7 @@
 /** Copies the features' state into the backup's folder `mesh`: the blobs, and then the manifest. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -8,16 +9,22 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { ChunkSeries, type SeriesOptions, type SeriesResult } from './chunk-series.ts';
+import type { LastRestore } from './contract.ts';
 import { patternsWithin } from './exclusions.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { type Entry, totalBytes } from './generations.ts';
+import { stampOf } from './history.ts';
+import { type Hold, type Loss, openLosses } from './holds.ts';
 import type { Head } from './inventory.ts';
+import { copiesOf, holdsAfter } from './loss-watch.ts';
+import { reachOf } from './reach.ts';
 import {
   blobName,
   hostPathOf,
   keyOf,
   MANIFEST,
   type Manifest,
+  restorableApps,
   type SavedItem,
   SERVICE,
   titleOf,
@@ -40,6 +47,9 @@ export interface StateResult extends SeriesResult {
   readonly lacksSecrets: boolean;
   /** The public recovery key. Null if nothing is sealed. */
   readonly sealedTo: string | null;
+  readonly losses: readonly Loss[];
+  /** By app, the date of its oldest generation. */
+  readonly reach: Readonly<Record<string, number>>;
   /** The backup keeps its earlier copy of each. */
   readonly failed: readonly { readonly name: string; readonly error: string }[];
 }
@@ -74,11 +84,37 @@ function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): 
   return { ...item, omitted: [...item.omitted, text] };
 }
 
+/** By volume, its app. A volume that was imported since has returned, unless the restore names it too. */
+function leftOutBy(last: LastRestore | null, volumes: VolumeResult | undefined): Map<string, string> {
+  const isMissing = (title: string): boolean => last?.missing.includes(title.slice(0, 100)) === true;
+  const leftOut = new Map<string, string>();
+  for (const name of volumes?.names ?? []) {
+    const [set = ''] = name.split('/');
+    const app = serviceOfSet(set);
+    const isAppMissing = isMissing(`${SERVICE} ${app}`) || isMissing(`volume ${set}`);
+    if (isMissing(`volume ${name}`) || (isAppMissing && volumes?.imported.includes(set) !== true))
+      leftOut.set(name, app);
+  }
+  return leftOut;
+}
+
+function withLeftOut(item: SavedItem, losses: readonly Loss[], leftOut: ReadonlyMap<string, string>): SavedItem {
+  const texts = losses
+    .filter(({ cause, path }) => cause === 'restore' && item.kind === SERVICE && leftOut.get(path) === item.name)
+    .map(
+      ({ path }) =>
+        `what the restore left out of ${path} (an earlier generation has it; to do without, run \`robonet backup restore --dismiss\`)`,
+    );
+  return { ...item, omitted: [...new Set([...item.omitted, ...texts])] };
+}
+
 export class StateBackup {
   /** Those that were given, or else those of the last run. */
   readonly excludes: readonly string[];
   readonly #client: AgentClient;
   readonly #context: WorkContext;
+  readonly #backup: BackupFolder;
+  readonly #options: SeriesOptions;
   readonly #series: ChunkSeries;
   readonly #earlier: Manifest | undefined;
   /** By name, the blobs of the next generation. */
@@ -87,13 +123,15 @@ export class StateBackup {
   private constructor(
     client: AgentClient,
     context: WorkContext,
-    series: ChunkSeries,
+    { backup, options, series }: { backup: BackupFolder; options: SeriesOptions; series: ChunkSeries },
     earlier: Manifest | undefined,
     excludes: readonly string[] | undefined,
   ) {
     this.excludes = excludes ?? earlier?.excludes ?? [];
     this.#client = client;
     this.#context = context;
+    this.#backup = backup;
+    this.#options = options;
     this.#series = series;
     this.#earlier = earlier;
   }
@@ -116,7 +154,7 @@ export class StateBackup {
         return undefined;
       }));
     if (earlier?.volumes !== undefined) await backup.volumes().expectGeneration(earlier.volumes);
-    return new StateBackup(client, context, series, earlier, excludes);
+    return new StateBackup(client, context, { backup, options, series }, earlier, excludes);
   }
 
   /** The generations of the state that the backup has now. */
@@ -151,13 +189,17 @@ export class StateBackup {
         const isWhole = item.blobs.every(({ id }) => this.#blobs.has(blobName(item.kind, id)));
         items.push(isWhole ? item : earlier);
       }
-    const unrestored = lineage !== undefined && lineage.length > 1 ? await this.#carryUnrestored(items) : [];
+    const lastRestore = await this.#client.call('backups.last-restore', {});
+    const unrestored = lineage !== undefined && lineage.length > 1 ? this.#carryUnrestored(items, lastRestore) : [];
     items.push(...unrestored);
     // An earlier copy of an app may need an image or a secret that the mesh no longer has.
     const needed = new Set(items.flatMap(({ needs }) => needs));
     for (const item of items) needed.delete(keyOf(item));
     if (failed.length + unrestored.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
 
+    const leftOut = leftOutBy(lastRestore, volumes);
+    const holds = await this.#holds(volumes, new Set(leftOut.keys()));
+    const losses = openLosses(holds);
     const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
     const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
     const manifest: Manifest = {
@@ -167,7 +209,7 @@ export class StateBackup {
       lineage,
       recoveryKey: key,
       volumes: volumes?.generation,
-      items,
+      items: items.map((item) => withLeftOut(item, losses, leftOut)),
       omitted: [...listing.omitted, ...this.#omittedFiles(volumes)],
       outdated,
     };
@@ -179,17 +221,30 @@ export class StateBackup {
     const outcome = {
       hasFailures: failed.length > 0,
       isRunComplete: outdated.length === 0,
-      volumes: volumes?.generation,
+      details: { volumes: volumes?.generation, apps: restorableApps(manifest), holds },
     };
+    const result = await this.#series.finish(entries, outcome);
     return {
-      ...(await this.#series.finish(entries, outcome)),
-      items,
+      ...result,
+      losses,
+      reach: await reachOf(this.#backup.mesh(), this.heads(), outcome.details.apps),
+      items: manifest.items,
       bytes: totalBytes(entries),
       omitted: [...secrets, ...omissionsOf(manifest)],
       lacksSecrets,
       sealedTo: hasSecrets ? key : null,
       failed,
     };
+  }
+
+  async #holds(volumes: VolumeResult | undefined, unrestored: ReadonlySet<string>): Promise<Hold[]> {
+    const previous = this.#series.newest;
+    if (previous === undefined) return [];
+    const { policy, time, isDue, allowsShrink } = this.#options;
+    const { elapsedMs } = stampOf(this.heads(), policy, { time, isDue, isComplete: true });
+    const copies = copiesOf(volumes?.entries ?? [], [...this.#blobs.values()].flat());
+    for (const path of this.#series.emptied) copies.set(path, []);
+    return holdsAfter(this.#backup, { previous, copies, unrestored, time, elapsedMs, allowsShrink });
   }
 
   #omittedFiles(volumes: VolumeResult | undefined): string[] {
@@ -227,8 +282,7 @@ export class StateBackup {
   }
 
   /** What a restore has left out must stay in the backup, so that the restore can be repeated. */
-  async #carryUnrestored(present: readonly SavedItem[]): Promise<SavedItem[]> {
-    const last = await this.#client.call('backups.last-restore', {});
+  #carryUnrestored(present: readonly SavedItem[], last: LastRestore | null): SavedItem[] {
     if (last === null) return [];
     const mayBeMissing = (item: SavedItem): boolean =>
       !last.isFinished || last.more > 0 || last.missing.includes(titleOf(item).slice(0, 100));

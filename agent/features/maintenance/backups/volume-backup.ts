@@ -25,6 +25,9 @@ export interface VolumeResult extends SeriesResult {
   /** The sets of global apps that were skipped. */
   readonly offline: readonly string[];
   readonly names: readonly string[];
+  readonly entries: readonly Entry[];
+  /** The services whose volumes were imported, as by a restore. */
+  readonly imported: readonly string[];
   readonly bytes: number;
   /** The backup keeps its earlier copy of each. */
   readonly failed: readonly (Failure & { readonly name: string })[];
@@ -122,7 +125,18 @@ export class VolumeBackup {
       hasFailures: failed.length > 0,
       isPartial: failed.length + offline.length > 0,
     });
-    return { ...result, names: [...next.keys()], bytes: totalBytes(entries), failed, inconsistent, changed, offline };
+    const imported = volumes.filter(({ lastImport }) => lastImport !== undefined).map(({ service }) => service);
+    return {
+      ...result,
+      entries,
+      imported,
+      names: [...next.keys()],
+      bytes: totalBytes(entries),
+      failed,
+      inconsistent,
+      changed,
+      offline,
+    };
   }
 
   /** Call it when the state has been copied, which may have ended the need for a generation of volumes. */

@@ -63,6 +63,13 @@ export const blobName = (kind: string, id: string): string => `${kind} ${id}`;
 /** Undefined unless the blob of this name is a host path of a service. */
 export const hostPathOf = (name: string): string | undefined => /^service host \S+ (\/.*?)\/?$/s.exec(name)?.[1];
 
+/** The apps of which the run has copied everything that it was to copy. */
+export function restorableApps({ items, outdated }: Manifest): string[] {
+  const isOutdated = (item: SavedItem): boolean =>
+    outdated.some((name) => name === titleOf(item) || name.split(/[/@]/)[0] === item.name);
+  return items.filter((item) => item.kind === SERVICE && !isOutdated(item)).map(({ name }) => name);
+}
+
 /** The item after those that it needs. */
 export function withNeeds(item: SavedItem, items: readonly SavedItem[]): SavedItem[] {
   return [...items.filter((other) => item.needs.includes(keyOf(other))), item];

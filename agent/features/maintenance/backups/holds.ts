@@ -1,0 +1,77 @@
+/** Which generations stay because a volume or host path has lost its data after them. Pure. */
+import * as z from 'zod';
+import type { Millis } from '#core/time/time.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+
+const count = z.int().min(0);
+
+export const loss = z.object({
+  path: z.string().describe('APP/VOLUME, or a host path'),
+  cause: z.enum(['bytes', 'files', 'mount', 'restore']).describe('most of these are gone, or a restore left it out'),
+  below: z.string().optional().describe('the folder at which a disk was mounted'),
+  bytesBefore: count,
+  bytesAfter: count,
+  at: z.number().describe('when a run found it'),
+  heldFrom: z.number().describe('the date of the generation that has the data'),
+  isRoutine: z.boolean().describe('it was emptied and refilled shortly before, as a cache is'),
+});
+export type Loss = z.infer<typeof loss>;
+
+export const hold = loss.extend({
+  /** Of the folder `mesh`. It keeps its generation of volumes too. Null once the owner has given the data up. */
+  generation: z.int().nullable(),
+  /** As in the stamp of a generation. */
+  elapsedMs: z.number(),
+  /** The least that a series of routine losses has left. */
+  floorBytes: count,
+  isRefilled: z.boolean(),
+});
+export type Hold = z.infer<typeof hold>;
+export type NewHold = Omit<Hold, 'isRoutine' | 'floorBytes' | 'isRefilled'>;
+
+/** A cache is not equally full each time. */
+const SIMILAR_SIZE_FACTOR = 10;
+const FLOOR_BYTES_MIN = 1024 ** 2;
+
+/** `holds` is oldest first. A routine loss replaces the last routine one, and displaces no other. */
+export function withHold(holds: readonly Hold[], added: NewHold): Hold[] {
+  const own = holds.filter(({ path }) => path === added.path);
+  const last = own.at(-1);
+  const isRoutine = last !== undefined && repeats(last, added);
+  const floorBytes = Math.min(added.bytesAfter, isRoutine ? last.floorBytes : Infinity);
+  const wasSimilar = (each: Hold): boolean =>
+    each.cause !== 'restore' && added.bytesBefore * SIMILAR_SIZE_FACTOR >= each.bytesBefore;
+  const earlier = isRoutine
+    ? own
+        .map((each) => (wasSimilar(each) ? { ...each, isRefilled: true } : each))
+        .filter((each) => !(each.isRoutine && each.isRefilled))
+    : own;
+  return [
+    ...holds.filter(({ path }) => path !== added.path),
+    // The earliest has the most data.
+    ...earlier.slice(0, LIMITS.holdsPerPathMax - 1),
+    { ...added, isRoutine, floorBytes, isRefilled: false },
+  ];
+}
+
+function repeats(last: Hold, added: NewHold): boolean {
+  const isRecent = added.elapsedMs - last.elapsedMs < LIMITS.lossReportedMs;
+  const hadGrown = last.isRefilled || added.bytesBefore > 2 * last.bytesAfter;
+  const cutsDeeper = last.floorBytes >= FLOOR_BYTES_MIN && added.bytesAfter < last.floorBytes / 2;
+  return isRecent && hadGrown && !cutsDeeper && last.cause !== 'restore' && added.cause !== 'restore';
+}
+
+export function hasExpired({ elapsedMs, isRefilled }: Hold, elapsedNowMs: Millis): boolean {
+  return elapsedNowMs - elapsedMs >= (isRefilled ? LIMITS.lossReportedMs : LIMITS.holdMs);
+}
+
+/** The losses whose data is still gone, and is held. */
+export function openLosses(holds: readonly Hold[]): Loss[] {
+  return holds.filter((each) => each.generation !== null && !each.isRefilled).map((each) => loss.parse(each));
+}
+
+/** A routine loss is reported only if the data stays away. */
+export function isReported({ at, isRoutine }: Loss, now: Millis): boolean {
+  if (!isRoutine) return now - at < LIMITS.lossReportedMs;
+  return now - at >= LIMITS.refillMsMax && now - at < LIMITS.refillMsMax + LIMITS.lossReportedMs;
+}
