@@ -14,6 +14,7 @@ import { errors } from './errors.ts';
 import type { EventLog } from './events.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 import type { Mandate, Mandates } from './mandates.ts';
+import { openPrivate } from './private-data.ts';
 import { boundedJson, type Operation, type Progress, type Records } from './records.ts';
 import { isTransient } from './rules.ts';
 
@@ -110,7 +111,7 @@ export class Attempt {
     });
     try {
       if (operation.progress.request !== null) await this.#settled(operation.progress.request.id);
-      const context = this.#contextOf(mandate);
+      const context = this.#contextOf(mandate, await openPrivate(platform, operation.own?.privateData));
       const next = steps.nextStep(input, await steps.observe(context));
       if (next.kind === 'stop') throw next.fault;
       if (next.kind === 'done') await this.#end('done', { result: boundedJson(next.result, 'result') });
@@ -135,10 +136,10 @@ export class Attempt {
     await this.#write({ steps: this.#current().progress.steps + 1, isStuck: false });
   }
 
-  #contextOf(mandate: Mandate): StepContext {
+  #contextOf(mandate: Mandate, privateData: unknown): StepContext {
     const { input, acceptLosses, principal, feature } = mandate;
     const platform = this.#parts.platform.platformOf(feature).as(principal);
-    const { progress, own } = this.#current();
+    const { progress } = this.#current();
     const checkpoint = (): unknown => checkpointOf(this.#current(), mandate);
     const signal = this.#signal;
     const approved = (request: string, origin: Call): Promise<void> => this.#approved(request, origin);
@@ -157,7 +158,7 @@ export class Attempt {
       principal,
       signal,
       startedAt: progress.startedAt,
-      privateData: own?.privateData,
+      privateData,
       get checkpoint() {
         return checkpoint();
       },

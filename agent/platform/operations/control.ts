@@ -8,6 +8,7 @@ import { USE_ADMIN_KEY } from '../policy/touches.ts';
 import { cut, type RunnerParts } from './attempt.ts';
 import { errors } from './errors.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import { sealPrivate } from './private-data.ts';
 import { type Intent, intentOf, type Operation, type Progress } from './records.ts';
 import { overlap } from './rules.ts';
 import type { Runner } from './runner.ts';
@@ -80,7 +81,13 @@ export class Control {
       startedAt: platform.clock.wall(),
       checkpoint: canMove && checkpoint !== undefined ? JSON.stringify(checkpoint) : null,
     };
-    const own = { intent, by, index: platform.node.credentials.commitIndex(), privateData, checkpoint };
+    const own = {
+      intent,
+      by,
+      index: platform.node.credentials.commitIndex(),
+      privateData: await sealPrivate(platform, privateData),
+      checkpoint,
+    };
     this.#runner.starting.add(id);
     try {
       await this.#oneStart.run(async () => {

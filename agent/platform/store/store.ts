@@ -33,7 +33,8 @@ interface AttributedWrites<Value> {
   transact(transaction: Transaction<Value>): Promise<Committed>;
   put(key: string, value: Value, options?: Pick<PutOptions, 'ifRevision'>): Promise<Committed>;
   delete(key: string): Promise<Committed>;
-  requestApproval(transaction: Transaction<Value>, reason: string): Promise<PendingWrite>;
+  /** `others` are qualified writes of another feature, which the same approval then covers. */
+  requestApproval(transaction: Transaction<Value>, reason: string, others?: readonly Write[]): Promise<PendingWrite>;
 }
 
 /**
@@ -84,10 +85,13 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   /** Writes that tell the other nodes who asked for them. Use it for the feature's `undoable` keys, and for managers' requests. */
   as(principal: Principal): AttributedWrites<Value> {
     const transact = async (transaction: Transaction<Value>): Promise<Committed> =>
-      transactFor(this.#store, principal, this.#qualify(transaction));
+      transactFor(this.#store, principal, this.qualify(transaction));
     return {
       transact,
-      requestApproval: (transaction, reason) => requestFor(this.#store, principal, this.#qualify(transaction), reason),
+      requestApproval: (transaction, reason, others = []) => {
+        const own = this.qualify(transaction);
+        return requestFor(this.#store, principal, { ...own, writes: [...own.writes, ...others] }, reason);
+      },
       put: (key, value, { ifRevision } = {}) => {
         const checks: Check[] = ifRevision === undefined ? [] : [{ kind: 'revision', key, equals: ifRevision }];
         return transact({ checks, writes: [{ kind: 'put', key, value }] });
@@ -127,11 +131,11 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   }
 
   async transact(transaction: Transaction<Value>): Promise<Committed> {
-    return this.#store.transact(this.#qualify(transaction));
+    return this.#store.transact(this.qualify(transaction));
   }
 
   async requestApproval(transaction: Transaction<Value>, reason: string, unattended?: boolean): Promise<PendingWrite> {
-    return this.#store.requestApproval(this.#qualify(transaction), reason, unattended);
+    return this.#store.requestApproval(this.qualify(transaction), reason, unattended);
   }
 
   watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>> {
@@ -158,7 +162,8 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     }
   }
 
-  #qualify({ checks = [], writes, dryRun = false }: Transaction<Value>): Transaction {
+  /** With full keys and plain bytes. */
+  qualify({ checks = [], writes, dryRun = false }: Transaction<Value>): Transaction {
     return {
       dryRun,
       checks: checks.map((check) => (check.kind === 'lease' ? check : { ...check, key: this.#prefix + check.key })),

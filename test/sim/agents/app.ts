@@ -32,6 +32,8 @@ export class App {
   readonly name: string;
   readonly port: number;
   readonly password: string;
+  /** The owner is changing it to this. */
+  nextPassword: string | undefined;
   /** `unknown` after a command whose outcome the owner did not learn. */
   wanted: 'absent' | 'running' | 'stopped' | 'unknown' = 'absent';
   /** Of the clients' writes. */

@@ -29,7 +29,7 @@ export class DataCheck {
     app.starts.push(program);
     this.#world.history.detail(`${app.name}/${container} starts on ${machine.name} ${environment['RELEASE'] ?? ''}`);
     this.#checkWriters(app, machine);
-    if (container === 'db' && environment['PASSWORD'] !== app.password)
+    if (container === 'db' && ![app.password, app.nextPassword ?? app.password].includes(environment['PASSWORD']))
       this.#world.history.fail('password', `${app.name} starts on ${machine.name} without its password`);
   }
 

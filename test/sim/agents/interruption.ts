@@ -23,7 +23,11 @@ interface Options {
  * Returns the operation as it has ended or stopped, and the steps after which the power was cut. The cut comes before the
  * step is recorded, so each of them is repeated unless the next observation shows its effect.
  */
-export async function interrupted(world: World, line: string, { on, failsOver, withinMs = 900_000 }: Options = {}) {
+export async function interrupted(
+  world: World,
+  line: string | (() => Promise<unknown>),
+  { on, failsOver, withinMs = 900_000 }: Options = {},
+) {
   const { perform } = Attempt.prototype;
   const { start } = Control.prototype;
   const cuts: string[] = [];
@@ -65,7 +69,8 @@ export async function interrupted(world: World, line: string, { on, failsOver, w
     return views.toSorted((a, b) => b.revision - a.revision)[0];
   };
   try {
-    const { code, err } = await world.robonet(line, on, killing.signal);
+    const { code, err } =
+      typeof line === 'string' ? await world.robonet(line, on, killing.signal) : await line().then(() => ({}));
     assert(id !== undefined, `robonet ${line} started no operation: exit ${code}: ${err}`);
     const hasEnded = async () => outages === 0 && ((await find())?.state ?? 'running') !== 'running';
     assert(await world.until(hasEnded, withinMs, 1_000), `it has not ended: ${JSON.stringify(await find())}`);

@@ -5,14 +5,15 @@ import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from './
 import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
-import type { Contract } from '#agent/platform/contract/contract.ts';
+import type { PlannedMove } from './public/operations.ts';
+import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
-import { serviceName, text, serviceSpec } from './public/spec.ts';
+import { type ServiceSpec, serviceName, text, serviceSpec } from './public/spec.ts';
 import { WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
 
 const replicaStatus = z.object({
@@ -137,6 +138,8 @@ export const spreadMove = z.object({
   name: serviceName,
   from: z.string(),
   to: z.string(),
+  fromId: z.string(),
+  toId: z.string(),
   needsCopy: z.boolean().describe('its volumes are first copied whole'),
   state: z.enum(['planned', 'moving', 'moved']),
 });
@@ -726,6 +729,12 @@ declare module '#agent/platform/contract/contract.ts' {
     services: typeof contract;
   }
   interface Provided {
-    services: { isOpenToManagers(name: string): boolean };
+    services: {
+      isOpenToManagers(name: string): boolean;
+      /** It needs a quorum. */
+      definitionOf(name: string): Promise<{ readonly revision: number; readonly spec: ServiceSpec } | undefined>;
+      /** One move of `app spread`. */
+      move(move: PlannedMove, caller: Pick<ApiContext, 'principal' | 'signal'>): Promise<void>;
+    };
   }
 }

@@ -2,6 +2,7 @@
 import type { RestrictedEdit } from './public/compose/restricted-edit.ts';
 import type { DeploymentPlan, DockerVolume, Effect } from './public/deployment.ts';
 import type { ServiceSpec } from './public/spec.ts';
+import type { NewSecret } from '#agent/features/security/secrets/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Parts } from './parts.ts';
@@ -10,8 +11,6 @@ import type { SourceReference } from './records.ts';
 export interface StepContext {
   readonly signal: AbortSignal;
   readonly report: (text: string) => void;
-  /** Throws unless the request is approved. */
-  readonly awaitApproval: (request: string) => Promise<void>;
 }
 
 /** Runs before the commit. It can be repeated, and changes nothing that runs. */
@@ -33,8 +32,8 @@ export interface Draft {
   restrictedEdit?: RestrictedEdit;
   /** Set if the app moves in from Docker. */
   fromDocker?: readonly DockerVolume[] | undefined;
-  /** A secret that a step stores, so that no node has it yet. */
-  pendingSecret?: string;
+  /** No node has it yet. It is stored with the commit, or just before. */
+  newSecret?: NewSecret;
   /** By its name in the Compose file, each volume that has another name in the mesh. */
   renamed?: ReadonlyMap<string, string>;
   /** The images that a dry run has not built. */

@@ -104,15 +104,15 @@ export class Jobs {
       report: (text) => {
         view.progress = [...view.progress, text].slice(-PROGRESS_LINES);
       },
-      awaitApproval: async (request) => {
-        const settled = platform.approvals.settled(request, signal);
-        // The voters approve a manager's change by themselves.
-        if (!plan.needsApproval) await Promise.race([settled, platform.clock.sleep(LIMITS.responseMsMax, { signal })]);
-        Object.assign(view, { phase: 'approval', request });
-        const outcome = await settled;
-        if (outcome.phase !== 'done') throw failureOf(outcome);
-        Object.assign(view, { phase: 'preparing', request: null });
-      },
+    };
+    const awaitApproval = async (request: string): Promise<void> => {
+      const settled = platform.approvals.settled(request, signal);
+      // The voters approve a manager's change by themselves.
+      if (!plan.needsApproval) await Promise.race([settled, platform.clock.sleep(LIMITS.responseMsMax, { signal })]);
+      Object.assign(view, { phase: 'approval', request });
+      const outcome = await settled;
+      if (outcome.phase !== 'done') throw failureOf(outcome);
+      Object.assign(view, { phase: 'preparing', request: null });
     };
     try {
       for (const step of draft.steps) {
@@ -120,9 +120,9 @@ export class Jobs {
         signal.throwIfAborted();
       }
       job.isCommitting = true;
-      const { request } = await commit(view.id);
+      const { request } = await commit(view.id, awaitApproval);
       if (request !== null) {
-        await context.awaitApproval(request);
+        await awaitApproval(request);
         // An approved transaction does nothing if the definition has changed meanwhile.
         if ((await records.deployments.get(view.name))?.value.last?.id !== view.id) throw conflict(view.name);
       }

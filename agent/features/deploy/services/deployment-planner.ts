@@ -8,6 +8,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
 import type { Applied } from './contract.ts';
 import type { Parts } from './parts.ts';
 import { preferredNodes, withoutSecret } from './rank-nodes.ts';
@@ -26,8 +27,11 @@ export interface Planned {
   readonly draft: Draft;
   /** What `commit` would return. */
   readonly preview: Applied;
-  /** After the draft's steps. One compare-and-swap, or the request to approve it. */
-  readonly commit: (id?: string) => Promise<Applied>;
+  /**
+   * After the draft's steps. One compare-and-swap, or the request to approve it. A new secret is part of that request, and
+   * otherwise has one of its own, for `awaitApproval`.
+   */
+  readonly commit: (id: string | undefined, awaitApproval: (request: string) => Promise<void>) => Promise<Applied>;
 }
 
 /** `undo` makes it the undo of a node's change, with the source and the data that return. */
@@ -48,7 +52,8 @@ export async function makePlan(
   // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
   const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
   await parts.volumes.connect(wanted);
-  const { by, current, pendingSecret } = draft;
+  const { by, current, newSecret } = draft;
+  const pendingSecret = newSecret?.name;
   const request = {
     ...options,
     kind: target.kind === 'place' ? ('spec' as const) : target.kind,
@@ -91,16 +96,28 @@ export async function makePlan(
     imports: draft.imports.map(({ volume, path }) => ({ volume, path, on })),
     needsApproval,
   };
-  const commit = async (id?: string): Promise<Applied> =>
-    (await registry.change({ ...request, spec, id, source: draft.source }, by)).applied;
+  const commit: Planned['commit'] = async (id, awaitApproval) => {
+    const final = { ...request, spec, id, source: draft.source };
+    if (newSecret === undefined) return (await registry.change(final, by)).applied;
+    if (applied.needsApproval) {
+      const secretWrites = (await parts.platform.use('secrets')).writesOf(newSecret);
+      try {
+        return (await registry.change({ ...final, pendingSecret, secretWrites }, by)).applied;
+      } catch (error) {
+        if (!isFault(error, STORE_ERRORS.tooLarge)) throw error;
+      }
+    }
+    await awaitApproval((await draft.acting.api.call('secrets.set', newSecret)).request);
+    return (await registry.change(final, by)).applied;
+  };
   return { plan, draft, preview: applied, commit };
 }
 
 /** Within the caller's request instead of a job. Only for a target without a source. */
 export async function applyNow({ draft: { steps, signal }, commit }: Planned): Promise<Applied> {
   const awaitApproval = (): Promise<void> => Promise.reject(new Error('only a job can wait for an approval'));
-  for (const step of steps) await step({ signal, report: () => undefined, awaitApproval });
-  return commit();
+  for (const step of steps) await step({ signal, report: () => undefined });
+  return commit(undefined, awaitApproval);
 }
 
 export async function checkFiles(

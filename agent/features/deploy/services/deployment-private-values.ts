@@ -44,22 +44,14 @@ export async function planPrivateValues(draft: Draft, text: string, hosts: reado
     const risk = `Only ${nodes.join()} can read the private values of ${name}. If its card dies, you need a backup and its recovery key, or must enter them again. To avoid that, confirm another node.`;
     effects.push({ kind: 'source', level: 'notice', subject: name, text: risk });
   }
-  draft.pendingSecret = secret;
-  draft.steps.push(async ({ awaitApproval }) => {
-    const needed = [secret, ...secretsInUse(draft)];
-    // A newer secret may belong to another deployment that has not committed yet.
-    const changedAt = draft.parts.records.historyOf(name).at(-1)?.at ?? 0;
-    const replaces = stored
-      .filter((other) => isOwn(other.name) && !needed.includes(other.name) && other.setAt < changedAt)
-      .map((other) => other.name)
-      .slice(0, REPLACED_MAX);
-    const { request } = await acting.api.call('secrets.set', {
-      name: secret,
-      envelope: seal(secret, text, keys),
-      replaces,
-    });
-    await awaitApproval(request);
-  });
+  const needed = [secret, ...secretsInUse(draft)];
+  // A newer secret may belong to another deployment that has not committed yet.
+  const changedAt = draft.parts.records.historyOf(name).at(-1)?.at ?? 0;
+  const replaces = stored
+    .filter((other) => isOwn(other.name) && !needed.includes(other.name) && other.setAt < changedAt)
+    .map((other) => other.name)
+    .slice(0, REPLACED_MAX);
+  draft.newSecret = { name: secret, envelope: seal(secret, text, keys), replaces };
   return secret;
 }
 

@@ -18,6 +18,7 @@ export const services: Feature = {
     'logs',
     'members',
     'onboarding',
+    'operations',
   ],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
@@ -34,6 +35,7 @@ export const services: Feature = {
       rules: () => import('./undo-dismissal.ts'),
     },
   ],
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     // This feature also places the volumes that have no service, and prepares confirmed nodes.

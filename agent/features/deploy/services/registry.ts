@@ -51,8 +51,10 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly isUnattended?: boolean;
   /** Undefined keeps the present one. */
   readonly source?: SourceReference | null | undefined;
-  /** For a dry run, a secret that will exist by then. */
+  /** A secret that will exist by then. */
   readonly pendingSecret?: string | undefined;
+  /** They store it, in the same approved transaction. */
+  readonly secretWrites?: readonly Write[] | undefined;
 }
 
 interface Changed {
@@ -118,6 +120,7 @@ export class Registry {
       : undefined;
     const needsGrant =
       delegated === undefined && (permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec)));
+    if (request.secretWrites !== undefined && !needsGrant && diff.length === 0) throw conflict(name);
     const revision = existing?.revision ?? 0;
     if (diff.length === 0 && !needsGrant) {
       if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
@@ -125,7 +128,11 @@ export class Registry {
     }
     const onlyScales = !isNewVersion && diffOf({ ...before, replicas: spec.replicas }, spec).length === 0;
     const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
-    const needsApproval = needsGrant || exceedsManager || (delegated === undefined && permissions.isClosedTo(name, by));
+    const needsApproval =
+      request.secretWrites !== undefined ||
+      needsGrant ||
+      exceedsManager ||
+      (delegated === undefined && permissions.isClosedTo(name, by));
     if (ifRevision !== undefined && ifRevision !== revision)
       throw ifRevision === 0
         ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
@@ -179,7 +186,7 @@ export class Registry {
           ...(needsGrant ? permissions.approve(name, [{ spec, author }, ...fallbacks]) : []),
         ],
       };
-      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary);
+      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary, request.secretWrites);
       return { applied: { ...applied, request: pending.request }, spec, effects };
     }
     const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;

@@ -43,7 +43,7 @@ import { delegateUpdates, witnessUpdate } from './delegate-updates.ts';
 import { Drills } from './backup-drill.ts';
 import { fillHostPath } from './backup-host-paths.ts';
 import { Layouts } from './layouts.ts';
-import { Spreader } from './spread.ts';
+import { moveApp, spreadApps } from './spread.ts';
 import { Preloader } from './preloader.ts';
 import { DiskGuard } from './disk-guard.ts';
 import { forecastProblems } from './disk-problems.ts';
@@ -74,7 +74,6 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const supervisor = supervisorOf(parts);
   const registry = new Registry(parts);
   const jobs = new Jobs(parts);
-  const spreader = new Spreader(parts);
   const preloader = new Preloader(parts);
   const changes = new Changes(parts);
   const scheduler = new Scheduler(parts, registry);
@@ -157,7 +156,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
   return {
     touches: touchesOf(parts, jobs),
-    provides: { isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name) },
+    provides: {
+      isOpenToManagers: (name) => parts.permissions.isOpenToManagers(name),
+      async definitionOf(name) {
+        const entry = await records.definitions.get(name);
+        return entry && { revision: entry.revision, spec: entry.value.spec };
+      },
+      move: (move, caller) => moveApp(parts, move, caller),
+    },
     api: {
       'services.definitions': () => records.all().map(({ key, value }) => ({ name: key, spec: value.spec })),
       'services.drill': (request, context) => drills.run(request, context),
@@ -184,7 +190,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
             .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
-      'services.spread': ({ dryRun }, context) => spreader.run(dryRun, context),
+      'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
       ...deploymentMethods(parts, registry, jobs),
       'services.stop': async ({ name }, { principal, signal }) => ({
         unconfirmed: await registry.stop(name, principal, signal),

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { type Envelope, key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
-import type { Contract } from '#agent/platform/contract/contract.ts';
+import type { Contract, Immutable } from '#agent/platform/contract/contract.ts';
+import type { Write } from '#mesh/store/types.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { errors } from './errors.ts';
@@ -85,6 +86,12 @@ export const contract = {
   },
 } as const satisfies Contract;
 
+export interface NewSecret {
+  readonly name: string;
+  readonly envelope: Immutable<Envelope>;
+  readonly replaces: readonly string[];
+}
+
 export interface Secrets {
   /**
    * Decrypts a secret on this node. `dependant` is a stable label such as `service web`.
@@ -95,6 +102,10 @@ export interface Secrets {
     dependant: string,
     options?: { readonly allowStale?: boolean; readonly isUse?: boolean },
   ): Promise<string>;
+  /** For `open`. */
+  sealForSelf(label: string, text: string): Envelope;
+  /** What `secrets.set` asks to have approved, with full keys, to be part of another feature's request. */
+  writesOf(secret: NewSecret): readonly Write[];
   /** Decrypts what was sealed with the keys from `secrets.readers`. Undefined if this node is not among them. */
   open(label: string, sealed: Envelope): string | undefined;
   /** Identities of the nodes that can read it; empty if it does not exist. */

@@ -10,9 +10,9 @@ import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { Write } from '#mesh/store/types.ts';
 import { howToReplace } from './public/app-secrets.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
-import type { Secrets } from './contract.ts';
+import type { NewSecret, Secrets } from './contract.ts';
 import { errors } from './errors.ts';
-import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
+import { publicKeyOf, seal, unseal } from '#agent/lib/secrets/envelope.ts';
 import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
 import { Shares } from './shares.ts';
@@ -44,6 +44,11 @@ export function start(platform: Platform): Service<'secrets'> {
   const deletionOf = (name: string): Write<unknown>[] => [
     { kind: 'delete', key: `approved/${name}` },
     ...members.list().map(({ aid }) => ({ kind: 'delete-prefix', prefix: usesPrefix(aid, name) }) as const),
+  ];
+
+  const writesOf = ({ name, envelope: sealed, replaces }: NewSecret): Write<unknown>[] => [
+    { kind: 'put', key: `approved/${name}`, value: { ...sealed, setAt: clock.now().wall } },
+    ...replaces.filter((other) => other !== name).flatMap(deletionOf),
   ];
 
   const masks = new Masks(platform, () => nodeKey(platform.state));
@@ -83,6 +88,9 @@ export function start(platform: Platform): Service<'secrets'> {
 
   return {
     provides: {
+      sealForSelf: (label, text) =>
+        seal(label, text, [{ aid: members.self().aid, key: publicKeyOf(nodeKey(platform.state)) }]),
+      writesOf: (secret) => store.qualify({ writes: writesOf(secret) }).writes,
       open: (label, sealed) => unseal(label, sealed, nodeKey(platform.state)),
       read,
       share,
@@ -135,16 +143,10 @@ export function start(platform: Platform): Service<'secrets'> {
           });
         return collectReaders(platform, { nodes, areNamed: !all, known });
       },
-      'secrets.set': async ({ name, envelope: sealed, replaces }, { principal }) => {
-        const value = { ...sealed, setAt: clock.now().wall };
-        const replaced = replaces.filter((other) => other !== name);
-        const reason = `set the secret ${name}${replaced.length === 0 ? '' : ` and revoke ${replaced.join(', ')}`}`;
-        const { request } = await store
-          .as(principal)
-          .requestApproval(
-            { writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] },
-            reason,
-          );
+      'secrets.set': async (secret, { principal }) => {
+        const replaced = secret.replaces.filter((other) => other !== secret.name);
+        const reason = `set the secret ${secret.name}${replaced.length === 0 ? '' : ` and revoke ${replaced.join(', ')}`}`;
+        const { request } = await store.as(principal).requestApproval({ writes: writesOf(secret) }, reason);
         return { request };
       },
       'secrets.revoke': async ({ name }) => {

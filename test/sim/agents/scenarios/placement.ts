@@ -88,7 +88,7 @@ export const scenarios: Record<string, Scenario> = {
     for (const name of ['one', 'two', 'three', 'four']) await world.must(`service run ${name} -- serve`);
     assert(await owner.addNode());
     await sleep(5_000);
-    // This client leaves as the first move begins. The next request waits for the remaining moves.
+    // This client leaves as the first move begins.
     await world.terminal().inAgent(async ({ host }) => {
       const leaving = new AbortController();
       const moves = host.platformFor(services).api.stream('services.spread', {}, { signal: leaving.signal });
@@ -97,6 +97,7 @@ export const scenarios: Record<string, Scenario> = {
       leaving.abort();
       await reader.return();
     });
+    assert(await world.until(async () => (await world.terminal().api('operations.list'))[0].state === 'done'));
     assert.match(await world.must('app spread'), /No move/);
     assert.deepEqual(
       world.members.map((machine) => machine.programs().length),

@@ -17,6 +17,7 @@ import type {
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { changeOfApp } from './operations.ts';
 import type { DeploymentPlan, DeploymentView, DeployRequest, FieldDiff } from './deployment.ts';
 import { stateWord } from './state-words.ts';
 import type { ServiceView } from './view.ts';
@@ -82,9 +83,20 @@ export function deployAction(
     async run(context) {
       const change = await changeOf(context.values);
       const request = { ...change.request, ifRevision: Number(context.plan) };
-      return follow(context, change, await context.api.call('services.deploy', request, { timeoutMs: 0 }));
+      return follow(context, change, await begin(context, request));
     },
   };
+}
+
+/** A change that needs an admin's approval is signed now, because its request comes only after the images are pulled. */
+async function begin({ api, signer, operate }: ActionContext, request: DeployRequest): Promise<DeploymentView | null> {
+  const { name } = request;
+  const plan = (await signer()) === undefined ? undefined : await api.call('services.plan', request, { timeoutMs: 0 });
+  if (plan?.needsApproval !== true) return api.call('services.deploy', request, { timeoutMs: 0 });
+  const { revision, version, spec } = plan;
+  const input = { name, revision, version, replicas: spec.replicas, secrets: Object.values(spec.secrets) };
+  const id = String(await operate(changeOfApp, input, { privateData: request }));
+  return api.call('services.deployment', { name, id });
 }
 
 export function startAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>): Action {
@@ -160,10 +172,10 @@ export function fieldSentence({ container, field, key, before, after }: FieldDif
 
 async function follow(
   { api, progress, sign }: ActionContext,
-  { link }: Change,
-  started: DeploymentView,
+  { link, request: { name } }: Change,
+  started: DeploymentView | null,
 ): Promise<ActionResult> {
-  const { name, id } = started;
+  const id = started?.id;
   const signed = new Set<string>();
   for (
     let view: DeploymentView | null = started;

@@ -3,6 +3,7 @@ import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.
 import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
+import { spreading, spreadingOf } from '#agent/features/deploy/services/public/operations.ts';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
@@ -128,8 +129,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     label: 'Spread the apps',
     input: {},
     confirm: 'Move apps to the less loaded nodes? Each one that moves restarts.',
-    async run({ api }) {
-      await Array.fromAsync(api.stream('services.spread', {}));
+    async run({ api, operate }) {
+      const planned = await Array.fromAsync(api.stream('services.spread', { dryRun: true }));
+      await operate(spreading, spreadingOf(planned));
       return { message: 'The apps that could move have moved.' };
     },
   }),

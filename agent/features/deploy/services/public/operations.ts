@@ -1,0 +1,79 @@
+/** The long operations of services: a change that needs approval, and the spreading of apps. */
+import * as z from 'zod';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import { appLock, type OperationKind, type RequestedWrites } from '#agent/platform/contract/operation.ts';
+import { serviceName } from './spec.ts';
+
+const appChange = z.object({
+  name: serviceName,
+  /** Of the definition that it replaces; 0 for a new app. */
+  revision: z.int(),
+  /** Of the new definition. It covers the grant and the names of the secrets. */
+  version: z.string().max(64),
+  replicas: z.int(),
+  /** The secrets that the new definition uses. */
+  secrets: z.array(z.string().max(200)),
+});
+export type AppChange = z.output<typeof appChange>;
+
+/** What planning the change asks of other nodes. */
+const PLANNING_METHODS = ['services.deploy', 'services.private-source', 'services.compare-files'];
+
+/** Its private data is the `DeployRequest`, which may hold passwords. Its result is the id of the deployment. */
+export const changeOfApp: OperationKind<AppChange> = {
+  name: 'services.change',
+  input: appChange,
+  needsAdmin: true,
+  title: ({ name, revision }) => `${revision === 0 ? 'installing' : 'changing'} ${name}`,
+  locks: ({ name }) => [appLock(name)],
+  permits: ({ name }, { method, input }) =>
+    method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name),
+  approves: (change, { writes }) => writes.every((write) => isPartOf(change, write)),
+};
+
+function isPartOf({ name, version, replicas, secrets }: AppChange, write: RequestedWrites['writes'][number]): boolean {
+  if (write.kind === 'rule') return false;
+  const key = write.kind === 'delete-prefix' ? write.prefix : write.key;
+  const secret = /^secrets\/(?:approved\/([^/]+)|nodes\/[^/]+\/([^/]+)\/)$/.exec(key)?.slice(1).join('');
+  if (secret !== undefined) return appOfSecret(secret) === name && secrets.includes(secret) === (write.kind === 'put');
+  // Any member that may start work can write these without an approval.
+  if (key.startsWith('services/trusted/')) return write.kind !== 'delete-prefix';
+  const [, scope, app, approved] = /^services\/approved\/(_scopes\/)?([^/_][^/]*)\/([^/]+)$/.exec(key) ?? [];
+  if (app !== name) return false;
+  if (write.kind !== 'put') return write.kind === 'delete';
+  const isWithinScope = scope === undefined || (write.value as { replicas?: unknown } | null)?.replicas === replicas;
+  return approved === version && isWithinScope;
+}
+
+const move = z.object({
+  name: serviceName,
+  from: z.string(),
+  to: z.string(),
+  fromId: z.string(),
+  toId: z.string(),
+  needsCopy: z.boolean(),
+});
+export type PlannedMove = z.output<typeof move>;
+
+/** Each of its events of the kind `data` is a `SpreadMove`. Its result says by app whether it has moved. */
+export const spreading: OperationKind<{ moves: PlannedMove[] }> = {
+  name: 'services.spread',
+  input: z.object({ moves: z.array(move) }),
+  needsAdmin: false,
+  patienceMs: 30 * 60_000,
+  title: () => 'spreading the apps',
+  locks: ({ moves }) => moves.map(({ name }) => appLock(name)),
+  permits: ({ moves }, { method, input }) =>
+    moves.some(
+      ({ name, toId }) =>
+        input['to'] === toId &&
+        (method === 'volumes.move'
+          ? input['volume'] === name && input['acceptLoss'] !== true
+          : method === 'volumes.hand-over' && input['service'] === name),
+    ),
+};
+
+/** From the dry run of `services.spread`. */
+export const spreadingOf = (planned: readonly object[]): { moves: PlannedMove[] } => ({
+  moves: z.array(move).parse(planned),
+});
