@@ -1,5 +1,6 @@
 /** A whole ledger for tests: founders by name, entries as any leader could make them, and the shortest way to an approval. */
 import { encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
+import { makeMembershipRecord, type MembershipRecord } from '#mesh/admission/membership-record.ts';
 import { APPROVAL_ENTRIES } from '#mesh/approvals/apply.ts';
 import { encodeDecisions } from '#mesh/approvals/decision.ts';
 import { encodeRequestEntry, makeRequest, type Order, type RequestEntry } from '#mesh/approvals/request.ts';
@@ -66,6 +67,29 @@ export class TestLedger {
     }));
     const config = { voters: voters.map((name) => aidText(aidOf(name))), learners: learning, quorum: null };
     this.append(ENTRY_KINDS.config, encodeConfiguration(config));
+  }
+
+  /** Admits a member without a vote, with the leader's approval. */
+  admit(name: string, more: Partial<MembershipRecord> = {}): string {
+    return this.decide({ kind: 'admit', record: this.recordOf(name, more) });
+  }
+
+  /** A membership record that the leader has signed. */
+  recordOf(name: string, more: Partial<MembershipRecord> = {}): Uint8Array {
+    const { established, signKey } = identityOf(this.leader);
+    const { aid, head } = identityOf(name).established;
+    return makeMembershipRecord(crypto, signKey, {
+      meshId: this.ledger.registry.mesh.id,
+      aid,
+      establishment: head,
+      role: 'member',
+      name,
+      way: { kind: 'approval', by: established.aid },
+      voter: established.aid,
+      at: this.at,
+      basis: 1,
+      ...more,
+    });
   }
 
   /** Everybody may judge what these sign. */

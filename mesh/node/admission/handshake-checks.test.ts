@@ -1,0 +1,130 @@
+import { describe, expect, test } from 'vitest';
+import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
+import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import { encodeMessage } from '#mesh/wire/codec/messages.ts';
+import { bytesFor } from '#test/kit/identities.ts';
+import { TestLedger } from '#test/kit/ledgers.ts';
+import { nodeWith, peerOf } from '#test/kit/node-context.ts';
+import { stub } from '#test/kit/stub.ts';
+import { HandshakeChecks } from './handshake-checks.ts';
+import { Joining } from './joining.ts';
+
+const [ada, bob, eve] = ['ada', 'bob', 'eve'].map((name) => peerOf(name));
+const log = new TestLedger(['ada'], 2);
+log.admit('bob');
+const ACCEPTED = { kind: 'accept' };
+const refusal = (code, why = '') => ({ kind: 'refuse', code, why: expect.stringContaining(why) });
+
+function setUp({ ledger = log.ledger, session: sessionFields, context: contextFields, joining, known, node: fields }) {
+  const session = { mode: 0, peer: null, peerVersion: 2, remote: { host: '10.0.0.2', port: 1 }, ...sessionFields };
+  const context = { session, local: { host: '10.0.0.1' }, relayed: null, target: null, ...contextFields };
+  const peers = new Map(known === undefined ? [] : [[bob.text, { ...bob, trust: {}, ...known }]]);
+  const { node, said, deps } = nodeWith(ledger, {
+    node: { contextOf: () => context, peers, gate: { spend: () => true }, ...fields },
+  });
+  const history = stub({ resume: () => ACCEPTED });
+  const checks = new HandshakeChecks(node, deps({ history, joining: stub({ joiner: null, ...joining }) }));
+  return { checks, session, said };
+}
+
+describe('a member that connects', () => {
+  const verdictOn = (situation, peer = bob, payload = {}) => {
+    const { checks, session } = setUp(situation);
+    return checks.onInitiator(session, peer, { record: null, ...payload });
+  };
+
+  test('is accepted', () => {
+    expect(verdictOn({})).toBe(ACCEPTED);
+  });
+
+  test.each([
+    ['is convicted', { trust: { standing: 'convicted' } }, refusal('EQUIVOCATION')],
+    ['was disconnected by Sentinel', { restriction: 'disconnect' }, refusal('RATE_LIMIT')],
+    ['broke the protocol', { pausedUntil: 5_000 }, refusal('RATE_LIMIT', 'another 5 s')],
+  ])('is refused if it %s', (_, known, expected) => {
+    expect(verdictOn({ known })).toMatchObject(expected);
+  });
+
+  test('is refused through a relay', () => {
+    expect(verdictOn({}, bob, { seenAt: '10.0.0.7' })).toMatchObject(refusal('HS_FAIL', 'is relaying'));
+    const { checks, session } = setUp({ context: { relayed: 'relayed' } });
+    expect(checks.onAccepted(session, bob, {})).toMatchObject(refusal('HS_FAIL', 'relayed'));
+  });
+
+  test('is refused if unknown, but only for now by a node that lacks its own admission', () => {
+    expect(verdictOn({}, eve)).toMatchObject(refusal('NOT_PERMITTED'));
+    expect(verdictOn({ node: { self: peerOf('new') } }, eve)).toMatchObject(refusal('QUORUM_UNREACHABLE'));
+  });
+});
+
+test('a handshake that is reflected or replayed is refused', () => {
+  const { checks, session } = setUp({});
+  const [own, seen, fresh] = ['own', 'seen', 'fresh'].map((label) => bytesFor(label, 32));
+  checks.memory.ours(own);
+  checks.memory.completed(seen, { at: 0, source: 'bob' });
+  expect(checks.recognize(session, own)).toMatchObject(refusal('HS_FAIL', 'our own handshake'));
+  expect(checks.recognize(session, seen)).toMatchObject(refusal('HS_FAIL', 'replayed'));
+  expect(checks.recognize(session, fresh)).toBeUndefined();
+});
+
+test('only so many admissions run at once', () => {
+  const mayBegin = (length) => {
+    const opening = Array.from({ length }, (_, id) => [id, { session: { mode: 1, state: 'opening', peer: eve } }]);
+    const { checks, session } = setUp({ session: { mode: 1 }, node: { contexts: new Map(opening) } });
+    return checks.maySpendHandshake(session);
+  };
+  expect([LIMITS.concurrentAdmissionsMax - 1, LIMITS.concurrentAdmissionsMax].map(mayBegin)).toEqual([true, false]);
+});
+
+describe('a joining node', () => {
+  test.each([
+    ['the expected fingerprint', { expect: fingerprintOf(bob.aid) }],
+    ["the invitation's pins", { expect: null, token: { pins: [bob.aid] } }],
+  ])('goes on only with a member that matches %s', (_, intent) => {
+    const { checks, session } = setUp({ ledger: null, joining: { joiner: { intent } } });
+    expect(checks.onResponder(session, bob, {}).kind).toBe('go');
+    expect(checks.onResponder(session, eve, {})).toMatchObject(refusal('IDENTITY_BAD'));
+  });
+
+  test('ends the handshake if it does not believe the welcome', () => {
+    const doubt = { kind: 'refuse', code: 'HS_FAIL' };
+    const { checks, session } = setUp({ ledger: null, joining: { joiner: { mode: 1 }, believeWelcome: () => doubt } });
+    expect(checks.onAccepted(session, bob, {})).toBe(doubt);
+  });
+
+  const host = new TestLedger(['bob'], 2);
+  const { mesh } = host.ledger.registry;
+  const welcomeOf = (name) =>
+    encodeMessage({
+      kind: 'welcome',
+      meshId: mesh.id,
+      role: 'member',
+      genesis: mesh.bytes,
+      record: host.recordOf(name),
+    });
+
+  test.each([
+    ['a damaged genesis', bytesFor('', 40), null, refusal('HS_FAIL')],
+    ['another name', mesh.bytes, 'office', refusal('MESH_MISMATCH', 'is called "home"')],
+  ])('does not wait in the lobby of a mesh with %s', (_, proof, meshName, expected) => {
+    const { node, deps } = nodeWith(null);
+    const accept = { proof, meshId: mesh.id };
+    const verdict = new Joining(node, deps()).enterLobbyAsGuest({}, bob, accept, {
+      intent: { meshName, expect: null },
+    });
+    expect(verdict).toMatchObject(expected);
+  });
+
+  test.each([
+    ['no proof', null, null, refusal('HS_FAIL', 'without a proof')],
+    ['a damaged proof', bytesFor('', 40), null, refusal('HS_FAIL', 'without a proof')],
+    ["another machine's record", welcomeOf('eve'), null, refusal('IDENTITY_BAD', 'not of this machine')],
+    ['another mesh name', welcomeOf('ada'), 'office', refusal('MESH_MISMATCH', 'is called "home"')],
+  ])('does not become a member by a welcome with %s', (_, bytes, meshName, expected) => {
+    const { node, deps, actions } = nodeWith(null, { node: { self: ada } });
+    const joining = new Joining(node, deps());
+    joining.startJoin(null, { mode: 'request', mesh: meshName, expect: null, peers: [] });
+    expect(joining.believeWelcome(bytes, bob)).toMatchObject(expected);
+    expect(actions()).not.toContain('replica.becomeMember');
+  });
+});

@@ -1,0 +1,136 @@
+import { describe, expect, test } from 'vitest';
+import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
+import { encodeRequestEntry } from '#mesh/approvals/request.ts';
+import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
+import { requestOf } from '#test/kit/electorates.ts';
+import { bytesFor } from '#test/kit/identities.ts';
+import { TestLedger } from '#test/kit/ledgers.ts';
+import { nodeWith, peerOf } from '#test/kit/node-context.ts';
+import { stub } from '#test/kit/stub.ts';
+import { Admissions } from './admissions.ts';
+import { Departures } from './departures.ts';
+
+const [ada, bob, dee, eve] = ['ada', 'bob', 'dee', 'eve'].map((name) => peerOf(name));
+const ban = (aid) => ({ kind: 'bar', aid, cause: 'owner', evidence: null, binding: null, reason: '', by: ada.aid });
+
+/** `dee` is a member without a vote. */
+function ledgerOf(founders, version = 2, edit = (_log) => {}) {
+  const log = new TestLedger(founders, version);
+  log.admit('dee');
+  edit(log);
+  return log.ledger;
+}
+
+const SOLE = ledgerOf(['ada']);
+const PAIR = ledgerOf(['ada', 'bob']);
+const OLD = ledgerOf(['ada'], 1);
+const SUSPENDED = ledgerOf(['ada'], 2, (log) => {
+  log.admit('bob');
+  log.decide({ kind: 'suspend', aid: bob.aid, other: eve.aid, tokenId: bytesFor('token', 8) });
+});
+const TWO_BANNED = ledgerOf(['ada'], 2, (log) => {
+  log.decide({ ...ban(dee.aid), certificate: null });
+  log.admit('eve', { name: 'dee' });
+  log.decide({ ...ban(eve.aid), certificate: null });
+});
+
+const FORWARDED = -1;
+const waiting = fingerprintOf(eve.aid);
+const lobbyRequest = (aid, machine) => ({ aid, name: 'new', role: 'member', address: '', machine, capabilities: [] });
+
+describe('a voter', () => {
+  const invite = (options, id = 1) => [
+    'invite',
+    id,
+    { role: 'member', uses: 1, expiresInMs: 60_000, label: null, ...options },
+    ada.aid,
+  ];
+  const approve = (typed, replaces, id = 1) => ['approve', id, typed, replaces, ada.aid];
+
+  test.each([
+    ['an unattended invitation in an old mesh', OLD, invite({ unattended: true }), 'needs mesh version 2'],
+    ['an invitation without uses', SOLE, invite({ uses: 0 }), 'use'],
+    ['a forwarded invitation of a voter', PAIR, invite({ role: 'voter' }, FORWARDED), 'only a voter can invite'],
+    ['a replacement without the other voters', PAIR, approve(waiting, 'dee'), 'needs the approval of other voters'],
+    ['a forwarded replacement', SOLE, approve(waiting, 'dee', FORWARDED), 'must be done on ada'],
+    ['its own replacement', SOLE, approve(waiting, 'ada'), 'this is the local node'],
+    ['a member as a replacement', SUSPENDED, approve(fingerprintOf(bob.aid), 'dee'), 'bob is already a member'],
+  ])('refuses %s', (_, ledger, [command, ...input], why) => {
+    const { node, mesh, said, deps, actions } = nodeWith(ledger);
+    const admissions = new Admissions(node, deps({ secrets: stub() }));
+    admissions.lobby.enter(lobbyRequest(eve.aid, 'pi'), node.now);
+    admissions[command](...input, mesh);
+    expect(said).toEqual([expect.stringMatching(new RegExp(`^refused: .*${why}`))]);
+    expect(actions()).toEqual([]);
+  });
+
+  test.each([
+    ['part of a fingerprint', waiting.slice(0, 9), 'a complete fingerprint has 16 characters'],
+    ['another fingerprint', fingerprintOf(bob.aid), 'no waiting machine has the fingerprint'],
+  ])('neither approves nor denies by %s', (_, typed, why) => {
+    const { node, mesh, said, deps } = nodeWith(SOLE);
+    const admissions = new Admissions(node, deps());
+    admissions.lobby.enter(lobbyRequest(eve.aid, 'pi'), node.now);
+    admissions.approve(1, typed, null, ada.aid, mesh);
+    admissions.deny(2, typed, '');
+    expect(said.filter((text) => text.includes(why))).toHaveLength(2);
+    expect(admissions.requests()).toMatchObject([{ fingerprint: waiting }]);
+  });
+
+  test('admits no replacement if the old identity could not be closed', () => {
+    const { node, mesh, said, deps } = nodeWith(SOLE);
+    const proposals = { commit: (_change, done) => done({ code: 'RN-MESH-037', text: 'no quorum' }) };
+    const admissions = new Admissions(node, deps({ proposals }));
+    admissions.lobby.enter(lobbyRequest(eve.aid, 'pi'), node.now);
+    admissions.approve(1, waiting, 'dee', ada.aid, mesh);
+    expect(said).toEqual(['refused: no quorum']);
+  });
+
+  test.each([
+    ['too many identities of its machine wait', LIMITS.lobbyPerMachineMax, () => 'pi', {}, 'LOBBY_FULL'],
+    ['too many machines wait', LIMITS.lobbyEntriesMax, (at) => `pi ${at}`, {}, 'LOBBY_FULL'],
+    ['it has no leader', 0, () => '', { proposes: false }, 'QUORUM_UNREACHABLE'],
+  ])('lets no applicant wait if %s', (_, count, machineOf, log, code) => {
+    const { node, deps } = nodeWith(SOLE, { log });
+    const admissions = new Admissions(node, deps());
+    for (let at = 0; at < count; at += 1)
+      admissions.lobby.enter(lobbyRequest(bytesFor(`${at}`, 32), machineOf(at)), node.now);
+    const context = { machine: 'pi', session: { mode: 2, tokenId: null, remote: { host: '10.0.0.9', port: 1 } } };
+    expect(admissions.judgeApplicant(context, eve, { name: 'eve' })).toMatchObject({ kind: 'refuse', code });
+    expect(admissions.lobby.entries).toHaveLength(count);
+  });
+});
+
+describe('departures', () => {
+  test.each([
+    ['forgetting the local node', SOLE, ['forget', 1, 'ada'], 'use `robonet leave`'],
+    ['forgetting a voter', PAIR, ['forget', 1, 'bob'], 'bob is a voter'],
+    ['closing a voter', PAIR, ['close', 1, 'bob', null], 'bob is a voter'],
+    ['lifting a ban by a name that two had', TWO_BANNED, ['unbar', 1, 'dee'], '2 banned identities'],
+    ['leaving as one of the voters', PAIR, ['leave', 1, false], 'this node is a voter'],
+    ['leaving as the only voter', SOLE, ['leave', 1, false], 'this node is the only voter'],
+    ['abandoning voters that are reachable', PAIR, ['leave', 1, true], 'enough voters are reachable'],
+  ])('%s is refused', (_, ledger, [command, ...input], why) => {
+    const { node, mesh, said, deps, actions } = nodeWith(ledger);
+    new Departures(node, deps({ proposals: stub({ hasQuorum: () => true }) }), stub())[command](...input, mesh);
+    expect(said).toEqual([expect.stringContaining(why)]);
+    expect(actions()).toEqual([]);
+  });
+
+  test.each([
+    ['its own departure', 'dee', 'member-leave', true, undefined],
+    ["another's departure", 'bob', 'member-leave', true, 'NOT_PERMITTED'],
+    ['another request', 'dee', 'member-remove', true, 'NOT_PERMITTED'],
+    ['its departure to a follower', 'dee', 'member-leave', false, 'QUORUM_UNREACHABLE'],
+  ])('a member that sends %s', (_, signer, operation, decides, code) => {
+    const { node, deps, actions } = nodeWith(PAIR, { log: { decides } });
+    const sent = [];
+    const entry = requestOf(signer, { operation, args: Uint8Array.of(0xc0), targets: [dee.aid] });
+    const session = stub({ send: (message) => sent.push(message.code) });
+    const rpc = stub({ handle: (_method, handler) => sent.push(handler) });
+    expect(new Departures(node, deps({ rpc }), stub()).wakeAt).toBe(Infinity);
+    sent.pop()(session, dee, 1, encodeRequestEntry(entry));
+    expect(sent).toEqual([code]);
+    expect(actions()).toEqual(code === undefined ? ['requests.take'] : []);
+  });
+});

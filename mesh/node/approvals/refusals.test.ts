@@ -1,0 +1,179 @@
+import { describe, expect, test } from 'vitest';
+import { hex } from '#core/bytes/bytes.ts';
+import { encodeEndorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { encodeRequestEntry, makeRequest } from '#mesh/approvals/request.ts';
+import { orderOf } from '#mesh/ledger/governed.ts';
+import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
+import { restartOf } from '#test/kit/electorates.ts';
+import { bytesFor, crypto } from '#test/kit/identities.ts';
+import { TestLedger } from '#test/kit/ledgers.ts';
+import { nodeWith, peerOf } from '#test/kit/node-context.ts';
+import { stub } from '#test/kit/stub.ts';
+import { ApprovalRequests } from './approval-requests.ts';
+import { Approver } from './approver.ts';
+import { ConvictionBans } from './conviction-bans.ts';
+import { Endorsements } from './endorsements.ts';
+import { LeaderWatch } from './leader-watch.ts';
+
+const [ada, bob, dee] = ['ada', 'bob', 'dee'].map((name) => peerOf(name));
+const presence = { livenessOf: () => 'up' };
+
+/** Three voters, and the member `dee`. */
+function logOf(version = 2) {
+  const log = new TestLedger(['ada', 'bob', 'cy'], version);
+  log.admit('dee');
+  return log;
+}
+
+const QUIET = logOf().ledger;
+const log = logOf();
+const restart = hex(log.ask('ada', restartOf('dee')).request.id);
+const againstAda = hex(log.ask('bob', { ...restartOf('ada'), operation: 'voter-remove' }).request.id);
+const ASKED = log.ledger;
+const withRequests = (states) => ({ ...ASKED, approvals: { ...ASKED.approvals, requests: new Map(states) } });
+const restartState = ASKED.approvals.requests.get(restart);
+const TWINS = withRequests(['abcdef0001', 'abcdef0002'].map((id) => [id, restartState]));
+
+describe('a request', () => {
+  const targets = (length) => Array.from({ length }, (_, at) => bytesFor(`${at}`, 32));
+  const storeWrite = { operation: 'store-write', args: new Uint8Array(APPROVAL_LIMITS.featureArgsBytesMax) };
+
+  test.each([
+    ['long arguments', { args: new Uint8Array(APPROVAL_LIMITS.argsBytesMax + 1) }, 'the arguments have'],
+    ['too many targets', { targets: targets(APPROVAL_LIMITS.targetsMax + 1) }, 'one request takes at most'],
+    ['more than a log entry holds', { ...storeWrite, targets: targets(APPROVAL_LIMITS.targetsMax) }, 'too large'],
+    ['a target named twice', { targets: [dee.aid, dee.aid] }, 'named twice'],
+  ])('with %s is not proposed', (_, fields, why) => {
+    const { node, said, deps, actions } = nodeWith(QUIET);
+    new ApprovalRequests(node, deps({ presence })).order(1, { ...restartOf('dee'), ...fields }, null);
+    expect(said).toEqual([expect.stringContaining(why)]);
+    expect(actions()).toEqual([]);
+  });
+
+  test('for a change without effect is not proposed', () => {
+    const { node, said, deps, actions } = nodeWith(QUIET);
+    new ApprovalRequests(node, deps({ presence })).decide(1, {
+      kind: 'unbar',
+      aid: dee.aid,
+      by: ada.aid,
+      certificate: null,
+    });
+    expect(said).toEqual([expect.stringContaining('is not barred')]);
+    expect(actions()).toEqual([]);
+  });
+
+  test.each([
+    ['vetoed', 'refused: it was denied'],
+    ['expired', 'refused: too few voters approved it in time'],
+    ['stopped', 'refused: it was approved, but changed nothing: a machine did not carry it out'],
+    ['done', 'done'],
+  ])('that has ended as %s is reported so', (phase, expected) => {
+    const { node, mesh, said, deps } = nodeWith(QUIET);
+    const on = {};
+    const signal = (name) => ({ on: (listener) => (on[name] = listener) });
+    const replica = { approvalsChanged: signal('changed'), idle: signal('idle') };
+    new ApprovalRequests(node, deps({ presence, replica })).order(1, restartOf('dee'), null);
+    const state = { phase, request: { id: node.entropy(16) } };
+    mesh.approvals = { requests: new Map([[hex(state.request.id), state]]) };
+    on.changed([{ kind: phase, state }], []);
+    on.idle();
+    expect(said).toEqual([expected]);
+  });
+});
+
+describe("a user's answer", () => {
+  function answersTo(ledger, answers, self = ada) {
+    const { node, mesh, said, deps } = nodeWith(ledger, { node: { self }, log: { decides: false } });
+    const approver = new Approver(node, deps({ presence, conflicts: { view: () => null } }), stub());
+    for (const [typed, approves] of answers) approver.answer(1, typed, approves, '', mesh);
+    return said.filter((text) => text !== 'APPROVAL_WANTED');
+  }
+
+  test.each([
+    ['an ambiguous id', TWINS, 'abcdef00', ada, 'several requests'],
+    [
+      'a request that has ended',
+      withRequests([[restart, { ...restartState, phase: 'vetoed' }]]),
+      restart,
+      ada,
+      'no longer open',
+    ],
+    ['a request against the node itself', ASKED, againstAda, ada, 'cannot vote on it'],
+    ['a node without a vote', ASKED, restart, dee, 'is not a voter'],
+  ])('is refused for %s', (_, ledger, typed, self, why) => {
+    expect(answersTo(ledger, [[typed, true]], self)).toEqual([expect.stringContaining(why)]);
+  });
+
+  test('cannot take back a denial', () => {
+    const answers = [false, true].map((approves) => [restart, approves]);
+    expect(answersTo(ASKED, answers)).toEqual(['done', expect.stringContaining('was denied here already')]);
+  });
+});
+
+describe('an endorsement', () => {
+  const cancellation = (by) =>
+    encodeEndorsement(signEndorsement(crypto, by.signKey, 'cancel', restartState.request.digest));
+
+  test.each([
+    ['an ambiguous id', TWINS, ['cancel', 'abcdef00'], 'more than one'],
+    ['an old mesh', { ...ASKED, version: 1 }, ['submit', cancellation(ada)], 'needs mesh version 2'],
+    ["another node's signature", ASKED, ['submit', cancellation(bob)], 'only an admin or the node that issued'],
+  ])('is refused for %s', (_, ledger, [command, input], why) => {
+    const { node, mesh, said, deps, actions } = nodeWith(ledger);
+    new Endorsements(node, deps())[command](1, input, mesh);
+    expect(said).toEqual([expect.stringContaining(why)]);
+    expect(actions()).toEqual([]);
+  });
+});
+
+describe('a convicted node', () => {
+  const conviction = {
+    kind: 'bar',
+    aid: dee.aid,
+    cause: 'equivocation',
+    evidence: bytesFor('', 32),
+    binding: null,
+    reason: '',
+  };
+  const order = orderOf({ ...conviction, by: ada.aid, certificate: null }, 'member-convict');
+
+  test.each([
+    ['a member', dee, QUIET, ['requests.propose']],
+    ['a voter', bob, QUIET, []],
+    ['a member whose ban is requested', dee, withRequests([['id', { phase: 'open', order }]]), []],
+  ])('that is %s is proposed for a ban only once, and not while it votes', (_, { aid, text }, ledger, expected) => {
+    const { node, deps, actions } = nodeWith(ledger);
+    const convictions = new Map([[text, { proof: { aid }, digest: conviction.evidence, place: 'a frame' }]]);
+    new ConvictionBans(node, deps({ evidence: stub({ convictions }) })).banConvicted();
+    expect(actions()).toEqual(expected);
+  });
+});
+
+describe('a request that is announced to the voters', () => {
+  function announce({ sender = bob, signKey = bob.signKey, self = ada, decides = false }) {
+    const { node, said, deps } = nodeWith(QUIET, { node: { self }, log: { decides, leader: 'cy' } });
+    const handlers = [];
+    const gossip = { handle: (_topic, handler) => handlers.push(handler) };
+    const watch = new LeaderWatch(node, deps({ gossip, approver: { ripe: () => [] } }));
+    const terms = { meshId: QUIET.registry.mesh.id, id: bytesFor('', 16), reason: '', basis: 1, notAfterIndex: 900 };
+    const entry = makeRequest(crypto, signKey, { ...terms, initiator: bob.aid, host: bob.aid }, restartOf('dee'));
+    handlers[0](sender, encodeRequestEntry(entry));
+    const isKept = watch.wakeAt !== Infinity;
+    node.now.mono += SWARM_LIMITS.leaderSlowMs;
+    watch.tick();
+    return { isKept, said, ignoresLeader: watch.ignores('cy') };
+  }
+
+  test('makes a voter ignore a leader that withholds it', () => {
+    expect(announce({})).toEqual({ isKept: true, said: ['LEADER_DISTRUSTED'], ignoresLeader: true });
+    expect(announce({ self: dee })).toEqual({ isKept: true, said: [], ignoresLeader: false });
+  });
+
+  test.each([
+    ['another node sends it', { sender: dee, signKey: dee.signKey }],
+    ['another key signed it', { signKey: dee.signKey }],
+  ])('is dropped if %s', (_, situation) => {
+    expect(announce(situation).isKept).toBe(false);
+  });
+});
