@@ -64,9 +64,9 @@ function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {
 }
 
 function onlyAdmins(
-  { reason, action, next = USE_ADMIN_KEY }: Omit<Touch & { kind: 'admin' }, 'kind'>,
+  { reason, action, next = USE_ADMIN_KEY, losses }: Omit<Touch & { kind: 'admin' }, 'kind'>,
   by: Principal,
 ): Fault {
   const rule = `only an admin may ${action}; ${describePrincipal(by)} is none`;
-  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next });
+  return new Fault('RN-MESH-131', reason === undefined ? rule : `${reason}, so ${rule}`, { next, losses });
 }

@@ -54,7 +54,10 @@ test("only an admin can accept the loss of an offline node's data", async () => 
   await eventually(() => expect(b.platform('members').members.find('c').liveness).not.toBe('up'));
   const acceptLosses = losses.map(({ id }) => id);
   for (const [method, input] of removalsOf('c'))
-    await expect(b.client.call(method, { ...input, acceptLosses })).rejects.toThrow(/photos.*only an admin may/);
+    await expect(b.client.call(method, { ...input, acceptLosses })).rejects.toMatchObject({
+      code: 'RN-MESH-131',
+      losses,
+    });
   expect(await a.robonet(['node', 'forget', 'c', '--yes'])).toMatchObject({ code: 0 });
   expect(a.node.status().nodes).toHaveLength(2);
 });

@@ -12,7 +12,7 @@ export function touchesOf(platform: Platform): Touches<'members'> {
     const losses = await lossesWithNode(platform, member.aid, context);
     return losses.length === 0
       ? []
-      : [{ kind: 'admin', action: 'remove it', reason: describeOnlyCopies(member.name, losses) }];
+      : [{ kind: 'admin', action: 'remove it', reason: describeOnlyCopies(member.name, losses), losses }];
   };
   return {
     forget: ({ node }, context) => removal(node, context),

@@ -653,6 +653,7 @@ export const contract = {
       summary: "Decrypt the private part of an app's source for an admin.",
       access: 'work',
       touches: 'computed',
+      reveals: { what: 'the private files of {name}' },
       risk: 'read',
       input: z.object({ name: serviceName, digest: digestSchema }),
       output: 'bytes',
