@@ -91,8 +91,8 @@ export interface StepContextOn<Platform, Input = unknown, Checkpoint = unknown> 
   emit(this: void, event: OperationEvent): void;
   /** Calls a method, and waits until the high-risk requests in its result are done. */
   readonly callApproved: ApiCaller['call'];
-  /** The same for a request that `origin` has returned. */
-  approved(this: void, request: string, origin: Call): Promise<void>;
+  /** The same for a request that `origin` has returned. `checkpoint` is saved once it is done, also by a later attempt. */
+  approved(this: void, request: string, origin: Call, checkpoint?: Checkpoint): Promise<void>;
 }
 
 /** The runner repeats `observe`, `nextStep` and `perform`. A power cut can repeat any step, also on another node. */

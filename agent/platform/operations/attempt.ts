@@ -26,6 +26,8 @@ export interface RunnerParts {
   readonly mandates: Mandates;
   /** The fault of a high-risk request that was denied, has expired or has failed. */
   readonly failureOf: (view: CommandView) => Fault;
+  /** What such a request waits for. */
+  readonly progressOf: (view: CommandView) => string;
 }
 
 export function checkpointOf({ progress, own }: Operation, { steps }: Pick<Mandate, 'steps'>): unknown {
@@ -110,7 +112,7 @@ export class Attempt {
       this.abort();
     });
     try {
-      if (operation.progress.request !== null) await this.#settled(operation.progress.request.id);
+      if (operation.progress.request !== null) await this.#settled(operation.progress.request);
       const context = this.#contextOf(mandate, await openPrivate(platform, operation.own?.privateData));
       const next = steps.nextStep(input, await steps.observe(context));
       if (next.kind === 'stop') throw next.fault;
@@ -142,7 +144,7 @@ export class Attempt {
     const { progress } = this.#current();
     const checkpoint = (): unknown => checkpointOf(this.#current(), mandate);
     const signal = this.#signal;
-    const approved = (request: string, origin: Call): Promise<void> => this.#approved(request, origin);
+    const approved: StepContext['approved'] = (...request) => this.#approved(...request);
     const callApproved: ApiCaller['call'] = async (method, given, options) => {
       const result = await platform.api.call(method, given, { signal, ...options });
       const { request, requests = [request] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };
@@ -181,20 +183,28 @@ export class Attempt {
   }
 
   /** The voters find the request in the progress, and so does the next attempt. */
-  async #approved(id: string, origin: Call): Promise<void> {
+  async #approved(id: string, origin: Call, checkpoint?: unknown): Promise<void> {
     const isSmall = JSON.stringify(origin).length <= LIMITS.progressCharactersMax;
     const input = isSmall ? (JSON.parse(JSON.stringify(origin.input)) as Call['input']) : {};
-    await this.#write({ request: { id, origin: { method: origin.method, input } } });
-    await this.#settled(id);
+    const after = checkpoint === undefined ? {} : { checkpoint: boundedJson(checkpoint, 'checkpoint') };
+    const request = { id, origin: { method: origin.method, input }, ...after };
+    await this.#write({ request });
+    await this.#settled(request);
   }
 
-  async #settled(id: string): Promise<void> {
-    const { platform, failureOf } = this.#parts;
+  async #settled({ id, checkpoint }: NonNullable<Progress['request']>): Promise<void> {
+    const { platform, failureOf, progressOf } = this.#parts;
+    const quietUntil = systemClock.mono() + LIMITS.approvalMs;
+    let told = '';
     let view = requestView(platform, id);
     while (view !== undefined && isPending(view)) {
+      const text = systemClock.mono() < quietUntil ? told : progressOf(view);
+      if (text !== told) this.#emit({ kind: 'note', text });
+      told = text;
       await systemClock.sleep(REQUEST_POLL_MS, { signal: this.#signal });
       view = requestView(platform, id);
     }
+    if (view?.phase === 'done' && checkpoint !== undefined) await this.#save(JSON.parse(checkpoint));
     await this.#write({ request: null });
     if (view !== undefined && view.phase !== 'done') throw failureOf(view);
   }

@@ -41,7 +41,7 @@ const progress = operationView
     steps: z.int(),
     startedAt: z.number(),
     endedAt: z.number().nullable(),
-    request: z.object({ id: z.string().max(32), origin: call }).nullable(),
+    request: z.object({ id: z.string().max(32), origin: call, checkpoint: z.string().optional() }).nullable(),
     /** JSON, as is `result`. Only an operation that can move has its checkpoint here. */
     checkpoint: z.string().nullable(),
     result: z.string().nullable(),

@@ -71,7 +71,10 @@ export async function interrupted(
   try {
     const { code, err } =
       typeof line === 'string' ? await world.robonet(line, on, killing.signal) : await line().then(() => ({}));
-    assert(id !== undefined, `robonet ${line} started no operation: exit ${code}: ${err}`);
+    assert(
+      await world.until(() => id !== undefined, 60_000),
+      `robonet ${line} started no operation: exit ${code}: ${err}`,
+    );
     const hasEnded = async () => outages === 0 && ((await find())?.state ?? 'running') !== 'running';
     assert(await world.until(hasEnded, withinMs, 1_000), `it has not ended: ${JSON.stringify(await find())}`);
     return { operation: await find(), cuts };

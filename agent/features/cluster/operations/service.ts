@@ -1,5 +1,5 @@
 /** The operations feature inside the running agent. */
-import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
+import { failureOf, progressWords } from '#agent/features/cluster/approvals/public/approval.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
@@ -13,6 +13,7 @@ import { Runner } from '#agent/platform/operations/runner.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { approveSteps } from './approver.ts';
 import { follow, type Parts, poll } from './follower.ts';
 import { problemsOf, viewOf } from './views.ts';
@@ -26,7 +27,13 @@ export function start(platform: Platform): Service<'operations'> {
   const { store, members } = platform;
   const records = new Records(platform);
   const mandates = new Mandates(platform, records);
-  const shared = { platform, records, mandates, failureOf };
+  const shared = {
+    platform,
+    records,
+    mandates,
+    failureOf,
+    progressOf: (view: CommandView): string => progressWords(view, ''),
+  };
   const runner = new Runner(shared);
   const control = new Control(shared, runner);
   const parts: Parts = { ...shared, runner, control };

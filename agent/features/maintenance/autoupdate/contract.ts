@@ -141,4 +141,12 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     autoupdate: typeof contract;
   }
+  interface Provided {
+    /** This node's update, for its operation. */
+    autoupdate: {
+      readonly progress: NodeProgress | null;
+      advance(signal: AbortSignal): Promise<void>;
+      fail(text: string): void;
+    };
+  }
 }

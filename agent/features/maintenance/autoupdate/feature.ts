@@ -4,12 +4,13 @@ import { commands } from './commands.ts';
 
 export const autoupdate: Feature = {
   name: 'autoupdate',
-  requires: ['actions', 'alerts', 'approvals', 'images', 'services', 'workflows'],
+  requires: ['actions', 'alerts', 'approvals', 'operations', 'images', 'services', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   requestText: () => import('./request-text.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {
     const check = (): void => {

@@ -5,6 +5,7 @@ import { errorReport } from '#core/node/command-line/report.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
+import { operations } from './operations.ts';
 
 // The node has apt, and its packages need a reboot.
 vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: () => true }));
@@ -21,7 +22,8 @@ function request({ policy = POLICY, now = DUE, saved, other = null, offline }) {
     rpc: { call: async (node) => (node === offline ? Promise.reject(new Error('unreachable')) : other) },
     api: { call: async () => [] },
     state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
-    health: { loop: () => ({ run: vi.fn() }) },
+    authority: { ofAgent: vi.fn() },
+    use: () => ({ start: vi.fn() }),
   };
   return new NodeUpdate(platform, { nodePolicy: { get: async () => policy && { value: policy } } }).request('run');
 }
@@ -72,7 +74,6 @@ test.each([
 ])('a node %s', async (_, { mayReboot = true, folder, breaksAt }, expected) => {
   const steps = new Set();
   const saved = { at: 0, phase: 'draining', text: '', mayReboot, healthy: ['db'], kernels: [] };
-  const run = vi.fn((work) => work());
   const sleep = vi.fn();
   const perform = (action) => {
     steps.add(action);
@@ -87,11 +88,9 @@ test.each([
     announce: ({ skills }) => skills.length > 0 && steps.add('drain'),
     use: () => ({ perform }),
     state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
-    health: { loop: () => ({ run }) },
-    signal: new AbortController().signal,
   });
-  update.resume();
-  await run.mock.results[0].value;
+  const [{ nextStep }] = operations;
+  while (nextStep({}, update.progress).kind === 'step') await update.advance(new AbortController().signal);
   expect([...steps, update.progress.phase]).toEqual(expected);
   expect(update.progress.text.includes('a new kernel')).toBe(breaksAt === undefined);
 });

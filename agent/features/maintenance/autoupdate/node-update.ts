@@ -1,6 +1,5 @@
 /** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
-import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
 import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
@@ -12,6 +11,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
+import { nodeUpdate } from './operations.ts';
 import { isCovered, mustBeOnline, type NodePolicy, type Records } from './records.ts';
 
 const savedState = nodeProgress.extend({
@@ -46,20 +46,24 @@ export class NodeUpdate {
   readonly #records: Records;
   readonly #file: StateFile;
   #state: State | undefined;
+  /** The phase that an earlier run of the agent had begun. */
+  readonly #resumed: State | undefined;
 
   constructor(platform: Platform, records: Records) {
     this.#platform = platform;
     this.#records = records;
     this.#file = platform.state.file({ name: 'node-update.json', isCache: true });
     this.#state = this.#file.readJson((json) => savedState.parse(json)).value ?? undefined;
+    this.#resumed = this.#state;
   }
 
   get progress(): NodeProgress | null {
     return this.#state === undefined ? null : nodeProgress.parse(this.#state);
   }
 
-  resume(): void {
-    if (this.#state !== undefined && !hasEnded(this.#state)) this.#start(this.#state, true);
+  /** Release 0.4 began its updates without an operation. */
+  async resume(): Promise<void> {
+    if (this.#state !== undefined && !hasEnded(this.#state)) await this.#start(this.#state);
   }
 
   /** Begins the update of this run, or reports on the one that has begun. */
@@ -95,7 +99,7 @@ export class NodeUpdate {
       isDrained: false,
     };
     this.#save(state);
-    this.#start(state, false);
+    await this.#start(state);
     return nodeProgress.parse(state);
   }
 
@@ -113,34 +117,44 @@ export class NodeUpdate {
     ];
   }
 
-  #start(first: State, isResumed: boolean): void {
-    const { health, signal } = this.#platform;
-    void health.loop("updating this node's packages", { graceMs: 0, ...LONG_ROUNDS }).run(async () => {
-      let state = first;
-      try {
-        while (!hasEnded(state)) {
-          const change = await this.#step(state, isResumed && state === first).catch(
-            (error: unknown) => ({ phase: 'failed', text: messageOf(error) }) as const,
-          );
-          if (signal.aborted) return;
-          state = { ...state, ...change };
-          this.#save(state);
-        }
-      } finally {
-        if (!signal.aborted) this.#setDrained(false);
-      }
-    });
+  /** Performs the present phase. */
+  async advance(signal: AbortSignal): Promise<void> {
+    const state = this.#state;
+    if (state === undefined || hasEnded(state)) return;
+    const change = await this.#step(state, state === this.#resumed, signal).catch(
+      (error: unknown) => ({ phase: 'failed', text: messageOf(error) }) as const,
+    );
+    signal.throwIfAborted();
+    this.#save({ ...state, ...change });
   }
 
-  async #step(state: State, isResumed: boolean): Promise<Partial<State>> {
+  fail(text: string): void {
+    if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
+  }
+
+  async #start({ run }: State): Promise<void> {
+    const platform = this.#platform;
+    const { aid: node, name } = platform.members.self();
+    try {
+      const operations = await platform.use('operations');
+      await operations.start(
+        { kind: nodeUpdate.name, input: { node, name, run } },
+        platform.authority.ofAgent('autoupdate'),
+      );
+    } catch (error) {
+      this.fail(messageOf(error));
+    }
+  }
+
+  async #step(state: State, isResumed: boolean, signal: AbortSignal): Promise<Partial<State>> {
     const { phase, mayReboot, kernels, healthy } = state;
     if (phase === 'draining') {
       if (!existsSync('/usr/bin/apt-get')) return { phase: 'done', text: 'skipped, because it has no apt' };
-      return { phase: 'installing', kernels: await installedKernels(), isDrained: await this.#drain(healthy) };
+      return { phase: 'installing', kernels: await installedKernels(), isDrained: await this.#drain(healthy, signal) };
     }
     this.#setDrained(state.isDrained && phase !== 'checking');
     if (phase === 'checking') {
-      await this.#awaitHealthy(healthy);
+      await this.#awaitHealthy(healthy, signal);
       return { phase: 'done' };
     }
     const actions = await this.#platform.use('actions');
@@ -157,8 +171,8 @@ export class NodeUpdate {
   }
 
   /** Returns false if the workloads stay, because they have nowhere to go or one would leave its data behind. */
-  async #drain(healthy: readonly string[]): Promise<boolean> {
-    const { workloads, members, clock, signal } = this.#platform;
+  async #drain(healthy: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const { workloads, members, clock } = this.#platform;
     const { aid } = members.self();
     const holdings = await workloads.holdings(aid);
     const wouldMove = (name: string): boolean => holdings.some((each) => each.name === name && each.blocks);
@@ -175,12 +189,12 @@ export class NodeUpdate {
       if (remaining < fewest) deadline = clock.mono() + LIMITS.drainMs;
       fewest = Math.min(fewest, remaining);
     }
-    await this.#awaitHealthy(healthy);
+    await this.#awaitHealthy(healthy, signal);
     return true;
   }
 
-  async #awaitHealthy(names: readonly string[]): Promise<void> {
-    const { api, clock, signal } = this.#platform;
+  async #awaitHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const { api, clock } = this.#platform;
     const deadline = clock.mono() + LIMITS.recoveryMs;
     for (;;) {
       await clock.sleep(LIMITS.pollMs, { signal });
@@ -206,5 +220,6 @@ export class NodeUpdate {
   #save(state: State): void {
     this.#file.writeJson(state);
     this.#state = state;
+    if (hasEnded(state)) this.#setDrained(false);
   }
 }

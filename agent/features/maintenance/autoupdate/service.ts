@@ -9,11 +9,12 @@ import { Schedules } from './schedules.ts';
 export function start(platform: Platform): Service<'autoupdate'> {
   const records = recordsOf(platform.store);
   const own = new NodeUpdate(platform, records);
-  own.resume();
   platform.loop('reviewing unattended updates', { every: LIMITS.reviewMs, leaderOnly: true }, () =>
     reportLateFailures(platform, records),
   );
   return {
+    ready: () => own.resume(),
+    provides: own,
     api: {
       'autoupdate.list': () => new Schedules(platform, records).list(),
       'autoupdate.schedule-app': (input, { principal }) => new Schedules(platform.as(principal), records).ofApp(input),

@@ -5,11 +5,12 @@ import { hasPendingUpdate } from './pending.ts';
 
 export const update: Feature = {
   name: 'update',
-  requires: ['approvals', 'onboarding', 'queries', 'status', 'tasks'],
+  requires: ['approvals', 'operations', 'onboarding', 'queries', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   background: ({ stateDirectory }, wake) => {
     if (hasPendingUpdate(stateDirectory)) wake();

@@ -2,6 +2,8 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -10,6 +12,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { agentUpdate } from './operations.ts';
 import { archOf, planRollout } from './rollout-plan.ts';
 
 /** How long the local agent may be unreachable while it installs the release. */
@@ -51,8 +54,12 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
       context,
       `update ${names} to ${what}, one at a time`,
     );
-  const ordered = await client.call('push-agent', { nodes: aids, release });
-  await approved(targets.some(({ self }) => self) ? acrossRestart(client, signal) : client, ordered, context);
+  await operate(client, agentUpdate, { release, nodes: aids }, context).catch(async (error: unknown) => {
+    if (!isUnsupportedByPeer(error)) throw error;
+    // The agent is older than this command, which is usual before an update.
+    const ordered = await client.call('push-agent', { nodes: aids, release });
+    await approved(targets.some(({ self }) => self) ? acrossRestart(client, signal) : client, ordered, context);
+  });
   output.document('update-everywhere', { release, nodes: targets.map(({ name }) => name), skipped });
   output.line(`${names} ${targets.length === 1 ? 'runs' : 'run'} ${what} now.`);
   return undefined;

@@ -189,7 +189,7 @@ export function shortId({ id }: Pick<CommandView, 'id'>): string {
   return id.slice(0, 8);
 }
 
-function progressWords(view: CommandView): string {
+export function progressWords(view: CommandView, cancel = ' Ctrl-C cancels.'): string {
   if (view.phase === 'open') {
     const isSigned = view.operators?.length > 0;
     const hasVoters = view.given >= view.needed;
@@ -197,11 +197,11 @@ function progressWords(view: CommandView): string {
       takesPerson(operationOf(view.operation), view.voters) &&
       !view.decisions.some(({ approves, person }) => approves && person);
     if (!isSigned && hasVoters && !lacksPerson)
-      return 'Enough voters agree. Waiting for the leader to record it. Ctrl-C cancels.';
+      return `Enough voters agree. Waiting for the leader to record it.${cancel}`;
     const votes = hasVoters ? 'enough voters, but no person' : `${String(view.given)} of ${String(view.needed)} voters`;
     const progress = isSigned ? `signed by ${view.operators.join(', ')}` : votes;
     return printable(
-      `Waiting for approval (${progress}). Run \`robonet approve ${shortId(view)}\` as ${isSigned ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`,
+      `Waiting for approval (${progress}). Run \`robonet approve ${shortId(view)}\` as ${isSigned ? 'another' : 'an'} admin or on another voter.${cancel}`,
     );
   }
   const done =
@@ -209,7 +209,7 @@ function progressWords(view: CommandView): string {
   return printable(
     view.waitingFor == null
       ? `${done} Running on ${nextOf(view) ?? '-'}.`
-      : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`,
+      : `${done} Waiting for ${view.waitingFor}.${cancel}`,
   );
 }
 

@@ -12,7 +12,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 
 /** A step may restart the agent that the client talks to. */
-const RECONNECT_MS = 2 * MINUTE;
+const RECONNECT_MS = 3 * MINUTE;
 
 type Client = ApiCaller<ClientOptions>;
 
@@ -46,18 +46,19 @@ export async function followOperation(
   follower: Follower,
 ): Promise<OperationView> {
   const { signal } = follower;
-  let heardAt = systemClock.mono();
+  let lostAt: number | undefined;
   for (;;) {
     try {
       for await (const item of client.stream('operations.follow', { id, node }, signal && { signal })) {
-        heardAt = systemClock.mono();
+        lostAt = undefined;
         if (item.kind === 'sign') await follower.onRequest(item.request, item.origin);
         else if (item.kind !== 'state') follower.onEvent(item);
         else if (item.operation.state !== 'running' || item.operation.isStuck) return item.operation;
         else follower.onState(item.operation);
       }
     } catch (error) {
-      if (!isTransient(error) || systemClock.mono() - heardAt > RECONNECT_MS) throw error;
+      lostAt ??= systemClock.mono();
+      if (!isTransient(error) || systemClock.mono() - lostAt > RECONNECT_MS) throw error;
     }
     await systemClock.sleep(SECOND, { signal });
   }

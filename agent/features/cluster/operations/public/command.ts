@@ -1,6 +1,6 @@
 /** An operation at the command line: signs it once, prints its events, and waits. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { shortId, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { Call, OperationEvent, OperationKind, StartOptions } from '#agent/platform/contract/operation.ts';
 import { follows } from '#agent/platform/operations/rules.ts';
@@ -69,13 +69,7 @@ export async function waitFor(
   };
   const onRequest = async (request: string, origin: Call): Promise<void> => {
     const signing = { ...client, originOf: (): Call => origin };
-    const admin = maySign?.(origin) === true ? await signIfAdmin(signing, request, context) : null;
-    const { phase, operators } = await client.call('request', { request });
-    const needsAnother = admin === null || ((await client.call('policy', {})).admins ?? 1) > operators.length;
-    if (phase === 'open' && needsAnother)
-      output.note(
-        `Waiting for approval: run \`robonet approve ${shortId({ id: request })}\` as an admin, or on a voter.`,
-      );
+    if (maySign?.(origin) === true) await signIfAdmin(signing, request, context);
   };
   try {
     return await followOperation(client, operation, { signal, onEvent, onState, onRequest });

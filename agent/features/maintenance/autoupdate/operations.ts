@@ -1,0 +1,46 @@
+/** A node's unattended update as an operation. It reboots the node, and a mesh of one or two then has no quorum, so it is local. */
+import * as z from 'zod';
+import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import type { OperationSteps } from '#agent/platform/feature.ts';
+import { HOUR } from '#core/time/time.ts';
+import type { NodeProgress } from './contract.ts';
+import { stopped } from './errors.ts';
+
+const input = z.object({ node: z.string(), name: z.string(), run: z.string() });
+type Input = z.output<typeof input>;
+
+const STEPS = {
+  draining: 'moving its apps away',
+  installing: 'installing packages',
+  rebooting: 'rebooting',
+  checking: 'checking its apps',
+} as const;
+
+/** It only continues what the node has accepted under an approved schedule. */
+export const nodeUpdate: OperationKind<Input> = {
+  name: 'autoupdate.node',
+  input,
+  needsAdmin: true,
+  isLocal: true,
+  reportsItself: true,
+  endsOnFailure: true,
+  patienceMs: 2 * HOUR,
+  title: ({ name }) => `updating the packages of ${name}`,
+  locks: ({ node }) => [nodeLock(node)],
+  runsOn: ({ node }) => node,
+  permits: () => false,
+};
+
+const steps: OperationSteps<Input, NodeProgress | null, 'advance'> = {
+  kind: nodeUpdate,
+  observe: async ({ platform }) => (await platform.use('autoupdate')).progress,
+  nextStep(_input, progress) {
+    if (progress === null || progress.phase === 'done') return { kind: 'done', result: progress?.text };
+    if (progress.phase === 'failed') return { kind: 'stop', fault: stopped(progress.text) };
+    return { kind: 'step', step: 'advance', text: STEPS[progress.phase] };
+  },
+  perform: async (_step, { platform, signal }) => (await platform.use('autoupdate')).advance(signal),
+  onCancel: async (_input, platform) => (await platform.use('autoupdate')).fail('it was cancelled'),
+};
+
+export const operations: readonly OperationSteps[] = [steps];
