@@ -67,12 +67,7 @@ export class Authority {
     return { kind: 'agent', name: feature, node: this.#members.self().aid, role: 'local' };
   }
 
-  /** Runs a process of the feature with a token that makes its calls on the socket the feature's own. Pass it as the secret `ROBONET_SESSION`. */
-  withAgentToken<Result>(feature: string, run: (token: string) => Promise<Result>): Promise<Result> {
-    return this.withToken(() => this.ofAgent(feature), run);
-  }
-
-  /** The same for a process that acts for a principal whose request this node has verified. */
+  /** Runs a process with a token that gives its calls on the socket this principal. */
   async withToken<Result>(principal: () => Principal, run: (token: string) => Promise<Result>): Promise<Result> {
     const token = randomUUID();
     this.#agentTokens.set(token, principal);

@@ -51,9 +51,20 @@ export interface Restore {
   planVolumes(this: void, service: string, volumes: readonly string[], node: string): RestoreStep;
 }
 
+/** A value that a step will ask the voters to store. */
+export interface ExpectedWrite {
+  /** It begins with the feature's name. A `*` stands for an id. */
+  readonly key: string;
+  readonly value: unknown;
+  /** The fields that are not known yet, such as `readers.*.wrappedKey`. They must give no rights. */
+  readonly except?: readonly string[];
+}
+
 export interface RestoreStep {
   /** The rights that it gives. They need the owner's confirmation. */
   readonly grants?: readonly string[];
+  /** The admin signs these with the restore. Any other request of the step waits for a signature of its own. */
+  readonly writes?: readonly ExpectedWrite[];
   /** How the result will differ from the original. */
   readonly notes?: readonly string[];
   apply(): Promise<unknown>;

@@ -37,7 +37,9 @@ export interface OperationKind<Input = unknown> {
   permits(input: Input, call: Call): boolean;
   /** Whether a transaction follows from the input. Without it, the request waits for a signature. */
   approves?(input: Input, request: RequestedWrites): boolean;
-  /** The only node that can run it. */
+  /** True for a permitted call whose request the input does not determine, so that the voters wait for a signature. */
+  needsSignature?(input: Input, call: Call): boolean;
+  /** The only node that can run it, and call in its name. */
   runsOn?(input: Input): string | undefined;
   /** A node that should not run it, such as the one that it removes. */
   avoids?(input: Input): string | undefined;

@@ -175,5 +175,8 @@ function isRunningTwin({ progress, intent: running }: Operation, { kind, input, 
 
 /** Resuming it would undo or repeat the newer one's work. */
 function isSuperseded({ progress }: Operation, newer: Progress): boolean {
-  return progress.state === 'stopped' && progress.kind === newer.kind && overlap(progress.locks, newer.locks);
+  const isWider = progress.locks.some((lock) => lock.endsWith('*') && !newer.locks.includes(lock));
+  return (
+    progress.state === 'stopped' && !isWider && progress.kind === newer.kind && overlap(progress.locks, newer.locks)
+  );
 }

@@ -108,7 +108,8 @@ export class Mandates {
     // A member's call can arrive before the start or the resumption does.
     if (this.#records.get(id)?.progress.state !== 'running') await this.#records.sync();
     const mandate = await this.signed(id);
-    if (mandate !== undefined && follows(mandate.steps.kind, mandate, call))
+    const isFromItsNode = (mandate?.steps.kind.runsOn?.(mandate.input) ?? caller.node) === caller.node;
+    if (mandate !== undefined && isFromItsNode && follows(mandate.steps.kind, mandate, call))
       return { ...mandate.principal, node: caller.node, operation: { ...operation, id, isAdmitted: true } };
     const member = this.#platform.authority.ofPeer(caller.node, undefined);
     return isApi ? { ...member, role: 'viewer', via: `operation ${id}` } : member;

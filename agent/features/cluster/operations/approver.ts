@@ -39,7 +39,10 @@ async function isCovered(platform: Platform, mandate: Mandate, request: string, 
   const entry = await platform.node.approvals.entry(request);
   const order = decodeRequestEntry(crypto, entry)?.order;
   if (order === undefined) return false;
-  if (order.operation !== 'store-write') return follows(kind, mandate, origin) && isExactOrderOf(order, origin);
+  if (order.operation !== 'store-write') {
+    const isDetermined = follows(kind, mandate, origin) && kind.needsSignature?.(mandate.input, origin) !== true;
+    return isDetermined && isExactOrderOf(order, origin);
+  }
   const { words, bytes } = stagedFor(platform, entry);
   const writes = stagedWrites(crypto, words, bytes)?.map((write) =>
     write.kind === 'put' ? { ...write, value: unpack(write.value) } : write,

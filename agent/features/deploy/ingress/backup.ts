@@ -45,6 +45,7 @@ const https: StateKind<z.infer<typeof savedHttps>> = {
         ? 'the local authority'
         : `the DNS records of ${value.domain.domain} through ${value.domain.endpoint ?? value.domain.provider}`,
     ],
+    writes: Object.entries(value).map(([kind, setting]) => ({ key: `ingress/approved/https/${kind}`, value: setting })),
     apply: () => api.call('ingress.set-https', value).then(approve),
   }),
 };

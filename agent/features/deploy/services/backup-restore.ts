@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import type { DeploymentView } from './public/deployment.ts';
 import { describePrivileges, describeNodes } from './public/containers.ts';
 import { dataPathsOf } from './public/host-data.ts';
+import { definitionWrite } from './public/restored-writes.ts';
 import { appSource, type AppSource } from './public/source.ts';
 import { serviceName, type ServiceSpec } from './public/spec.ts';
 import { isPrivileged } from './public/versions.ts';
@@ -44,14 +45,19 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   const hasMoved = saved.on.some((each) => !on.includes(each));
   const source = original !== undefined && hasMoved ? { ...original, on } : original;
 
+  const deployed = source === undefined ? withoutOwnerFiles(spec) : spec;
+  const identities = restore.nodes.filter((each) => on.includes(each.name)).map(({ aid }) => aid);
+  const replicaCounts = archives.size > 0 ? [0, replicas] : [replicas];
+
   let started: DeploymentView | undefined;
   return {
     grants: isPrivileged(spec) ? [describePrivileges(spec, name)] : [],
     notes: [...notes, ...(volumes.notes ?? [])],
+    writes: replicaCounts.map((count) => definitionWrite(name, { ...deployed, on: identities, replicas: count })),
     apply: async () => {
       for (const body of bundles) await api.call('images.put-files', {}, { body });
       await volumes.apply();
-      const pinned = await withCurrentPins(source === undefined ? withoutOwnerFiles(spec) : spec, restore);
+      const pinned = await withCurrentPins(deployed, restore);
       if (archives.size > 0) await fillHostPaths(name, pinned, node, archives, restore);
       started = await deploy(name, pinned, source, restore);
     },

@@ -99,11 +99,14 @@ test('a member without a key reaches neither the definition nor the data of a pr
 
 test('a scheduled backup acts as the agent only while it runs', async () => {
   const { authority } = b.platform('backups');
-  const token = await authority.withAgentToken('backups', async (given) => {
-    const words = ['volume', 'import', 'db/data', '/etc', '--dry-run'];
-    expect((await runRobonet(b.client.path, words, undefined, { ROBONET_SESSION: given })).code).toBe(0);
-    return given;
-  });
+  const token = await authority.withToken(
+    () => authority.ofAgent('backups'),
+    async (given) => {
+      const words = ['volume', 'import', 'db/data', '/etc', '--dry-run'];
+      expect((await runRobonet(b.client.path, words, undefined, { ROBONET_SESSION: given })).code).toBe(0);
+      return given;
+    },
+  );
   expect(authority.ofClient(undefined, token).kind).toBe('node');
 });
 

@@ -20,6 +20,7 @@ const rules: StateKind<Retention> = {
       }),
   plan: ({ name: volume, value }, { api, approve }) => ({
     grants: [`the deletion of all but ${describeRetention(value)}`],
+    writes: [{ key: `volumes/${KEYS.retention}${folderNameOf(volume, '*')}`, value }],
     apply: () => api.call('volumes.set-retention', { volume, ...value }).then(approve),
   }),
 };
@@ -41,6 +42,7 @@ const limits: StateKind<number> = {
       ),
   plan: ({ name: volume, value: bytes }, { api, approve }) => ({
     grants: [`a stop of its app beyond ${formatBytes(bytes)}`],
+    writes: [{ key: `volumes/${KEYS.limits}${volume.replace('/', '.*/')}`, value: bytes }],
     apply: () => api.call('volumes.set-limit', { volume, bytes }).then(approve),
   }),
 };

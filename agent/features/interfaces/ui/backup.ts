@@ -25,6 +25,13 @@ const devices: StateKind<z.infer<typeof savedDevice>> = {
     if (namesake !== undefined && namesake.key !== key) return 'another operator has that name now';
     return {
       grants: [`the role ${role}`],
+      writes: [
+        {
+          key: `ui/approved/devices/${key}`,
+          value: { role, isConfirmed, isRecoveryCode: isRecoveryCode === true },
+          except: ['pairedAt', 'pairedBy'],
+        },
+      ],
       apply: () => api.call('ui.add-device', { key, role, isConfirmed, isRecoveryCode }).then(approve),
     };
   },
@@ -39,6 +46,7 @@ const page: StateKind<PageRecord> = {
       .local.list('')
       .entries.map(({ value }) => ({ name: 'current', label: `${value.name}.local`, value })),
   plan: ({ value: { name, isOn } }, { api, approve }) => ({
+    writes: [...new Set([true, isOn])].map((each) => ({ key: 'ui/approved/page', value: { name, isOn: each } })),
     apply: async () => {
       await approve(await api.call('ui.enable', { name }));
       if (!isOn) await approve(await api.call('ui.disable', {}));
@@ -54,7 +62,10 @@ const reservations: StateKind<true> = {
       .at(RESERVED_KEYS, z.literal(true))
       .local.list('')
       .entries.map(({ key, value }) => ({ name: key, value })),
-  plan: ({ name }, { api, approve }) => ({ apply: () => api.call('ui.reserve', { name }).then(approve) }),
+  plan: ({ name }, { api, approve }) => ({
+    writes: [{ key: `ui/${RESERVED_KEYS}${name}`, value: true }],
+    apply: () => api.call('ui.reserve', { name }).then(approve),
+  }),
 };
 
 /** A page that is off reserves its name only while devices are paired, so they come first. */

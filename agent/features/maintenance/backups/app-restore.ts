@@ -4,18 +4,11 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from './storage/errors.ts';
-import type { Registry } from './registry.ts';
-import type { Scheduler } from './scheduler.ts';
+import type { Parts } from './parts.ts';
 import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const POLL_MS = 500;
-
-interface Parts {
-  readonly platform: Platform;
-  readonly registry: Registry;
-  readonly scheduler: Scheduler;
-}
 
 /** It goes on if the caller disconnects. Returns when the backup was made. */
 export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by: Principal): Promise<{ at: number }> {

@@ -11,6 +11,7 @@ import { excludesOf, partsOf } from './content-options.ts';
 import { handOverKey, recoveryFileOfMesh } from './key-command.ts';
 import { keysOfMesh } from './recovery-key.ts';
 import type { RunReport } from './run-report.ts';
+import { backUpOnNode } from './single-run-command.ts';
 import { accessOf } from './target-options.ts';
 
 export async function backup(invocation: Invocation, context: VerbContext): Promise<number> {
@@ -23,10 +24,16 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
     keys: () => (input.isScheduled ? keysOfMesh(client, context) : recoveryFileOfMesh(client, context)),
     ...(!input.isScheduled && { beforeCopy: (credentials) => handOverKey(client, context, credentials) }),
   };
-  if (!invocation.flag('dryRun')) return showReport(await backUp(input, here), context);
-  const { would, isGood } = await previewBackup(input, here);
-  sayWould(context, would);
-  return isGood ? EXIT.ok : EXIT.partlyFailed;
+  if (invocation.flag('dryRun')) {
+    const { would, isGood } = await previewBackup(input, here);
+    sayWould(context, would);
+    return isGood ? EXIT.ok : EXIT.partlyFailed;
+  }
+  const report = await backUpOnNode(input, here, context);
+  if (report !== null) return showReport(report ?? (await backUp(input, here)), context);
+  context.output.document('store-transfer', { done: [], unchanged: [], failed: [] });
+  context.output.line(printable(`backed up to ${input.target}; \`robonet backup list\` has the details`));
+  return EXIT.ok;
 }
 
 function inputOf(invocation: Invocation): BackupInput {

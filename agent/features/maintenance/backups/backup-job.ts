@@ -13,6 +13,7 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Destination, Outcome, Place } from './contract.ts';
+import type { DrillResult } from './public/backup-kinds.ts';
 import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
 import { errors } from './storage/errors.ts';
 import { addressOf } from './storage/address.ts';
@@ -49,6 +50,10 @@ export interface BackupContext extends TargetAccess, WorkContext {
   readonly beforeCopy?: (credentials: Target['toKeep']) => Promise<void>;
 }
 
+export interface BackupReport extends RunReport {
+  readonly drills?: readonly DrillResult[];
+}
+
 interface Job extends Target {
   readonly input: BackupInput;
   readonly place: Place;
@@ -59,10 +64,10 @@ interface Job extends Target {
 }
 
 /** Records the outcome for `status`, also if it throws. */
-export async function backUp(input: BackupInput, context: BackupContext): Promise<RunReport> {
+export async function backUp(input: BackupInput, context: BackupContext): Promise<BackupReport> {
   const { client, signal } = context;
   const place = await placeOf(client, input.target);
-  const run = (held: AbortSignal): Promise<RunReport> => {
+  const run = (held: AbortSignal): Promise<BackupReport> => {
     const running = { ...context, signal: held };
     return withTarget(input, place, running, (job) => write(job, running));
   };
@@ -83,6 +88,12 @@ export async function previewBackup(input: BackupInput, context: BackupContext):
   return withTarget(input, place, context, (job) => preview(job, context)).catch((cause: unknown) => {
     throw diskFault(cause, input.target);
   });
+}
+
+/** Throws unless this process can write there. Returns the credentials that it has used. */
+export async function checkUsable(input: BackupInput, context: BackupContext): Promise<Target['toKeep']> {
+  const place = await placeOf(context.client, input.target);
+  return withTarget(input, place, context, ({ toKeep }) => Promise.resolve(toKeep));
 }
 
 /** Returns whether `status` has the outcome. */
@@ -118,7 +129,7 @@ async function withTarget<Result>(
   }
 }
 
-async function write(job: Job, context: BackupContext): Promise<RunReport> {
+async function write(job: Job, context: BackupContext): Promise<BackupReport> {
   const { input, place, folder, known } = job;
   const { client } = context;
   if (!folder.storage.isRemote) await mkdir(folder.path, { recursive: true });
@@ -134,7 +145,8 @@ async function write(job: Job, context: BackupContext): Promise<RunReport> {
     // A failed drill is reported by itself, and must not make the schedule repeat the run.
     if (input.drill && report.isGood) {
       const { drillApps, planDrill } = await import('./drill.ts');
-      await drillApps(client, await planDrill(folder, undefined, context), place.path, undefined, context);
+      const plan = await planDrill(folder, undefined, context);
+      return { ...report, drills: await drillApps(client, plan, place.path, undefined, context) };
     }
     return report;
   } finally {

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { scheduleSettings } from './contract.ts';
-import { ANY_NODE, secretOf } from './keys.ts';
-import { Registry } from './registry.ts';
+import { ANY_NODE, SCHEDULES, secretOf } from './keys.ts';
+import { keyOf, Registry, toStored } from './registry.ts';
 import { BACKUP_SCHEDULE } from './state/manifest.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
@@ -26,12 +26,16 @@ const schedules: StateKind<z.infer<typeof saved>> = {
         : { name: `${path} on ${node ?? ''}`, value };
     });
   },
-  plan: async ({ value }, { api, approve, nodeFor }) => {
+  plan: async ({ value }, { api, approve, nodes, nodeFor }) => {
     const node = value.node && nodeFor(value.node);
     const known = (await api.call('backups.list', {})).find(({ host, path }) => host === node && path === value.path);
     if (known?.schedule != null) return undefined;
     const what = value.parts?.includes('host-paths') === true ? "the mesh and its apps' host paths" : 'the mesh';
+    const { node: _former, ...settings } = value;
+    const host = nodes.find(({ name }) => name === node)?.aid ?? ANY_NODE;
+    const schedule = { ...settings, host, hostName: node ?? ANY_NODE };
     return {
+      writes: [{ key: `backups/${SCHEDULES}${keyOf(schedule)}`, value: toStored(schedule), except: ['author'] }],
       grants: [
         `a copy of ${what} to ${value.path} every ${formatLimit(value.everyMs)}, as root on ${node ?? ANY_NODE}`,
       ],

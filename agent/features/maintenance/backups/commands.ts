@@ -90,7 +90,7 @@ const backup: VerbSpec = {
       text: 'end the schedule and stop reporting on this backup; its files stay',
       conflicts: ['every', 'keep'],
     },
-    // An agent of version 0.5 or earlier passes these two, also after a package has replaced its executable.
+    // An agent of version 0.4 or earlier passes these two, also after a package has replaced its executable.
     { flags: '--scheduled', text: 'the agent has started this run', hidden: true },
     { flags: '--drill', text: 'the agent wants a drill after this run', hidden: true },
     dryRunOption,

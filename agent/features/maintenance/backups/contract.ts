@@ -186,7 +186,10 @@ export const fileListing = z.object({
 });
 export type FileListing = z.infer<typeof fileListing>;
 
-const running = z.object({ isRunning: z.boolean() });
+const running = z.object({
+  isRunning: z.boolean(),
+  operation: z.object({ id: z.string(), node: z.string() }).optional().describe('of that run, for `operations.follow`'),
+});
 const requested = z.custom<{ readonly request: string | null }>();
 
 export const contract = {

@@ -6,8 +6,9 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { drillApps, type DrillResult, planDrill } from './drill.ts';
-import { followRun } from './follow-run.ts';
+import { drillApps, planDrill } from './drill.ts';
+import type { DrillResult } from './public/backup-kinds.ts';
+import { runNow } from './public/run-now.ts';
 import { ANY_NODE } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { placeOf } from './target.ts';
@@ -61,7 +62,7 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
   context.output.note(
     printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
   );
-  const result = await followRun(client, backup, { drill: true, signal });
-  if ('good' in result) return [...result.drills];
-  return [{ name: backup.path, ok: false, text: `${result.failure.cause}. ${result.failure.next}` }];
+  const progress = (text: string): void => context.output.progress(printable(text));
+  const result = await runNow(client, backup, { drill: true, progress, signal }).finally(() => progress(''));
+  return typeof result === 'string' ? [{ name: backup.path, ok: false, text: result }] : (result.drills ?? []);
 }

@@ -12,6 +12,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { isTargetFault } from './storage/errors.ts';
+import type { DrillResult } from './public/backup-kinds.ts';
 import { checkNeeds } from './drill-needs.ts';
 import { stateOfMesh } from './state-backup.ts';
 import { type SavedItem, SERVICE } from './state/manifest.ts';
@@ -20,12 +21,6 @@ import { SavedState } from './saved-state.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
 const savedApp = z.object({ spec: serviceSpec });
-
-export interface DrillResult {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly text: string;
-}
 
 interface DrillPlan {
   readonly folder: BackupFolder;

@@ -13,6 +13,7 @@ export const backups: Feature = {
     'ingress',
     'members',
     'objects',
+    'operations',
     's3',
     'secrets',
     'services',
@@ -46,6 +47,7 @@ export const backups: Feature = {
     { prefix: 'trusted/drills/', what: 'drill results', hasRoutineWrites: true },
     { prefix: 'trusted/restore', what: 'restore results', hasRoutineWrites: true },
   ],
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   // `status` tells of data without a backup.
   background: ({ node: { store } }, wake) => {

@@ -6,11 +6,10 @@ import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { NONCE_BYTES } from './data-files.ts';
-import { RECOVERY_KEY } from './registry.ts';
+import { INHERITANCE, RECOVERY_KEY } from './keys.ts';
 import { lineage } from './state/manifest.ts';
 import { errors } from './storage/errors.ts';
 
-export const INHERITANCE = 'approved/inheritance';
 const LABEL = 'backup key';
 
 /** Every member can read the record, so the key is sealed with the store's. */

@@ -4,6 +4,8 @@ import { hash } from 'node:crypto';
 /** Backups watch which services exist, without starting that feature. */
 export const SERVICE_DEFINITIONS = 'services/trusted/definitions/';
 export const SCHEDULES = 'approved/schedules/';
+export const RECOVERY_KEY = 'approved/recovery-key';
+export const INHERITANCE = 'approved/inheritance';
 /** The host of a remote target that no node was chosen for. No node can have this name. */
 export const ANY_NODE = 'any node';
 /** Why a schedule has ended whose node was removed or has left. */

@@ -16,9 +16,9 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { problemOf } from './report.ts';
 import type { AppBackup, Destination } from './contract.ts';
 import { filesPanel } from './files-panel.ts';
-import { followRun } from './follow-run.ts';
 import { describePolicy } from './history.ts';
 import { scheduleByTime } from './history-report.ts';
+import { runNow } from './public/run-now.ts';
 import { restoreMeshAction, resumeAction } from './restore-actions.ts';
 import { keyAction, scheduleAction } from './set-up-actions.ts';
 
@@ -156,11 +156,10 @@ async function runBackup(
   target: Pick<Destination, 'host' | 'path'>,
   drill: boolean,
 ): Promise<ActionResult> {
-  const result = await followRun(api, target, { drill, progress });
-  if ('failure' in result)
-    return { message: `The backup failed: ${result.failure.cause}. ${result.failure.next}`, tone: 'critical' };
-  const { drills, good } = result;
-  const omitted = good.omitted ?? [];
+  const show = (text: string): void => progress(`You can close this page. Now: ${text}`);
+  const result = await runNow(api, target, { drill, progress: show });
+  if (typeof result === 'string') return { message: `The backup has not finished: ${result}`, tone: 'critical' };
+  const { drills = [], omitted, lacksData } = result;
   const sentences = [
     `The backup to ${target.path} has finished.`,
     ...drills.map(({ name, ok, text }) => `${name} ${ok ? 'passed' : 'failed'} the drill: ${text}.`),
@@ -169,7 +168,6 @@ async function runBackup(
   ];
   const message = sentences.join(' ');
   if (drills.some(({ ok }) => !ok)) return { message, tone: 'critical' };
-  const lacksData = good.lacksSecrets === true || (good.partialApps ?? []).length > 0;
   return { message, tone: lacksData ? 'warning' : 'good' };
 }
 

@@ -21,14 +21,12 @@ import {
 } from './contract.ts';
 import { daysOfRuns } from './generations.ts';
 import { describePolicy, keepForOlderVersions } from './history.ts';
-import { ANY_NODE, NODE_GONE, SCHEDULES } from './keys.ts';
+import { ANY_NODE, NODE_GONE, RECOVERY_KEY, SCHEDULES } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { type RestoreOperation, restoreOperation } from './public/restore.ts';
 import { withSample } from './space.ts';
 import { isRemoteAddress } from './storage/address.ts';
 
-export const RECOVERY_KEY = 'approved/recovery-key';
 export const RESULTS = 'trusted/results/';
 const TEXT_CHARACTERS_MAX = 500;
 
@@ -44,7 +42,11 @@ export const schedule = z.object({
 });
 export type Schedule = z.infer<typeof schedule>;
 export const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
-const toStored = (own: Schedule): Schedule => ({ ...own, keep: keepForOlderVersions(own), keepRuns: own.keep });
+export const toStored = <Own extends Omit<Schedule, 'author'>>(own: Own): Own => ({
+  ...own,
+  keep: keepForOlderVersions(own),
+  keepRuns: own.keep,
+});
 const hasFormerDefault = ({ keep, keepRuns, everyMs }: Schedule): boolean =>
   keepRuns === undefined && keep === daysOfRuns(everyMs);
 const result = location.extend({
@@ -66,8 +68,6 @@ export class Registry {
   readonly drills: FeatureStore<Drill>;
   /** Under the empty key. */
   readonly restore: FeatureStore<z.infer<typeof restore>>;
-  /** The restores that run or have stopped, by app, or under `*` the whole one. */
-  readonly operations: FeatureStore<RestoreOperation>;
   readonly #platform: Platform;
   readonly #recoveryKey: FeatureStore<string>;
   readonly #schedules: FeatureStore<Schedule>;
@@ -77,7 +77,6 @@ export class Registry {
     this.#platform = platform;
     this.drills = platform.store.at('trusted/drills/', drill);
     this.restore = platform.store.at('trusted/restore', restore);
-    this.operations = platform.store.at('trusted/operations/', restoreOperation);
     this.#recoveryKey = platform.store.at(RECOVERY_KEY, z.string());
     this.#schedules = platform.store.at(SCHEDULES, schedule).cached();
     this.#results = platform.store.at(RESULTS, result).cached();
@@ -85,18 +84,6 @@ export class Registry {
 
   schedules(): Schedule[] {
     return this.#schedules.local.list('').entries.map(({ value }) => fromStored(value));
-  }
-
-  restores(): RestoreOperation[] {
-    return this.operations.local.list('').entries.map(({ value }) => value);
-  }
-
-  isRunning({ node, failure: cause }: RestoreOperation): boolean {
-    return cause === null && this.#platform.members.online().some(({ aid }) => aid === node);
-  }
-
-  isRestoringFrom(path: string): boolean {
-    return this.restores().some((each) => each.request.from === path && this.isRunning(each));
   }
 
   recoveryKey(): string | null {

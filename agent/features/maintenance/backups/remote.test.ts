@@ -21,6 +21,15 @@ import { errors } from './storage/errors.ts';
 import { Rclone } from './storage/rclone.ts';
 import { withLock } from './target-lock.ts';
 
+// A process would load the whole source again.
+vi.mock('./start-worker.ts', () => ({
+  runWorker: ({ authority, features }, { task, by, signal }, onEvent) =>
+    authority.withToken(by, async (token) => {
+      const { work } = await import('./worker.ts');
+      await work({ socket: a.client.path, token, task }, async () => features, onEvent, signal);
+    }),
+}));
+
 let mesh, a;
 const path = (name) => join(mesh.folder, name);
 const store = (...words) => a.robonet(['store', ...words]);
@@ -65,6 +74,8 @@ test("the address and the recovery key are enough to restore from another mesh's
   expect(refused.err).toContain('refuses these credentials');
   const first = await store('backup', 's3://bucket/home', '--credentials', path('s3.env'));
   expect(first).toMatchObject({ code: 0, err: expect.stringContaining('Your recovery key is in') });
+  expect(first.out).toContain('backed up doc');
+  expect(await a.client.call('operations.list', {})).toMatchObject([{ kind: 'backups.single-run', state: 'done' }]);
   writeFileSync(path('key'), (await store('key')).out);
   const restored = await friend.robonet(['store', 'restore', '--from', 's3://bucket/home', '--key-file', path('key')]);
   expect(restored.code, restored.err).toBe(0);

@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { describePolicy } from './history.ts';
-import { INHERITANCE, inheritance } from './inheritance.ts';
-import { ANY_NODE, SCHEDULES } from './keys.ts';
-import { fromStored, keyOf, RECOVERY_KEY, RESULTS, schedule } from './registry.ts';
+import { inheritance } from './inheritance.ts';
+import { ANY_NODE, INHERITANCE, RECOVERY_KEY, SCHEDULES } from './keys.ts';
+import { fromStored, keyOf, RESULTS, schedule } from './registry.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {

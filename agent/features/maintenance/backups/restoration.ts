@@ -19,6 +19,7 @@ import {
   type RestoreReport,
   type RestoreRequest,
 } from './public/restore.ts';
+import { signedWritesOf } from './public/signed-writes.ts';
 import { type Approve, applySteps, describeStep, emptyPlan, planRestore, type RestorePlan } from './restore-plan.ts';
 import { recordRestore } from './restore-record.ts';
 import type { SavedState } from './saved-state.ts';
@@ -170,6 +171,7 @@ export async function pin(job: Restoration): Promise<PinnedPlan> {
   const { loss, opened } = plan;
   return {
     summary,
+    writes: signedWritesOf(plan.steps.flatMap(({ step }) => step.writes ?? [])),
     generation: chosen.generation.number,
     stateTime: saved?.time,
     grants,

@@ -6,6 +6,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { approved, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { type RecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -165,7 +166,9 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
   if (found === undefined) return undefined;
   if (found.end !== null || found.plan === undefined)
     return giveUp(found.end ?? new Fault(errors['RN-BACKUP-011'], 'its process ended without a result'));
-  const { id, summary } = found.plan;
+  const { id, summary: planned } = found.plan;
+  // The admin signs what this command asked for, whatever the node has answered.
+  const summary = { ...planned, order: planned.order && { ...planned.order, node, plan: id, request } };
   await confirmPlan(summary, true, command);
   return showResult(
     verifies ? found.report : await runRestore(client, { node, id }, summary, follower),
@@ -181,6 +184,7 @@ function followerFor(node: string, { invocation, context }: Command): Follower {
   const sessions = sessionSource(env);
   return {
     signal,
+    signer: () => signerOf(client, context),
     session: () => sessions(() => Promise.resolve(node)),
     sign: (request, origin) => signIfAdmin({ ...client, originOf: () => origin }, request, context),
     show: (kind, text) => {

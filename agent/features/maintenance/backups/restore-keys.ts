@@ -1,5 +1,6 @@
 /** The step of a whole restore that keeps the owner's recovery key valid. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { INHERITANCE, RECOVERY_KEY } from './keys.ts';
 import type { OpenBackup } from './open-backup.ts';
 import { chooseState } from './restore-choice.ts';
 import type { Approve, Planned } from './restore-plan.ts';
@@ -34,6 +35,10 @@ export async function planInheritance(
   const step = {
     notes: [
       'this mesh TAKES OVER the backup, and the mesh that made it can no longer write to it (--trial avoids that)',
+    ],
+    writes: [
+      { key: `backups/${INHERITANCE}`, value: { formerMeshes: input.formerMeshes }, except: ['sealedKey'] },
+      ...(input.recoveryKey === null ? [] : [{ key: `backups/${RECOVERY_KEY}`, value: input.recoveryKey }]),
     ],
     apply: () => client.call('backups.inherit', input).then(({ request }) => approve(request)),
   };

@@ -2,26 +2,25 @@
 import { json } from 'node:stream/consumers';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
+import type { Problem, Service } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { ANY_NODE } from './keys.ts';
-import type { Registry } from './registry.ts';
+import type { Parts } from './parts.ts';
 import { shellWord } from './report.ts';
 import type { restoreContract } from './restore-contract.ts';
-import { failureIn } from './restore-job.ts';
-import { describeRestore, parseLines, type RestoreEvent, restoreRequest, subjectOf } from './public/restore.ts';
-import type { RestoreRunner } from './restore-runner.ts';
-import type { Scheduler } from './scheduler.ts';
+import { faultIn } from './restore-attempt.ts';
+import {
+  describeRestore,
+  parseLines,
+  type RestoreEvent,
+  restoreOperation,
+  restoreRequest,
+  subjectOf,
+} from './public/restore.ts';
+import { followRestoreHere, planRestoreHere, startRestoreHere } from './restore-requests.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
-
-interface Parts {
-  readonly platform: Platform;
-  readonly registry: Registry;
-  readonly scheduler: Scheduler;
-  readonly runner: RestoreRunner;
-}
 
 type Declared = typeof restoreContract;
 type All = Service<'backups'>;
@@ -32,7 +31,7 @@ interface Handlers {
 }
 
 export function restoreHandlers(parts: Parts): Handlers {
-  const { platform, registry, runner } = parts;
+  const { platform, restores } = parts;
   const { authority, members } = platform;
   /** Other nodes accept only a token that was signed for this one. */
   const adminOf = (by: Principal, session: string | undefined): Principal => {
@@ -48,12 +47,12 @@ export function restoreHandlers(parts: Parts): Handlers {
         platform.as(principal).rpc.call(node, 'backups.start-here', input),
       'backups.follow-restore': ({ node, ...input }, { principal, signal }) =>
         parseLines(platform.as(principal).streams.open(node, 'backups.follow-here', input, { signal })),
-      'backups.restores': () => registry.restores(),
-      'backups.cancel-restore': ({ id }) => cancel(registry, id),
+      'backups.restores': () => restores.all().map((each) => restoreOperation.parse(each)),
+      'backups.cancel-restore': ({ id }) => restores.cancel(id).then(() => null),
     },
     rpc: {
       'backups.start-here': ({ id, session }, { principal }) =>
-        runner.start(id, adminOf(principal, session)).then(() => null),
+        startRestoreHere(parts, id, adminOf(principal, session)).then(() => null),
     },
     streams: {
       'backups.plan-here': ({ request, key, verifies, session }, { principal, signal }) => {
@@ -65,18 +64,12 @@ export function restoreHandlers(parts: Parts): Handlers {
           throw new Fault('RN-CLI-001', 'a folder must be absolute, `as` needs `app`, and `app` excludes `volume`');
         // The node that the request came through decides whether its credentials count.
         const by = { ...adminOf(principal, session), node: principal.node };
-        return asLines(runner.plan(request, key, verifies, by, signal));
+        return asLines(planRestoreHere(parts, { request, key, verifies }, by, signal));
       },
       'backups.follow-here': ({ id, session }, { principal, signal }) =>
-        asLines(runner.follow(id, adminOf(principal, session), signal)),
+        asLines(followRestoreHere(parts, id, adminOf(principal, session), signal)),
     },
   };
-}
-
-async function cancel({ operations }: Registry, id: string): Promise<null> {
-  const entry = (await operations.list('')).entries.find(({ value }) => value.id === id);
-  if (entry !== undefined) await operations.delete(entry.key, { ifRevision: entry.revision });
-  return null;
 }
 
 async function* asLines(events: AsyncIterable<RestoreEvent>): AsyncGenerator<Uint8Array> {
@@ -85,26 +78,26 @@ async function* asLines(events: AsyncIterable<RestoreEvent>): AsyncGenerator<Uin
 
 /** For `backups.restore-app`. It acts as the agent, so it reads only a backup that this node's schedule writes. */
 export async function restoreScheduled(
-  { platform, scheduler, runner }: Parts,
+  parts: Parts,
   from: string,
   volume: string,
   isDryRun: boolean,
   caller: AbortSignal,
 ): Promise<void> {
-  scheduler.ownSchedule(from);
-  const { authority, signal } = platform;
+  parts.scheduler.ownSchedule(from);
+  const { authority, signal } = parts.platform;
   const by = authority.ofAgent('backups');
   let events = await Array.fromAsync(
-    runner.plan(restoreRequest.parse({ from, volume }), undefined, isDryRun, by, signal),
+    planRestoreHere(parts, { request: restoreRequest.parse({ from, volume }), verifies: isDryRun }, by, signal),
   );
   const id = events.find((event) => event.kind === 'plan')?.id;
   if (id !== undefined && !isDryRun) {
-    await runner.start(id, by);
-    do events = await Array.fromAsync(runner.follow(id, by, caller));
+    await startRestoreHere(parts, id, by);
+    do events = await Array.fromAsync(followRestoreHere(parts, id, by, caller));
     while (events.at(-1)?.kind !== 'end');
   }
-  const failure = failureIn(events);
-  if (failure !== null) throw new Fault(errors['RN-BACKUP-010'], failure);
+  const fault = faultIn(events);
+  if (fault !== undefined) throw new Fault(errors['RN-BACKUP-010'], fault.message);
 }
 
 async function locate(
@@ -145,9 +138,9 @@ async function locate(
   return { from: path, node: host === undefined ? null : { aid: host.aid, name: host.name } };
 }
 
-export function restoreProblems({ platform, registry }: Parts): Problem[] {
-  return registry.restores().map((operation): Problem => {
-    const { id, node, request, failure } = operation;
+export function restoreProblems({ platform, restores }: Parts): Problem[] {
+  return restores.all().map((restore): Problem => {
+    const { id, node, request, failure, operation } = restore;
     const app = subjectOf(request);
     const words = app === undefined ? 'backup restore' : `backup restore ${shellWord(app)}`;
     const resume = remedy('discards', `${words} --resume`, null, { role: 'admin-key' });
@@ -160,7 +153,13 @@ export function restoreProblems({ platform, registry }: Parts): Problem[] {
       scope: 'mesh',
       subject: app ?? request.from,
     } as const;
-    if (registry.isRunning(operation))
+    if (restores.isRunning(restore) && operation?.isStuck === true)
+      return {
+        ...common,
+        text: `${what} makes no progress on ${name}: ${operation.activity}`,
+        ...advise`It goes on by itself once it can. To give it up, run ${end}.`,
+      };
+    if (restores.isRunning(restore))
       return {
         ...common,
         code: 'RESTORE_RUNNING',

@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { failureOf, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { parseRecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import type { Call } from '#agent/platform/contract/operation.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -56,27 +57,24 @@ function emitReport(report: RestoreReport, emit: Emit): void {
       emit({ kind: 'report', part: { [field]: rows.slice(start, start + ROWS_PER_EVENT) } });
 }
 
-/** No node has an admin's key, so a client signs. Once a request has expired, the restore goes on with what needs none. */
+/** The agent has the request approved. */
 function approver(client: AgentClient, emit: Emit, signal: AbortSignal): Approve {
   let isUnattended = false;
   return async (request) => {
     if (request === null) return;
-    const origin = client.originOf(request);
-    const operator = origin?.method === 'approvals.add-operator' ? (origin.input as { name: string }).name : undefined;
-    if (isUnattended) await client.call('approvals.cancel', { request });
-    else emit({ kind: 'sign', request, operator });
-    for (let polls = 0; !isUnattended; polls += 1) {
-      if (polls === QUIET_POLLS)
-        emit({
-          kind: 'note',
-          text: `Waiting for approval: run \`robonet approve ${shortId({ id: request })}\` as an admin.`,
-        });
+    const { method = '', input } = client.originOf(request) ?? {};
+    // Every member can read the origin, and another method's input may hold a key.
+    const origin = { method, input: method.startsWith('approvals.') ? (input as Call['input']) : {} };
+    emit({ kind: 'request', request, origin });
+    for (let polls = 0; ; polls += 1) {
+      const text = `Waiting for approval: run \`robonet approve ${shortId({ id: request })}\` as an admin.`;
+      if (polls === QUIET_POLLS) emit({ kind: 'note', text });
       const view = await client.call('request', { request });
       if (view.phase === 'done') return;
-      if (view.phase === 'expired') isUnattended = true;
-      else if (!isPending(view)) throw failureOf(view);
+      isUnattended ||= view.phase === 'expired';
+      if (!isPending(view))
+        throw isUnattended ? new Error("it needs an admin's signature, which --resume gives") : failureOf(view);
       await systemClock.sleep(polls < QUIET_POLLS ? POLL_MS : 10 * POLL_MS, { signal });
     }
-    throw new Error("it needs an admin's signature, which --resume gives");
   };
 }

@@ -1,25 +1,22 @@
-/** Runs the schedules of this node. */
-import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
-import type { Platform } from '#agent/platform/feature.ts';
-import { Fault, faultFromReport } from '#core/errors/fault.ts';
-import { messageOf } from '#core/node/command-line/report.ts';
-import { MINUTE, type Millis } from '#core/time/time.ts';
-import { isRemoteAddress } from './storage/address.ts';
-import { errors } from './storage/errors.ts';
-import { BACKUP_LIMITS as LIMITS } from './limits.ts';
-import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
-import { runWorker } from './start-worker.ts';
-import type { WorkerEvent } from './worker-protocol.ts';
-import { ageOf } from './report.ts';
-import { ANY_NODE, secretOf } from './keys.ts';
+/** Decides when this node's schedules run. Each run is an operation. */
+import type { Operations } from '#agent/features/cluster/operations/contract.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE, type Millis } from '#core/time/time.ts';
+import { ANY_NODE, secretOf } from './keys.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { scheduledRun, type ScheduledRunInput, scheduledRunInput } from './public/backup-kinds.ts';
+import { keyOf, type Location, type Registry, type Schedule } from './registry.ts';
+import { ageOf } from './report.ts';
+import type { RestoreList } from './restore-list.ts';
+import { errors } from './storage/errors.ts';
 
 /** A smaller change of the clock is drift. */
 const CLOCK_STEP_MS_MIN = MINUTE;
-
-type RunFailure = Pick<Fault, 'message' | 'next'> & { readonly code?: string };
-
-const unexplained = (message: string): RunFailure => ({ message, next: 'Check the node with `robonet doctor`.' });
 
 interface Attempts {
   /** The schedule that they belong to. A changed one runs at once. */
@@ -33,27 +30,36 @@ interface Attempts {
   clockOffset: Millis;
   /** `dueAt` was calculated from dates, because no run has begun since the agent started. */
   isDueByDate: boolean;
-  stop: (() => void) | undefined;
-  isRunning: boolean;
-  /** The first retry is pending, by which the lease of a killed run on a remote target has expired. */
-  awaitsLock?: boolean;
-  hasReported: boolean;
+  /** The operation whose end has not been seen yet. `startedAt` is monotonic. */
+  run: { readonly id: string; readonly isDue: boolean; readonly startedAt: Millis } | undefined;
   /** A person has asked for a run that has not been recorded yet. */
   isRequested: boolean;
   /** A person has asked for a drill that has not begun yet. */
   wantsDrill: boolean;
 }
 
+interface Dependencies {
+  readonly registry: Registry;
+  readonly secrets: Secrets;
+  readonly operations: Operations;
+  readonly restores: RestoreList;
+}
+
 export class Scheduler {
   readonly #platform: Platform;
   readonly #registry: Registry;
   readonly #secrets: Secrets;
+  readonly #operations: Operations;
+  readonly #restores: RestoreList;
   readonly #attempts = new Map<string, Attempts>();
+  readonly #oneCheck = new Semaphore(1);
 
-  constructor(platform: Platform, registry: Registry, secrets: Secrets) {
-    this.#secrets = secrets;
+  constructor(platform: Platform, { registry, secrets, operations, restores }: Dependencies) {
     this.#platform = platform;
     this.#registry = registry;
+    this.#secrets = secrets;
+    this.#operations = operations;
+    this.#restores = restores;
   }
 
   /** The nodes that may run it. */
@@ -68,27 +74,25 @@ export class Scheduler {
     return this.runnersOf(schedule).find((node) => able.some(({ aid }) => aid === node));
   }
 
-  /** Starts what is due, and stops what is no longer allowed. */
-  check(): void {
-    const { members, clock, health } = this.#platform;
-    const own = this.#registry
-      .schedules()
-      .filter(
-        (schedule) => this.runnerOf(schedule) === members.self().aid && this.#registry.whyEnded(schedule) === null,
-      );
-    for (const [key, attempts] of this.#attempts) {
-      if (own.some((schedule) => keyOf(schedule) === key && schedule.author.signature === attempts.signature)) continue;
-      attempts.stop?.();
-      if (!attempts.isRunning) this.#attempts.delete(key);
-    }
-    for (const schedule of own) {
-      const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
-      this.#followClock(schedule, attempts);
-      // A run could delete the generation that is being restored.
-      if (this.#registry.isRestoringFrom(schedule.path)) continue;
-      if (!attempts.isRunning && attempts.nextAt <= clock.now().mono)
-        void health.loop('recording the result of a backup', LONG_ROUNDS).run(() => this.#run(schedule, attempts));
-    }
+  /** Starts what is due, and cancels what is no longer allowed. */
+  check(): Promise<void> {
+    return this.#oneCheck.run(async () => {
+      const { members, clock } = this.#platform;
+      const own = this.#registry
+        .schedules()
+        .filter((each) => this.runnerOf(each) === members.self().aid && this.#registry.whyEnded(each) === null);
+      const isCurrent = (signature: string): boolean => own.some(({ author }) => author.signature === signature);
+      for (const { id, schedule } of this.#running()) if (!isCurrent(schedule)) await this.#operations.cancel(id);
+      for (const [key, { signature }] of this.#attempts) if (!isCurrent(signature)) this.#attempts.delete(key);
+      for (const schedule of own) {
+        const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+        this.#noteEnd(schedule, attempts);
+        this.#followClock(schedule, attempts);
+        // A run could delete the generation that is being restored.
+        const isFree = attempts.run === undefined && !this.#restores.isReading(schedule.path);
+        if (isFree && attempts.nextAt <= clock.mono()) await this.#start(schedule, attempts);
+      }
+    });
   }
 
   ownSchedule(path: string): Schedule {
@@ -106,30 +110,44 @@ export class Scheduler {
     return schedule;
   }
 
-  runNow(path: string, wantsDrill: boolean, isDryRun: boolean): { isRunning: boolean } {
+  /** If a run is under way, another one follows it. */
+  async runNow(path: string, wantsDrill: boolean, isDryRun: boolean): Promise<OutputOf<Api['backups.run']>> {
     const schedule = this.ownSchedule(path);
-    const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
-    if (isDryRun) return { isRunning: attempts.isRunning || attempts.awaitsLock === true };
-    if (this.#registry.isRestoringFrom(path)) throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
-    Object.assign(attempts, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || attempts.wantsDrill });
-    this.check();
-    return { isRunning: true };
+    if (!isDryRun && this.#restores.isReading(path))
+      throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
+    const attempts = await this.#oneCheck.run(() => {
+      const found = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+      this.#noteEnd(schedule, found);
+      if (!isDryRun) Object.assign(found, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || found.wantsDrill });
+      return Promise.resolve(found);
+    });
+    if (!isDryRun) await this.check();
+    const operation = attempts.run && { id: attempts.run.id, node: this.#platform.members.self().aid };
+    return { isRunning: !isDryRun || operation !== undefined, ...(operation && { operation }) };
   }
 
   /** Whether the schedule alone started the current run, so that nobody reads its result. */
   isUnattended(where: Location): boolean {
-    const attempts = this.#attempts.get(keyOf(where));
-    return attempts !== undefined && attempts.isRunning && !attempts.isRequested;
+    return (
+      this.#running().some(({ path }) => path === where.path) && this.#attempts.get(keyOf(where))?.isRequested !== true
+    );
   }
 
-  /** The command has recorded its own result. */
+  /** A run has recorded its result. */
   reported(where: Location): void {
     const attempts = this.#attempts.get(keyOf(where));
-    if (attempts !== undefined) Object.assign(attempts, { hasReported: true, isRequested: false });
+    if (attempts !== undefined) attempts.isRequested = false;
   }
 
-  stop(): void {
-    for (const { stop } of this.#attempts.values()) stop?.();
+  #running(): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
+    const self = this.#platform.members.self().aid;
+    return this.#operations
+      .list()
+      .filter(({ kind, state, node }) => kind === scheduledRun.name && state === 'running' && node === self)
+      .flatMap(({ id, input }) => {
+        const run = scheduledRunInput.safeParse(input).data;
+        return run === undefined ? [] : [{ ...run, id }];
+      });
   }
 
   /** After a start of the agent, the date of the last good run is all there is to go by. */
@@ -145,9 +163,7 @@ export class Scheduler {
       dueAt: nextAt,
       clockOffset: wall - mono,
       isDueByDate: true,
-      stop: undefined,
-      isRunning: false,
-      hasReported: false,
+      run: undefined,
       isRequested: false,
       wantsDrill: false,
     };
@@ -158,43 +174,43 @@ export class Scheduler {
   /** A board without a real-time clock starts at the time of its shutdown, and learns later that a run is overdue. */
   #followClock(schedule: Schedule, attempts: Attempts): void {
     const { mono, wall } = this.#platform.clock.now();
-    if (attempts.isRunning || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
+    if (attempts.run !== undefined || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
     attempts.clockOffset = wall - mono;
     const dueByDate = mono + schedule.everyMs - ageOf(this.#registry.find(schedule)?.lastGood?.at, wall);
     attempts.nextAt = Math.min(attempts.nextAt, dueByDate);
     if (attempts.isDueByDate) attempts.dueAt = Math.min(attempts.dueAt, dueByDate);
   }
 
-  async #run(schedule: Schedule, attempts: Attempts): Promise<void> {
-    const { clock, signal } = this.#platform;
-    const startedAt = clock.now().mono;
+  async #start(schedule: Schedule, attempts: Attempts): Promise<void> {
+    const { authority, clock, members } = this.#platform;
+    const { path, author } = schedule;
+    const startedAt = clock.mono();
     const isDue = startedAt >= attempts.dueAt;
-    Object.assign(attempts, { isRunning: true, hasReported: false, isDueByDate: false, nextAt: Infinity });
-    const cause = await this.#execute(schedule, attempts, isDue).catch((error: unknown) =>
-      unexplained(messageOf(error)),
-    );
-    // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
-    attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
-    attempts.awaitsLock =
-      cause?.code === 'RN-BACKUP-003' && attempts.failures === 1 && isRemoteAddress(schedule.path, true);
-    const wasCheap = clock.now().mono - startedAt < LIMITS.cheapRunMs;
-    const retryMs = Math.min(
-      MINUTE * 2 ** (attempts.failures - 1),
-      wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax,
-      schedule.everyMs,
-    );
-    if (isDue && attempts.failures === 0) attempts.dueAt = startedAt + schedule.everyMs;
-    const nextAt = attempts.failures === 0 ? attempts.dueAt : clock.now().mono + retryMs;
-    Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
-    const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
-    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.code === 'RN-BACKUP-003')
-      return;
-    await this.#registry.record(
-      schedule,
-      { failure: { cause: cause.message, next: cause.next } },
-      true,
-      this.#platform.authority.ofAgent('backups'),
-    );
+    const drill = attempts.wantsDrill || this.#isDrillDue(schedule);
+    const input: ScheduledRunInput = { node: members.self().aid, path, schedule: author.signature, isDue, drill };
+    const { id } = await this.#operations.start({ kind: scheduledRun.name, input }, authority.ofAgent('backups'));
+    Object.assign(attempts, { run: { id, isDue, startedAt }, nextAt: Infinity, isDueByDate: false, wantsDrill: false });
+  }
+
+  /** Finds the run that the runner continues after a restart, and plans the next one. A cancelled run is not repeated before its interval. */
+  #noteEnd({ path, everyMs }: Schedule, attempts: Attempts): void {
+    const now = this.#platform.clock.mono();
+    const resumed = attempts.run === undefined ? this.#running().find((each) => each.path === path) : undefined;
+    if (resumed !== undefined) {
+      attempts.run = { id: resumed.id, isDue: resumed.isDue, startedAt: now };
+      if (!attempts.isRequested) attempts.nextAt = Infinity;
+    }
+    const { run } = attempts;
+    const operation = run && this.#operations.list().find(({ id }) => id === run.id);
+    if (run === undefined || operation?.state === 'running') return;
+    const hasFailed = operation?.state !== 'done' && operation?.state !== 'cancelled';
+    attempts.failures = hasFailed ? attempts.failures + 1 : 0;
+    const wasCheap = (operation?.endedAt ?? 0) - (operation?.startedAt ?? 0) < LIMITS.cheapRunMs;
+    const retryMsMax = wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax;
+    const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), retryMsMax, everyMs);
+    if (run.isDue && !hasFailed) attempts.dueAt = run.startedAt + everyMs;
+    attempts.nextAt = Math.min(attempts.nextAt, hasFailed ? now + retryMs : attempts.dueAt);
+    attempts.run = undefined;
   }
 
   #isDrillDue({ path, drillEveryMs = 0, everyMs }: Schedule): boolean {
@@ -203,31 +219,5 @@ export class Scheduler {
     // A drill ends after its run has begun, so without a margin it would slip by one run each time.
     const isOld = ({ value }: (typeof drills)[number]): boolean => ageOf(value.at, now) > drillEveryMs - everyMs / 2;
     return drillEveryMs > 0 && (drills.length === 0 || drills.some(isOld));
-  }
-
-  /** Returns why it failed. */
-  async #execute(schedule: Schedule, attempts: Attempts, isDue: boolean): Promise<RunFailure | undefined> {
-    const { path, systemDisk, parts = [], excludes = [], bytesPerSecond, author } = schedule;
-    const drill = attempts.wantsDrill || this.#isDrillDue(schedule);
-    const settings = { keep: undefined, isDue, systemDisk, parts, excludes, drill };
-    const input = { ...settings, target: path, verifiesAll: false, allowsShrink: false, isScheduled: true };
-    const stopping = new AbortController();
-    attempts.wantsDrill = false;
-    attempts.stop = () => stopping.abort();
-    const events: WorkerEvent[] = [];
-    const spec = {
-      name: path,
-      task: { kind: 'backup', input, bytesPerSecond },
-      by: () => this.#platform.authority.ofAgent('backups'),
-      owner: { kind: author.kind, name: author.name, via: 'scheduled backup' },
-      timeoutMs: LIMITS.runMsMax,
-      signal: stopping.signal,
-    } as const;
-    const exit = await runWorker(this.#platform, spec, (event) => {
-      if (event.kind === 'end' || event.kind === 'backed-up') events.push(event);
-    });
-    const [first] = events;
-    if (first?.kind === 'backed-up') return first.report.isGood ? undefined : unexplained('the run is incomplete');
-    return first?.kind === 'end' ? faultFromReport(first.error) : unexplained(`its process ${exit}`);
   }
 }

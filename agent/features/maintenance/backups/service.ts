@@ -4,6 +4,7 @@ import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import {
@@ -15,18 +16,21 @@ import {
   type Place,
   scheduleSettings,
 } from './contract.ts';
-import { ANY_NODE, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
+import { ANY_NODE, RECOVERY_KEY, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
 import { errors } from './storage/errors.ts';
 import { restoreApp } from './app-restore.ts';
 import { readDisk } from './backup-disk.ts';
 import type { Bucket } from './generations.ts';
 import { describeLoss, historyProblems, newLosses } from './history-report.ts';
 import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
-import { type Location, RECOVERY_KEY, Registry } from './registry.ts';
+import { type Location, Registry } from './registry.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
 import { acceptedOutcome, touchesOf } from './rights.ts';
 import { subjectOf } from './public/restore.ts';
-import { RestoreRunner } from './restore-runner.ts';
+import { EarlierRestores } from './earlier-restores.ts';
+import type { Parts } from './parts.ts';
+import { RestoreList } from './restore-list.ts';
+import { RestorePlans } from './restore-plans.ts';
 import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
 import { Scheduler } from './scheduler.ts';
 import {
@@ -79,9 +83,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
   const { store, members, clock, health, authority } = platform;
   const registry = new Registry(platform);
   const secrets = await platform.use('secrets');
-  const scheduler = new Scheduler(platform, registry, secrets);
-  const restoring = { platform, registry, scheduler, runner: new RestoreRunner(platform, registry, secrets) };
-  const restores = restoreHandlers(restoring);
+  const operations = await platform.use('operations');
+  const restores = new RestoreList(platform, operations);
+  const scheduler = new Scheduler(platform, { registry, secrets, operations, restores });
+  const plans = new RestorePlans(platform, secrets);
+  const shared: Parts = { platform, operations, registry, scheduler, restores, plans };
+  const earlier = new EarlierRestores(shared, secrets);
+  const restoring = restoreHandlers(shared);
   const locationOf = ({ path, computer }: Place): Location => {
     const host = isRemoteAddress(path, true) ? ANY_NODE : computer;
     return { path, host: host ?? members.self().aid, hostName: host ?? members.self().name };
@@ -131,11 +139,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       const wakeOn = [(wake: () => void): (() => void) => store.raw.onChange(DEFINITIONS, wake)];
       platform.loop('looking for data without a backup', { every: 3 * CHECK_MS, startNow: true, wakeOn }, findData);
       const activity = 'starting scheduled backups';
-      const onRestores = [(wake: () => void): (() => void) => registry.operations.onChange('', wake)];
-      platform.loop('resuming restores', { every: CHECK_MS, startNow: true, wakeOn: onRestores }, () =>
-        restoring.runner.check(),
+      platform.loop('keeping the plans of restores', { every: CHECK_MS, startNow: true }, () =>
+        earlier
+          .adopt()
+          .then(() => plans.release((id) => restores.find(id) !== undefined))
+          .catch(ignoreLostQuorum),
       );
-      platform.loop(activity, { every: CHECK_MS, wakeOn: onRestores }, () => scheduler.check());
+      platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
       const check = (): void => {
         void health.loop(activity).run(() => scheduler.check());
         health.loop('keeping names from the former mesh').runUntilDone(async () => {
@@ -147,7 +157,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       check();
     },
     api: {
-      ...restores.api,
+      ...restoring.api,
       'backups.dependants': (holder) =>
         registry
           .schedules()
@@ -266,8 +276,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           );
         return platform.as(principal).rpc.call(runner, 'backups.run-here', input, { signal });
       },
-      'backups.restore-app': ({ name, dryRun }, { principal }) =>
-        restoreApp({ platform, registry, scheduler }, name, dryRun, principal),
+      'backups.restore-app': ({ name, dryRun }, { principal }) => restoreApp(shared, name, dryRun, principal),
       'backups.forget': async ({ dryRun, ...place }, { principal }) => {
         const where = whereOf(place);
         const backup = registry.find(where);
@@ -277,13 +286,13 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
     },
     rpc: {
-      ...restores.rpc,
+      ...restoring.rpc,
       'backups.run-here': ({ path, drill, dryRun }) => scheduler.runNow(path, drill, dryRun),
     },
     streams: {
-      ...restores.streams,
+      ...restoring.streams,
       async *'backups.restore-here'({ name, path, dryRun }, { signal }) {
-        await restoreScheduled(restoring, path, name, dryRun, signal);
+        await restoreScheduled(shared, path, name, dryRun, signal);
         yield true;
       },
       'backups.read-here': (file) => readDisk(platform, file),
@@ -296,8 +305,8 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       'backups.blob-here': (blob) => readBlobHere(platform, policy, blob),
     },
     problems: () => [
-      ...restoreProblems(restoring),
-      ...(registry.restores().some(({ request }) => subjectOf(request) === undefined)
+      ...restoreProblems(shared),
+      ...(restores.all().some(({ request }) => subjectOf(request) === undefined)
         ? []
         : registry.restore.local.list('').entries.flatMap(({ value }) => restoreProblem(value, serviceKeys()))),
       ...registry.list().flatMap((backup) => {
@@ -329,9 +338,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           labels: { host, path },
         }))
         .filter(({ value }) => Number.isFinite(value)),
-    stop: () => {
-      unsubscribe?.();
-      scheduler.stop();
-    },
+    provides: shared,
+    stop: () => unsubscribe?.(),
   };
 }

@@ -12,13 +12,13 @@ import type { Emit, WorkerEvent, WorkerInput } from './worker-protocol.ts';
 /** An upper bound. The sandbox lowers it on a small machine. */
 const MEMORY_BYTES = 2 * 1024 ** 3;
 
-interface WorkerSpec {
+export interface WorkerSpec {
   readonly name: string;
   readonly task: WorkerInput['task'];
   /** The worker calls the API in this name. */
   readonly by: () => Principal;
   /** Whom `status` and `top` name, if not `by`. */
-  readonly owner?: Pick<Principal, 'kind' | 'name' | 'via'>;
+  readonly owner?: Pick<Principal, 'kind' | 'name' | 'via'> | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }

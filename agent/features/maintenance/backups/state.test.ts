@@ -13,13 +13,17 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { tinyImage } from '#test/lan/stage/container-image.ts';
 import { replaceBuiltins } from '#test/kit/builtins.ts';
+import { unpack } from '#agent/platform/codec/payload.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { checkNeeds } from './drill-needs.ts';
+import { coversRequest, signedWritesOf } from './public/signed-writes.ts';
 import { findApp, substitutesOf } from './restore-plan.ts';
 import { SavedState } from './saved-state.ts';
 import { Scheduler } from './scheduler.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 import { VolumeBackup } from './volume-backup.ts';
+
+vi.mock('./public/signed-writes.ts', { spy: true });
 
 const stagedFiles = new Map();
 replaceBuiltins(fs, (real) => ({ openSync: (name, ...rest) => real.openSync(stagedFiles.get(name) ?? name, ...rest) }));
@@ -57,6 +61,15 @@ const drillOnB = async (copy) => {
     .streams.open('b', 'services.drill-here', { name: 'idle', bytes: 0 }, { upload });
   return (await Array.fromAsync(results))[0].text;
 };
+/** Those whose transactions the signature of the last restore would not cover. */
+const unsignedFeatures = (calls) => {
+  const signed = vi.mocked(signedWritesOf).mock.results.at(-1).value;
+  const transactions = calls.map(([{ writes }]) =>
+    writes.map((each) => ({ ...each, value: each.value && unpack(each.value) })),
+  );
+  const unsigned = transactions.filter((writes) => !coversRequest(signed, { writes, stored: () => undefined }));
+  return [...new Set(unsigned.map(([{ key }]) => key.split('/')[0]))].sort();
+};
 const savedState = () => {
   const key = new StoreKey(Buffer.from(readRecoveryFile(path('key')).storeKey, 'hex'));
   return SavedState.open(new BackupFolder(new LocalStorage(path('backup')), key), undefined, []);
@@ -84,6 +97,7 @@ beforeAll(async () => {
     await must(a, line);
   for (const { request } of [
     await a.client.call('ui.add-device', { key: KIM, role: 'manager' }),
+    await a.client.call('ui.reserve', { name: 'idle' }),
     await a.client.call('autoupdate.schedule-nodes', { on: ['b'], cron: '0 2 29 2 *' }),
   ])
     await eventually(async () => expect((await a.client.call('request', { request })).phase).toBe('done'));
@@ -99,8 +113,10 @@ test('a smaller mesh with other names gets the same state, and a second restore 
     'would restore service idle, with secret token',
   );
   expect(await itemsOf(node)).toEqual(blank);
+  const requests = vi.spyOn(node.node.store, 'requestApproval');
   const result = await restore(node, path('key'), '--yes');
   expect(result.code, result.err).toBe(0);
+  expect(unsignedFeatures(requests.mock.calls)).toEqual(['autoupdate', 'config']);
   const comparable = (items) =>
     JSON.stringify(
       items.map(({ kind, name, value }) => [kind, name, kind === 'secret' || value.role === 'admin' || value]).sort(),

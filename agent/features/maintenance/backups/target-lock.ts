@@ -7,7 +7,7 @@ import { SECOND } from '#core/time/time.ts';
 import { errors } from './storage/errors.ts';
 import { secretOf } from './keys.ts';
 
-const LEASE_MS = 60 * SECOND;
+export const LEASE_MS = 60 * SECOND;
 
 /** Yields once it has the lock, and ends when the caller disconnects or the lease is lost. */
 export async function* holdLock(

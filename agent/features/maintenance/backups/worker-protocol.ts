@@ -1,12 +1,14 @@
 /** What the agent and its worker process send each other: one JSON input, and then an event on each line. */
-import type { BackupInput } from './backup-job.ts';
+import type { Call } from '#agent/platform/contract/operation.ts';
+import type { BackupInput, BackupReport } from './backup-job.ts';
 import type { Attempt, PinnedPlan, RestoreEvent, RestoreRequest } from './public/restore.ts';
-import type { RunReport } from './run-report.ts';
 
 export interface BackupTask {
   readonly kind: 'backup';
   readonly input: BackupInput;
   readonly bytesPerSecond: number | undefined;
+  /** As JSON. Default: the secret of the target's schedule. */
+  readonly credentials?: string;
 }
 
 /** Without `attempt` it only plans. */
@@ -27,9 +29,10 @@ export interface WorkerInput {
 }
 
 export type WorkerEvent =
-  | RestoreEvent
+  | Exclude<RestoreEvent, { kind: 'plan' | 'sign' }>
+  | { readonly kind: 'request'; readonly request: string; readonly origin: Call }
   | { readonly kind: 'pinned'; readonly plan: PinnedPlan }
   | { readonly kind: 'applied'; readonly item: string }
-  | { readonly kind: 'backed-up'; readonly report: RunReport };
+  | { readonly kind: 'backed-up'; readonly report: BackupReport };
 
 export type Emit = (event: WorkerEvent) => void;

@@ -6,6 +6,7 @@ import { reporterOf } from '#agent/platform/contract/work-context.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { preventExitDeadlock } from '#core/node/command-line/exit-deadlock.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
+import type { BackupContext } from './backup-job.ts';
 import { keysOfMesh } from './recovery-key.ts';
 import type { Emit, WorkerInput } from './worker-protocol.ts';
 
@@ -38,7 +39,8 @@ export async function work(
       await restore(task, await features(), context, emit);
     } else {
       const { backUp } = await import('./backup-job.ts');
-      const keys = (): ReturnType<typeof keysOfMesh> => keysOfMesh(client, context);
+      const targets = task.credentials === undefined ? {} : { [task.input.target]: task.credentials };
+      const keys: BackupContext['keys'] = async () => ({ ...(await keysOfMesh(client, context)), targets });
       const report = await backUp(task.input, { ...context, bytesPerSecond: task.bytesPerSecond, keys });
       emit({ kind: 'backed-up', report });
     }

@@ -46,6 +46,13 @@ const secrets: StateKind<z.infer<typeof saved>> = {
     const readers = await api.call('secrets.readers', { name, nodes });
     return {
       notes: [`for ${nodes.join(', ')}`],
+      writes: [
+        {
+          key: `secrets/approved/${name}`,
+          value: { readers: readers.map(({ aid, key }) => ({ aid, key })) },
+          except: ['ephemeralKey', 'ciphertext', 'setAt', 'readers.*.wrappedKey'],
+        },
+      ],
       apply: () => api.call('secrets.set', { name, envelope: seal(name, text, readers) }).then(approve),
     };
   },

@@ -15,6 +15,7 @@ const mode: StateKind<z.infer<typeof saved>> = {
       .entries.map(({ value }) => ({ name: 'mode', value })),
   plan: ({ value }, { api, approve }) => ({
     grants: [`the value ${value}`],
+    writes: [{ key: `sentinel/${MODE_KEY}`, value }],
     apply: () => api.call('sentinel.mode', { mode: value }).then(approve),
   }),
 };

@@ -14,6 +14,7 @@ const retention: StateKind<number> = {
       .entries.map(({ key, value }) => ({ name: decodeURIComponent(key), value })),
   plan: ({ name: folder, value: keepMs }, { api, approve }) => ({
     grants: [`old versions deleted after ${formatLimit(keepMs)}`],
+    writes: [{ key: `objects/approved/retention/${encodeURIComponent(folder)}`, value: keepMs }],
     apply: () => api.call('objects.set-retention', { folder, keepMs }).then(approve),
   }),
 };

@@ -7,6 +7,9 @@ import { work } from '#agent/features/maintenance/backups/worker.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { currentProcess } from '../os/processes.ts';
 
+/** The latest ones. */
+export const workerTasks = [];
+
 function launch({ command, environment }) {
   if (environment.ROBONET_PROGRAM !== 'backup-worker') throw new Error(`${command[0]} is not simulated`);
   const agent = currentProcess();
@@ -18,7 +21,12 @@ function launch({ command, environment }) {
   const stopping = new AbortController();
   const { signal } = stopping;
   const emit = (event) => agent.run(() => stdout.write(`${JSON.stringify(event)}\n`));
-  const main = async () => work(await json(stdin), async () => features, emit, signal);
+  const main = async () => {
+    const input = await json(stdin);
+    workerTasks.splice(0, workerTasks.length - 10);
+    workerTasks.push(input.task);
+    return work(input, async () => features, emit, signal);
+  };
   const exited = child.run(main).then(async (code = 0) => {
     child.kill();
     await finished(stdout.end());

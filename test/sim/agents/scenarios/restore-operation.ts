@@ -1,11 +1,11 @@
 /** Restores that outlast their client or their node, and meshes that were restored from another. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { RestoreRunner } from '#agent/features/maintenance/backups/restore-runner.ts';
 import { LocalStorage } from '#agent/features/maintenance/backups/storage/local-storage.ts';
 import { objects } from '#agent/features/storage/objects/feature.ts';
 import { App } from '../app.ts';
 import { resolveName } from '../browser.ts';
+import { workerTasks } from '../fakes/workers.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
@@ -194,18 +194,12 @@ export const scenarios: Record<string, Scenario> = {
   async 'a stored restore of data alone gives no node the secrets key'(world) {
     const { owner, app } = await backedUp(world, 1);
     assert.match(await printKey(world), /secrets key/);
-    const { plan } = RestoreRunner.prototype;
-    const given = [];
-    RestoreRunner.prototype.plan = function (request, key, ...rest) {
-      given.push(key.includes('secrets key'));
-      return plan.call(this, request, key, ...rest);
-    };
-    try {
-      assert(await owner.rewind(app, 'backup restore app1 --yes'));
-    } finally {
-      RestoreRunner.prototype.plan = plan;
-    }
-    assert.deepEqual(given, [false]);
+    workerTasks.length = 0;
+    assert(await owner.rewind(app, 'backup restore app1 --yes'));
+    assert.deepEqual(
+      workerTasks.map(({ key }) => key.includes('secrets key')),
+      [false, false],
+    );
   },
 
   async 'a stored restore imports the volumes that were removed while it waited'(world) {

@@ -1,11 +1,14 @@
 /** A client's side of a restore that a node runs, for the command and the page. */
 import type { SentCall } from '#agent/api/client.ts';
+import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { Signer } from '#mesh/driver/operator/signer.ts';
+import { restoreKind } from './restore-kind.ts';
 import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore.ts';
 import { errors, isTargetFault } from '../storage/errors.ts';
 
@@ -16,6 +19,8 @@ const FINAL_ERRORS = ['RN-BACKUP-011', 'RN-MESH-134', 'RN-UI-002'];
 export interface Follower {
   readonly show: (kind: 'line' | 'note' | 'progress', text: string) => void;
   readonly sign: (request: string, origin: SentCall | undefined) => Promise<unknown>;
+  /** Without a signer, the client signs each request while it follows. */
+  readonly signer: () => Promise<Signer | undefined>;
   readonly session: () => Promise<string | undefined>;
   readonly signal: AbortSignal;
 }
@@ -50,19 +55,34 @@ export async function summaryOf(api: ApiCaller, job: { node: string; id: string 
   throw new Fault(errors['RN-BACKUP-011'], 'the node did not send the plan');
 }
 
+/** False if it was confirmed before, or an agent is too old for operations. */
+async function startSigned(api: ApiCaller, { order, operators }: RestoreSummary, follower: Follower): Promise<boolean> {
+  const signer = order && (await follower.signer());
+  if (order === undefined || signer === undefined) return false;
+  try {
+    await startOperation(api, restoreKind, { ...order, operators }, {}, signer);
+    return true;
+  } catch (error) {
+    if (isFault(error, 'RN-AGENT-008')) return false;
+    throw error;
+  }
+}
+
 /** Starts or resumes it. Of the requests that add an operator, it signs only those in the confirmed summary. */
 export async function runRestore(
   api: ApiCaller,
   job: { readonly node: string; readonly id: string },
-  { operators }: RestoreSummary,
-  { show, sign, session, signal }: Follower,
+  summary: RestoreSummary,
+  follower: Follower,
 ): Promise<RestoreReport> {
+  const { show, sign, session, signal } = follower;
   const onRequest = async (request: string, operator: string | undefined): Promise<void> => {
-    const input = operators.find(({ name }) => name === operator);
+    const input = summary.operators.find(({ name }) => name === operator);
     if ((await api.call('request', { request })).phase === 'open')
       await sign(request, input && { method: 'approvals.add-operator', input });
   };
-  await api.call('backups.start-restore', { ...job, session: await session() });
+  if (!(await startSigned(api, summary, follower)))
+    await api.call('backups.start-restore', { ...job, session: await session() });
   let failedSince: number | undefined;
   let found: Collected | undefined;
   while (found?.end === undefined) {
@@ -109,9 +129,10 @@ export async function planOnNode(
 }
 
 export async function runFromPage(context: ActionContext, node: string, id: string): Promise<RestoreReport> {
-  const { api, progress, sign, tokenFor } = context;
+  const { api, progress, sign, signer, tokenFor } = context;
   return runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
-    show: (_, text) => progress(`Keep this page open. ${text}`),
+    show: (_, text) => progress(`You can close this page. ${text}`),
+    signer,
     sign: (request, origin) => sign(request, origin ?? { method: 'backups.start-restore', input: {} }),
     session: () => tokenFor(node),
     signal: new AbortController().signal,

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { objectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { signedWrite } from './signed-writes.ts';
 
 const name = z.string().min(1).max(200);
 const time = z.number().describe('milliseconds since 1970');
@@ -24,6 +25,20 @@ export const restoreRequest = z.object({
 });
 export type RestoreRequest = z.infer<typeof restoreRequest>;
 
+const operators = z
+  .array(z.object({ name: z.string(), role: z.string(), key: z.string() }))
+  .describe('those that it adds');
+
+/** The input of the operation `backups.restore`. */
+export const restoreOrder = z.object({
+  node: z.string().describe('the identity of the node that has the plan'),
+  plan: z.string().max(40),
+  request: restoreRequest,
+  operators,
+  writes: z.array(signedWrite).describe('what the voters approve without another signature'),
+});
+export type RestoreOrder = z.infer<typeof restoreOrder>;
+
 const restoreSummary = z.object({
   at: time.nullable().describe('of the last change that it restores'),
   newer: z.object({ at: time.nullable(), where: z.string() }).nullable().describe('a later backup'),
@@ -31,7 +46,8 @@ const restoreSummary = z.object({
   failed: failures.describe('what cannot return'),
   notes: z.array(z.string()),
   needsKey: z.boolean().describe('a step needs the secrets key'),
-  operators: z.array(z.object({ name: z.string(), role: z.string(), key: z.string() })).describe('those that it adds'),
+  operators,
+  order: restoreOrder.optional().describe('until it is confirmed: the input of the operation `backups.restore`'),
 });
 export type RestoreSummary = z.infer<typeof restoreSummary>;
 
@@ -77,6 +93,7 @@ export type RestoreOperation = z.infer<typeof restoreOperation>;
 /** Fixes a plan, so that every attempt does what was confirmed. It does not hold the secrets key. */
 export interface PinnedPlan {
   readonly summary: RestoreSummary;
+  readonly writes: RestoreOrder['writes'];
   /** The number of the generation of objects, or with `volume` of volumes. */
   readonly generation: number;
   readonly stateTime: number | undefined;

@@ -94,6 +94,14 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-BACKUP-012': {
+    title: 'the backup has failed',
+    why: 'The node that ran it could not copy everything, lost its process, or could not record the result.',
+    effect: 'Earlier generations can be restored.',
+    next: 'Check the node with `robonet doctor`.',
+    retry: 'later',
+    exit: EXIT.failed,
+  },
   'RN-BACKUP-020': {
     title: 'a node cannot run restic',
     why: 'restic reads volumes and host paths on the node that has them. A scheduled backup installs it if apt works.',

@@ -1,0 +1,5 @@
+import type { OperationSteps } from '#agent/platform/feature.ts';
+import { scheduledRunSteps, singleRunSteps } from './backup-steps.ts';
+import { restoreSteps } from './restore-steps.ts';
+
+export const operations: readonly OperationSteps[] = [scheduledRunSteps, singleRunSteps, restoreSteps];

@@ -1,0 +1,70 @@
+/** A restore as an operation: what an admin's one signature allows. */
+import { definitionKey } from '#agent/features/deploy/services/public/restored-writes.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ALL_APPS, appLock, type Call, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { HOUR } from '#core/time/time.ts';
+import { describeRestore, type RestoreOrder, restoreOrder, type RestoreRequest, subjectOf } from './restore.ts';
+import { coversRequest } from './signed-writes.ts';
+
+const methods = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
+
+/** Reads, content that is named by its digest, and requests that `approves` decides. */
+const FOR_ANY_RESTORE = methods(`
+  backups.credentials backups.key backups.state objects.key secrets.readers secrets.set
+  images.missing images.pull images.put-blob images.put-files images.resolve images.tag
+  services.missing-paths services.missing-here
+`);
+const FOR_ITS_APPS = methods(`
+  services.apply services.deploy services.stop services.fill-host-path services.fill-here
+  volumes.import volumes.import-all volumes.has-lost volumes.unpack volumes.unpack-all
+`);
+const FOR_WHOLE_RESTORE = methods(`
+  backups.buckets backups.inherit backups.record-restore backups.restore-bucket backups.schedule
+  objects.attributes objects.put objects.set-retention s3.add-key kv.put config.change
+  alerts.apply autoupdate.schedule-app autoupdate.schedule-nodes catalog.add ingress.add ingress.set-https
+  plugins.install plugins.set-author plugins.stage pools.deploy sentinel.mode voice.configure
+  ui.add-device ui.disable ui.enable ui.reserve volumes.set-limit volumes.set-retention
+  schedule-add workflows.apply
+`);
+
+function appOf({ input: { service, volume, name } }: Call): string {
+  return serviceOfSet(String(service ?? volume ?? name).split('/')[0] ?? '');
+}
+
+export function restoreLock(request: RestoreRequest): string {
+  const subject = subjectOf(request);
+  return subject === undefined ? ALL_APPS : appLock(serviceOfSet(subject));
+}
+
+/** Also for an operation whose step starts a restore. */
+export function permitsRestore(
+  { request, operators, writes }: Pick<RestoreOrder, 'request' | 'operators' | 'writes'>,
+  call: Call,
+): boolean {
+  const { method, input } = call;
+  const subject = subjectOf(request);
+  if (FOR_ANY_RESTORE.has(method)) return true;
+  if (subject !== undefined) return FOR_ITS_APPS.has(method) && appOf(call) === serviceOfSet(subject);
+  if (method === 'approvals.add-operator')
+    return operators.some(
+      ({ name, role, key }) => input['name'] === name && input['role'] === role && input['key'] === key,
+    );
+  if (method === 'approvals.request') return input['name'] === 'workflows.grant';
+  if (method === 'services.fill-here') return writes.some(({ key }) => key === definitionKey(appOf(call)));
+  return FOR_ITS_APPS.has(method) || FOR_WHOLE_RESTORE.has(method);
+}
+
+export const restoreKind: OperationKind<RestoreOrder> = {
+  name: 'backups.restore',
+  input: restoreOrder,
+  needsAdmin: true,
+  reportsItself: true,
+  patienceMs: HOUR,
+  title: ({ request }) => describeRestore(request).replace(/^the restore of/, 'restoring'),
+  locks: ({ request }) => [restoreLock(request)],
+  runsOn: ({ node }) => node,
+  permits: permitsRestore,
+  approves: ({ writes }, request) => coversRequest(writes, request),
+  // The steps of a workflow are not in the signed input.
+  needsSignature: (_, { method }) => method === 'approvals.request',
+};
