@@ -18,7 +18,7 @@ export function diskCases({ disks, poolCopy, volumes, device, folder, write }): 
   const pass = async (isFinal) => {
     await disks.claim(TO, 'first');
     await disks.copy({ kind: 'volumes', from: folder, to: TO }, isFinal, signal);
-    await poolCopy.copy(TO, BYTES, isFinal, signal);
+    await poolCopy.copy(TO, { bytes: BYTES, isFinal, soleCopies: [] }, signal);
   };
   return {
     async 'a disk is formatted unless it has changed or is mounted'() {

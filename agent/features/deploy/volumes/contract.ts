@@ -20,6 +20,7 @@ import {
   volumeSet,
   type Mark,
 } from './records.ts';
+import type { Rescue, VolumeLoss } from './public/relocation.ts';
 import type { Wait } from './public/wait.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');
@@ -307,8 +308,10 @@ export interface VolumeRelocation {
   missingFolder(): string | undefined;
   /** The services whose volumes this node holds. */
   heldServices(): readonly string[];
-  /** One pass. The final one runs within `whileStopped`. */
-  copyPool(folder: string, isFinal: boolean, signal: AbortSignal): Promise<void>;
+  /** One pass, which mends damaged files, and returns the damaged snapshots. The final one runs within `whileStopped`. */
+  copyPool(folder: string, isFinal: boolean, rescue: Rescue): Promise<readonly VolumeLoss[]>;
+  /** Mends the damaged files of local volumes. Returns false if there are none. */
+  mendLocal(rescue: Rescue): Promise<boolean>;
   /** Resolves when no import, restore, update or transfer is under way. */
   untilIdle(signal: AbortSignal): Promise<void>;
   /** Stops every writer, runs `copy`, unmounts the pool, and runs `commit`, which changes the data disk. */
@@ -751,6 +754,13 @@ export const contract = {
       input: ofService,
       output: z.string(),
     },
+    'volumes.verify-here': {
+      summary: "Read this node's copy, and tell whether it is intact.",
+      access: 'work',
+      touches: 'unprotected',
+      input: ofService,
+      output: z.boolean(),
+    },
     'volumes.has-lost': {
       summary: 'Whether this node is the holder of a volume that is not on its disk.',
       access: 'read',
@@ -866,6 +876,7 @@ export const contract = {
       'a service was paused, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
+    VOLUME_INCOMPLETE: 'an app has made a btrfs subvolume in its volume, which snapshots and standbys lack',
     VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",
     VOLUME_LAGGING: "a standby's copy of a volume is out of date",
     VOLUME_UNPROTECTED: 'a volume has no standby, although it has not opted out of copies',

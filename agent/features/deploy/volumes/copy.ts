@@ -1,6 +1,7 @@
 /**
  * This node's copy of a service's replicated volumes: `live-EPOCH` is the holder's subvolume with one folder for each volume,
  * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete. `replaced-ID` keeps a snapshot while it is received again.
+ * `whole-ID` stands in for a snapshot that lacks nested subvolumes, when that is read.
  */
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -26,6 +27,7 @@ const REPLAY_BYTES = 4 * LIMITS.loggedStreamsMax * LIMITS.loggedBytesMax;
 
 const liveName = (epoch: number): string => `live-${String(epoch)}`;
 const stagedName = (id: number): string => `import-${String(id)}`;
+const wholeName = (id: string): string => `whole-${id}`;
 
 interface SnapshotRequest {
   readonly epoch: number;
@@ -52,6 +54,10 @@ export class Copy {
   snapshots: readonly string[] = [];
   /** The epochs in which this node was the holder, and whose subvolume it still has. */
   lives: readonly number[] = [];
+  /** The subvolumes that an app had made in the holder's at the last look, which its snapshots lack. */
+  nested: readonly string[] = [];
+  /** The snapshots that have a whole copy. */
+  #whole: readonly string[] = [];
   /** The subvolumes of imports that have not become the holder's. */
   #staged: readonly string[] = [];
   /** The mount of the pool from which the lists were read. */
@@ -77,6 +83,11 @@ export class Copy {
 
   snapshotPath(id: string): string {
     return join(this.#path, 'snapshots', id);
+  }
+
+  /** Where a backup or an export reads the snapshot. */
+  readPath(id: string): string {
+    return this.#whole.includes(id) ? join(this.#path, wholeName(id)) : this.snapshotPath(id);
   }
 
   /** The later snapshots, oldest first, of which a standby has only the streams. */
@@ -107,6 +118,7 @@ export class Copy {
     this.snapshots = names.filter((name) => SNAPSHOT_ID.test(name));
     this.lives = names.flatMap((name) => (/^live-\d+$/.test(name) ? [Number(name.slice('live-'.length))] : []));
     this.#staged = names.filter((name) => /^import-\d+$/.test(name));
+    this.#whole = names.flatMap((name) => /^whole-(.+)$/.exec(name)?.[1] ?? []);
     const log = new StreamLog(this.#disk, this.#logPath());
     await log.readAfter(undefined);
     this.#log = log;
@@ -145,6 +157,39 @@ export class Copy {
     this.#staged = [];
   }
 
+  /** May overlap other calls. */
+  async findNested(epoch: number): Promise<readonly string[]> {
+    this.nested = await this.#disk.nested(this.#path, liveName(epoch));
+    return this.nested;
+  }
+
+  /** Turns nested subvolumes into folders, so that the next snapshot has them. Nothing may write to the subvolume. */
+  async flatten(epoch: number): Promise<void> {
+    const nested = await this.findNested(epoch);
+    if (nested.length > 0) await this.#change(this.#disk.flatten(this.#path, liveName(epoch), nested, liveName(epoch)));
+    this.nested = [];
+  }
+
+  /**
+   * Makes a whole copy for the snapshot that was just taken. It is never sent: its new inodes could have the numbers and
+   * generations of others in later snapshots, which `btrfs send` would take for the same files.
+   */
+  async makeWhole(epoch: number, id: string, nested: readonly string[]): Promise<void> {
+    await this.#change(this.#disk.flatten(this.#path, liveName(epoch), nested, wholeName(id)));
+    this.#whole = [...this.#whole, id];
+  }
+
+  get hasUnusedWhole(): boolean {
+    return this.#whole.some((id) => !this.snapshots.includes(id));
+  }
+
+  /** Deletes the whole copies whose snapshots are gone. */
+  async dropUnusedWhole(): Promise<void> {
+    const unused = this.#whole.filter((id) => !this.snapshots.includes(id));
+    await this.#change(this.#disk.drop(this.#path, unused.map(wholeName)));
+    this.#whole = this.#whole.filter((id) => !unused.includes(id));
+  }
+
   /** Since the snapshot `latest`. Undefined if only `snapshot` can tell. */
   async wasWritten(epoch: number, latest = this.#lastOf(epoch)): Promise<boolean | undefined> {
     if (latest === undefined || latest !== this.#lastOf(epoch)) return undefined;
@@ -171,6 +216,7 @@ export class Copy {
     wall: number,
     label: Label,
   ): Promise<string | undefined> {
+    await this.flatten(epoch);
     const last = this.#lastOf(epoch);
     const id = nextSnapshotId(this.snapshots, epoch, last === undefined ? wall : parseSnapshot(last).at, label);
     const unlessSameAs = last !== undefined && passedOn.includes(last) ? last : undefined;

@@ -58,7 +58,7 @@ export class Holder {
         await openLive(this.#set);
         const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
         // Unlike a round, this syncs, and does not wait for the budget of a card.
-        if (isIdle && !this.#isSyncedSinceStop) await this.replicator.snapshot();
+        if (isIdle && !this.#isSyncedSinceStop) await this.snapshotOfStopped();
         this.#isSyncedSinceStop = isIdle;
         const current = await this.replicator.round();
         this.#set.finalSnapshot = isIdle ? current : undefined;
@@ -159,10 +159,12 @@ export class Holder {
       this.#target = to;
       if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
       // The second pass sends what was written during a long first one.
-      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1)
+      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1) {
         await disk.run(() => this.#snapshot()).then(() => this.replicator.flushPatiently(to));
+        if (pass === 0) await this.#verifyCopyOn(to);
+      }
       await this.#whileStopped(async () => {
-        const base = await this.#snapshot();
+        const base = await this.snapshotOfStopped();
         await this.replicator.flush(to);
         await this.#set.write((record) => handedOver(record, to, base));
       }, this.#set.fence.isStopping);
@@ -182,7 +184,7 @@ export class Holder {
     return this.#exclusive('restoring a snapshot', async () => {
       await fetchSnapshot(this.#set, snapshot);
       return this.#whileStopped(async () => {
-        const undo = isLiveLost(this.#set) ? null : await this.#snapshot('undo');
+        const undo = isLiveLost(this.#set) ? null : await this.snapshotOfStopped('undo');
         await this.#set.write((record) => handedOver(withoutTrial(record), self, snapshot));
         await this.#set.retireLives(undo === null ? [] : [undo]);
         return undo;
@@ -193,8 +195,8 @@ export class Holder {
   /** See `Volumes.beginUpdate`. */
   async beginUpdate({ from, to, isTrial, restore }: Update): Promise<void> {
     const set = this.#set;
-    const begin = async (): Promise<void> => {
-      const mark = { snapshot: await this.#snapshot(), from, to };
+    const begin = async (snapshot: string): Promise<void> => {
+      const mark = { snapshot, from, to };
       // A standby accepts it only in this epoch. One that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
@@ -205,10 +207,20 @@ export class Holder {
       if (restore === undefined) this.replicator.sendAll();
       else await set.retireLives([mark.snapshot]);
     };
-    if (restore === undefined) return set.disk.run(begin);
+    const beginStopped = (): Promise<void> => this.#whileStopped(async () => begin(await this.snapshotOfStopped()));
+    if (restore === undefined) {
+      const hasBegun = await set.disk.run(async () => {
+        if ((await this.#findNested()).length > 0) return false;
+        await begin(await this.#snapshot());
+        return true;
+      });
+      // The containers that the update leaves alone still run, and may write.
+      if (!hasBegun) await this.#exclusive('turning subvolumes into folders', beginStopped);
+      return;
+    }
     return this.#exclusive('restoring a snapshot', async () => {
       await fetchSnapshot(set, restore);
-      await this.#whileStopped(begin);
+      await beginStopped();
     }).finally(this.replicator.hold(restore));
   }
 
@@ -262,13 +274,24 @@ export class Holder {
     }
   }
 
-  /** A snapshot of the present contents, which is not thinned for a while. */
+  /** A snapshot of the present contents, which is not thinned for a while. It is read with its nested subvolumes. */
   checkpoint(): Promise<string> {
     return this.#set.disk.run(async () => {
-      const snapshot = await this.#snapshot();
+      const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
+      const nested = isOnTrial ? [] : await this.#findNested();
+      // No comparison shows a change within a nested subvolume.
+      const snapshot = await this.#snapshot(nested.length > 0);
+      if (nested.length > 0) await this.#set.copy.makeWhole(this.epoch, snapshot, nested);
       this.replicator.hold(snapshot)();
       return snapshot;
     });
+  }
+
+  /** Unlike others, it has the contents of nested subvolumes. Call on the disk queue, while the service cannot run. */
+  async snapshotOfStopped(label?: 'undo'): Promise<string> {
+    await this.#openLive();
+    await this.#set.copy.flatten(this.epoch);
+    return this.replicator.snapshot(label);
   }
 
   holdFolder(name: string, snapshot: string | undefined): HeldFolder {
@@ -278,13 +301,13 @@ export class Holder {
       return { path: pathOf(this.#set, name, kind), release: this.#set.parts.pool.beginRead() };
     if (kind !== 'replicated' || snapshot === undefined || !copy.snapshots.includes(snapshot))
       throw refused(`the holder of ${service} has no such volume or snapshot`, 'Try again.');
-    return { path: `${copy.snapshotPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };
+    return { path: `${copy.readPath(snapshot)}/${name}`, release: this.replicator.hold(snapshot) };
   }
 
   async *packSnapshot(name: string, snapshot: string, path?: string): AsyncGenerator<Uint8Array> {
     const release = this.replicator.hold(snapshot);
     try {
-      yield* packFolder(this.#set.parts.pool.disk, `${this.#set.copy.snapshotPath(snapshot)}/${name}`, path);
+      yield* packFolder(this.#set.parts.pool.disk, `${this.#set.copy.readPath(snapshot)}/${name}`, path);
     } finally {
       release();
     }
@@ -320,7 +343,7 @@ export class Holder {
     if (value.epoch !== this.epoch || value.trial !== undefined) return;
     await this.#exclusive('undoing a takeover', () =>
       this.#whileStopped(async () => {
-        const base = await this.#snapshot();
+        const base = await this.snapshotOfStopped();
         await set.write((record) => pastUndoneTakeover(record, base));
       }),
     );
@@ -378,12 +401,30 @@ export class Holder {
     );
   }
 
-  async #snapshot(label?: 'undo'): Promise<string> {
+  /** A damaged standby then offers no parent, and so gets a whole snapshot. An earlier release lacks the method. */
+  async #verifyCopyOn(node: string): Promise<void> {
+    const { parts, service, fence } = this.#set;
+    if (fence.isStopping) return;
+    await parts.platform.rpc
+      .call(node, 'volumes.verify-here', { service }, { timeoutMs: LIMITS.verifyBeforeMoveMs })
+      .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+  }
+
+  async #findNested(): Promise<readonly string[]> {
+    await this.#openLive();
+    return this.#set.copy.findNested(this.epoch);
+  }
+
+  async #snapshot(isChanged = false): Promise<string> {
+    await this.#openLive();
+    return this.replicator.snapshot(undefined, isChanged);
+  }
+
+  async #openLive(): Promise<void> {
     const { epoch, waitMs } = this.#set.record;
     if (epoch !== this.epoch || waitMs > 0)
       throw refused(`the volumes of ${this.#set.service} are changing their holder`, 'Try again.');
     await openLive(this.#set);
-    return this.replicator.snapshot(label);
   }
 
   async #exclusive<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {

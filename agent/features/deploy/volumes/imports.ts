@@ -4,7 +4,7 @@
  */
 import { dirname, join } from 'node:path';
 import { isFault } from '#core/errors/fault.ts';
-import { asidePathOf, finishImport, kindFor, openLive, pathOf, stagedFolderOf } from './contents.ts';
+import { asidePathOf, finishImport, kindFor, pathOf, stagedFolderOf } from './contents.ts';
 import { unpackInto } from './folders.ts';
 import type { Holder } from './holder.ts';
 import { handedOver, takenOver } from './lease.ts';
@@ -104,8 +104,7 @@ class Import {
 
   async #snapshotUnlessLost(holder: Holder): Promise<string | null> {
     try {
-      await openLive(this.#set);
-      return await holder.replicator.snapshot();
+      return await holder.snapshotOfStopped();
     } catch (error) {
       if (isFault(error, 'RN-VOLUME-003')) return null;
       throw error;

@@ -1,5 +1,5 @@
 /** Limits and timing of volumes. */
-import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1_024 * 1_024;
 
@@ -74,6 +74,13 @@ export const VOLUME_LIMITS = {
   retryMsMax: 60 * MINUTE,
   /** Running time after which a node reads its copies to find damage. */
   verifyMs: 30 * DAY,
+  /** A standby, whose files no app reads, does so as often as a 200th of its time allows, within these bounds. */
+  verifyStandbyMsMin: 6 * HOUR,
+  verifyStandbyMsMax: 7 * DAY,
+  /** A planned move waits this long for its target to read its copy. The reading then goes on beside the app. */
+  verifyBeforeMoveMs: 30 * SECOND,
+  /** Time between searches for nested subvolumes, once one is known. A search then walks all files. */
+  nestedRecheckMs: 10 * MINUTE,
   /** Damaged files that are remembered for one service. */
   damagedFilesMax: 100,
   /** Time between checks of the free space and of btrfs's error count. */

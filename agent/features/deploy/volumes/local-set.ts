@@ -135,21 +135,22 @@ export class LocalSet {
     return newest && copy.snapshotPath(newest.id);
   }
 
-  /** Reads those files, or all if none is given. Do not call on `disk`. */
-  findDamage(files: readonly string[]): Promise<void> {
+  /** Reads those files, or all if none is given, and returns the damaged ones. Do not call on `disk`. */
+  findDamage(files: readonly string[]): Promise<readonly string[]> {
     return this.#checks.run(async () => {
       const isPrepared = await this.disk.run(async () => {
         const path = this.currentPath;
         if (path !== undefined) await this.copy.prepareCheck(path);
         return path !== undefined;
       });
-      if (!isPrepared) return;
+      if (!isPrepared) return [];
       const { platform } = this.parts;
       const found = await this.copy.unreadable(files);
       const text = `${describeDamage(found)} in the copy of ${this.service}'s volumes on ${platform.members.self().name}`;
       if (found.length > 0 && this.damage.length === 0)
         platform.node.record({ code: 'VOLUME_DAMAGED', severity: 'warning', text });
       this.damage = found.slice(0, LIMITS.damagedFilesMax);
+      return found;
     });
   }
 
@@ -229,8 +230,9 @@ export class LocalSet {
     if (id !== this.#lastSnapshot?.id) this.#lastSnapshot = { id, by: this.parts.platform.clock.now().wall };
   }
 
-  /** A snapshot with the contents of a past epoch's subvolume. Undefined if one of the volumes is missing. Call on `disk`. */
-  snapshotOfPast(epoch: number, volumes: readonly string[]): Promise<string | undefined> {
+  /** A snapshot with the contents of a past epoch's subvolume. Undefined if one of the volumes is missing. Call on `disk`, after `revoke`. */
+  async snapshotOfPast(epoch: number, volumes: readonly string[]): Promise<string | undefined> {
+    await this.copy.flatten(epoch);
     const { wall } = this.parts.platform.clock.now();
     return this.copy.snapshot({ epoch, wall, volumes, needed: this.copy.snapshots, label: undefined });
   }

@@ -1,10 +1,15 @@
 /** The volumes' part in a move to another data disk. */
+import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { VolumeRelocation } from './contract.ts';
-import { POOL_COPY } from './disk/pool-copy.ts';
+import { POOL_COPY, type PoolDamage } from './disk/pool-copy.ts';
+import { folderNameOf, type LocalSet } from './local-set.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import type { Parts } from './parts.ts';
+import { mendFiles } from './mending.ts';
+import { nameOf, type Parts, reportOf } from './parts.ts';
+import type { Rescue, VolumeLoss } from './public/relocation.ts';
 import { isEmpty } from './records.ts';
+import { newestOf } from './snapshots.ts';
 
 const LOCK_WAIT_MS = 60 * SECOND;
 
@@ -20,12 +25,25 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
     folder: () => (isUsed() ? pool.folder() : undefined),
     missingFolder: () => (isUsed() ? pool.missingFolder() : undefined),
     heldServices: () => local.all().flatMap(({ holder, set }) => (holder && !isEmpty(set.record) ? [set.service] : [])),
-    copyPool: async (folder, isFinal, signal) => {
-      if (!pool.exists) return;
+    copyPool: async (folder, isFinal, rescue) => {
+      if (!pool.exists) return [];
       await pool.open();
-      // Loading undoes an interrupted transfer.
-      if (isFinal) for (const { set } of local.all()) await set.copy.loadLists();
-      await machine.use(POOL_COPY).copy(folder, await pool.sizeIn(folder), isFinal, signal);
+      if (isFinal) await settleCopies(local);
+      for (;;) {
+        const sets = local.all().map(({ set }) => set);
+        const soleCopies = sets.filter(isSoleCopy).map(copyNameOf);
+        const pass = { bytes: await pool.sizeIn(folder), isFinal, soleCopies };
+        const damage = await machine.use(POOL_COPY).copy(folder, pass, rescue.signal);
+        const unreadable = damage.filter(({ kind }) => kind === 'unreadable');
+        if (unreadable.length === 0) return lossesOf(sets, damage);
+        for (const each of unreadable) await mendLive(local, each, rescue);
+      }
+    },
+    mendLocal: async (rescue) => {
+      let hasMended = false;
+      for (const { set, holder } of local.all())
+        if (holder !== undefined && (await mendFiles(set, holder, 'local', rescue))) hasMended = true;
+      return hasMended;
     },
     untilIdle: async (signal) => {
       await Promise.all(local.all().map(({ set }) => set.disk.run(() => Promise.resolve())));
@@ -55,6 +73,46 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
       await machine.use(POOL_COPY).end();
     },
   };
+}
+
+const copyNameOf = ({ service, id }: LocalSet): string => folderNameOf(service, id);
+const isSoleCopy = ({ record, self }: LocalSet): boolean => record.holder === self && record.standbys.length === 0;
+
+/** Before the final pass. A holder's newest snapshot is then as intact as its subvolume, so no standby seems ahead. */
+async function settleCopies(local: LocalVolumes): Promise<void> {
+  for (const { set, holder } of local.all()) {
+    // Loading undoes an interrupted transfer.
+    await set.copy.loadLists();
+    if (set.currentPath === undefined) continue;
+    // A holder that has lost a volume moves what it has.
+    await holder?.snapshotOfStopped().catch((error: unknown) => {
+      if (!isFault(error, 'RN-VOLUME-003')) throw error;
+    });
+  }
+}
+
+async function mendLive(local: LocalVolumes, { copy, name }: PoolDamage, rescue: Rescue): Promise<void> {
+  const { set, holder } = local.all().find((each) => copyNameOf(each.set) === copy) ?? {};
+  const hasMended = set !== undefined && holder !== undefined && (await mendFiles(set, holder, 'replicated', rescue));
+  if (!hasMended) throw new Error(`${copy}/${name} cannot be read, and no damaged file is the cause`);
+}
+
+/** A standby gets its copy again, so it loses only older snapshots. Throws if it may have the only usable copy. */
+async function lossesOf(sets: readonly LocalSet[], damage: readonly PoolDamage[]): Promise<VolumeLoss[]> {
+  const losses: VolumeLoss[] = [];
+  for (const { kind, copy, name } of damage) {
+    const set = sets.find((each) => copyNameOf(each) === copy);
+    const isNewestOfStandby = set?.record.standbys.includes(set.self) && name === newestOf(set.copy.snapshots)?.id;
+    if (set !== undefined && isNewestOfStandby === true) await requireIntactHolder(set);
+    else if (kind !== 'unreadable') losses.push({ service: copy.slice(0, copy.lastIndexOf('.')), kind, name });
+  }
+  return losses;
+}
+
+async function requireIntactHolder({ parts, service, record }: LocalSet): Promise<void> {
+  const report = await reportOf(parts, record.holder, service);
+  if (report !== undefined && report.damage === undefined && report.failure === null) return;
+  throw new Error(`its copy of ${service} is damaged, and ${nameOf(parts, record.holder)} cannot send a new one now`);
 }
 
 /** Takes all holds at once. Throws without running `work` if one fails, or `overdue` resolves first. */

@@ -101,8 +101,8 @@ export class Replicator {
   }
 
   /** Call on the disk queue. */
-  async snapshot(label?: Label): Promise<string> {
-    this.#requested = await this.#take(label, false);
+  async snapshot(label?: Label, isChanged = false): Promise<string> {
+    this.#requested = await this.#take(label, isChanged);
     return this.#requested;
   }
 

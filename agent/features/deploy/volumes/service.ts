@@ -15,6 +15,7 @@ import { type LocalSet, retentionOf } from './local-set.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import { nameOf, type Parts } from './parts.ts';
 import { sealLastChanges } from './last-changes.ts';
+import { Nesting, nestingProblems } from './nesting.ts';
 import { NodeLeases, renewAll } from './node-leases.ts';
 import { Pool } from './pool.ts';
 import { holdingsOn, Problems } from './problems.ts';
@@ -85,6 +86,10 @@ export function start(platform: Platform): Service<'volumes'> {
   const integrity = new Integrity(parts);
   platform.loop('reading volumes to find damage', { every: LIMITS.spaceCheckMs, ...LONG_ROUNDS }, () =>
     integrity.round(local.all().map(({ set }) => set)),
+  );
+  const nesting = new Nesting();
+  platform.loop('looking for nested subvolumes', { every: LIMITS.spaceCheckMs, ...LONG_ROUNDS }, () =>
+    nesting.round(local.all().map(({ set }) => set)),
   );
   round();
   const localSets = (): readonly LocalSet[] => local.all().map(({ set }) => set);
@@ -196,6 +201,7 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),
+      'volumes.verify-here': ({ service }) => integrity.isIntact(local.get(service).set),
       'volumes.has-lost': ({ service }) => {
         const sides = local.find(service);
         return sides?.holder !== undefined && hasLostVolume(sides.set);
@@ -287,6 +293,7 @@ export function start(platform: Platform): Service<'volumes'> {
         local.all().map(({ set }) => set),
         sizes,
       ),
+      ...nestingProblems(local.all().map(({ set }) => set)),
       ...recovery.problems(),
     ],
     obligations: () => problems.obligations(),

@@ -39,7 +39,14 @@ export async function* runJob(platform: Platform, job: Job, context: ApiContext)
 export async function* runJobHere(
   platform: Platform,
   policy: ExportPolicy,
-  { source, parent, excludes, marker, isScheduled }: BackupJob & { readonly isScheduled: boolean },
+  {
+    source,
+    parent,
+    excludes,
+    marker,
+    isFullReadDue = false,
+    isScheduled,
+  }: BackupJob & { readonly isScheduled: boolean },
   { from, principal, upload, signal }: StreamContext<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const isApproved = isScheduled && policy.runsSchedule(from);
@@ -51,7 +58,7 @@ export async function* runJobHere(
   try {
     const restic = await installed(platform, isApproved);
     const node = platform.members.self().aid;
-    const files = { path, node, parent: parent?.id, hasSameInodes: parent?.node === node, excludes, marker };
+    const files = { path, node, parent: parent?.id, isFullReadDue, excludes, marker };
     yield* explained(platform, restic.backUp(files, { cacheFolder: cacheOf(platform), responses: upload, signal }));
   } finally {
     const isFollowed = 'service' in source && source.isFollowed === true;

@@ -23,13 +23,14 @@ import { RepositoryWriter } from './restic/writer.ts';
 import { RUN_RESTIC } from './shell/scripts.ts';
 import { errors } from './storage/errors.ts';
 import { LocalStorage } from './storage/local-storage.ts';
+import { VolumeReader } from './volume-reader.ts';
 import { VolumeBackup } from './volume-backup.ts';
 
 const secret = randomBytes(32);
 const { signal } = new AbortController();
 const PACKS = 'backup/restic/volumes/data/*/*';
 const PLAIN = `RESTIC_PASSWORD=${grouped(secret.toString('hex'))} restic --no-cache --no-lock -r backup/restic/volumes`;
-let top, restic, snapshot, time;
+let top, restic, snapshot, time, jobs;
 
 const sh = (script, input?) =>
   execFileSync('bash', ['-ec', script], { cwd: top, input, stdio: 'pipe' }).toString('latin1').trim();
@@ -54,7 +55,8 @@ const client = {
     if (method === 'volumes.export') return yield Buffer.from('archive');
     if (restic === undefined) throw new Fault(errors['RN-BACKUP-020'], 'a lacks restic');
     const connection = { cacheFolder: join(top, 'cache'), responses: body, signal };
-    const source = { ...job, path: join(top, 'data'), node: 'a', parent: job.parent?.id, hasSameInodes: true };
+    jobs.push(job);
+    const source = { ...job, path: join(top, 'data'), node: 'a', parent: job.parent?.id };
     yield* 'source' in job ? restic.backUp(source, connection) : restic.prune(job.repackBytesMax, connection);
   },
 };
@@ -86,6 +88,7 @@ beforeEach(async () => {
   restic = fake;
   snapshot = 0;
   time = 0;
+  jobs = [];
 });
 afterEach(() => {
   vi.restoreAllMocks();
@@ -151,6 +154,105 @@ test.each([
   expect(await run()).toMatchObject({ lostChunks: 1 });
 });
 
+describe('a restore of a damaged snapshot', () => {
+  /** Damages the blob of a file or folder in that generation. */
+  async function damage(number, path, index = 0) {
+    const folder = open().volumes();
+    const { repository } = folder;
+    let node = await repository.root((await folder.readGeneration(number)).generation.entries[0].metadata.tree);
+    for (const name of path.split('/'))
+      node = (await repository.nodes(node.subtree)).find((each) => each.name === name);
+    const { pack, offset } = await repository.placeOf(node.subtree ?? node.content[index]);
+    sh(`printf rot | dd of=$(ls ${PACKS} | grep ${pack}) bs=1 seek=${offset + 16} conv=notrunc status=none`);
+    return pack;
+  }
+  async function restore(number, isInUse = false) {
+    const folder = open().volumes();
+    const { entries } = (await folder.readGeneration(number)).generation;
+    const reader = new VolumeReader(folder, number);
+    const present = async function* (path) {
+      yield execFileSync('tar', ['-c', '--format=pax', `./${path}`], { cwd: join(top, 'data'), maxBuffer: 2 ** 25 });
+    };
+    if (isInUse) await reader.verify('app/data', entries, present);
+    sh('rm -rf out; mkdir out; tar -xp -C out', await buffer(reader.content('app/data', entries)));
+    return reader.losses('app/data').map(({ name, error }) => `${name}: ${error}`);
+  }
+
+  test('saves the rest of a file, or takes the blob from the volume if that still has it', async () => {
+    restic = real;
+    change('head -c 9M /dev/urandom >film');
+    await run();
+    await damage(1, 'film', 1);
+    expect(await restore(1)).toEqual([expect.stringMatching(/^file app\/data\/film: .*zeros/)]);
+    expect(sh('cmp -n 500K {data,out}/film; diff -r -x film data out; stat -c %s out/film')).toBe(`${9 * 2 ** 20}`);
+    expect(await restore(1, true)).toEqual([]);
+    sh('diff -r data out');
+    change('head -c 9M /dev/urandom >film');
+    expect(await restore(1, true)).toHaveLength(1);
+  });
+
+  test('takes a damaged file or folder from the last generation that has it intact', async () => {
+    for (const note of ['two', 'three', 'four']) {
+      change(`printf ${note} >note; touch album/${note}; echo other >other`);
+      await run();
+    }
+    await damage(2, 'note');
+    sh(`rm $(ls ${PACKS} | grep ${await damage(3, 'note')})`);
+    await damage(3, 'album');
+    expect(await restore(3)).toEqual([
+      expect.stringMatching(/^folder app\/data\/album: .*its version of/),
+      expect.stringMatching(/^file app\/data\/note: .*its version of/),
+    ]);
+    expect(sh('cd out; cat note other; ls album')).toBe('twoother\nphoto\nthree\ntwo');
+  });
+
+  test('replaces no volume in use by a copy that has lost most files, and none by one without data', async () => {
+    change('echo other >other');
+    await run();
+    await damage(1, 'note');
+    await damage(1, 'album/photo');
+    change('echo changed | tee note album/photo');
+    await expect(restore(1, true)).rejects.toThrow('damaged');
+    expect(await restore(1)).toHaveLength(2);
+    await damage(1, 'other');
+    await expect(restore(1)).rejects.toThrow('damaged');
+  });
+});
+
+test('a copy by release 0.4 is read in full once, although its volume is unchanged', async () => {
+  await run();
+  const folder = open().volumes();
+  const { generation } = await folder.readGeneration(1);
+  delete generation.entries[0].metadata['read-at'];
+  await folder.writeGeneration(generation);
+  sh('printf two >data/note');
+  await run();
+  await run();
+  expect([await fetched('note'), jobs.map(({ parent }) => parent)]).toEqual(['two', [undefined, undefined]]);
+});
+
+test('a host path without change times is read in full every 30 days', async () => {
+  const files = { name: 'films', etag: '', path: '/films', source: { node: 'a' }, excludes: [] };
+  for (const day of [0, 29, 30, 31]) {
+    const series = await ChunkSeries.open(client, { signal }, open().mesh(), {
+      policy: { keep: 9 },
+      time: day * 86_400_000,
+    });
+    await series.finish(await series.copyFiles(files), false);
+  }
+  expect(jobs.map(({ isFullReadDue }) => isFullReadDue)).toEqual([true, false, true, false]);
+  const optionsOn = (type, isDue) =>
+    sh(
+      `sh -euc "$(cat)" sh password cache back_up $PWD/data ${isDue}; cat options`,
+      `stat() { echo ${type}; }; restic() { echo "$@" >${top}/options; }; mkdir -p cache\n${RUN_RESTIC}`,
+    ).match(/--force|--ignore-inode/g);
+  expect([optionsOn('exfat', true), optionsOn('exfat', false), optionsOn('btrfs', true)]).toEqual([
+    ['--force', '--ignore-inode'],
+    ['--ignore-inode'],
+    null,
+  ]);
+});
+
 test('a file that cannot be read fails the run', async () => {
   restic = real;
   change('mkdir -p deep/$(seq -f %0200g -s/ 25)');
@@ -162,7 +264,7 @@ test('a file that vanishes does not fail the run, unless the whole folder has', 
   const backUp = (meanwhile) => {
     const stub = `restic() { [ $1 = features ] || ${meanwhile}; echo 'error: lstat data/x: no such file or directory' >&2; return 3; }`;
     return sh(
-      `sh -euc "$(cat)" sh password cache back_up $PWD/data 2>&1 || true`,
+      `sh -euc "$(cat)" sh password cache back_up $PWD/data false 2>&1 || true`,
       `${stub}\nmkdir -p cache\n${RUN_RESTIC}`,
     );
   };
@@ -197,7 +299,7 @@ test.each([
   const series = await ChunkSeries.open(client, { signal }, open().mesh(), { policy: { keep: 1 }, time, allowsShrink });
   series.earlier.set('films', [{ size, metadata: {} }]);
   change('truncate -s 0 note album/photo');
-  const files = { name: 'films', path: '/films', source: { node: 'a' }, excludes: [] };
+  const files = { name: 'films', etag: '', path: '/films', source: { node: 'a' }, excludes: [] };
   expect(await series.copyFiles(files)).toMatchObject([{ size: kept }]);
 });
 

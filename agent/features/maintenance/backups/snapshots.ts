@@ -4,6 +4,7 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
+import { DAY } from '#core/time/time.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import type { Failure } from './contract.ts';
 import { patternsWithin } from './exclusions.ts';
@@ -15,6 +16,9 @@ import type { Tunnel } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
 import { errors } from './storage/errors.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+
+/** On FAT or a network share, a file that keeps its size and time shows its change only when it is read. */
+const FULL_READ_MS = 30 * DAY;
 
 export interface SnapshotOptions {
   readonly time: number;
@@ -132,7 +136,8 @@ export class Snapshots {
     const tree = earlier && snapshotOf(earlier)?.tree;
     if (earlier === undefined || tree === undefined) return this.#runRestic(files, earlier, undefined);
     const isWhole = async (): Promise<boolean> => (await repository.measure(tree)) !== undefined;
-    if (this.#options.verifiesAll) {
+    // Up to release 0.4, a run after a move missed the files that had kept their size and time.
+    if (this.#options.verifiesAll || earlier.metadata['read-at'] === undefined) {
       if (await isWhole()) return this.#runRestic(files, earlier, undefined);
     } else {
       const isSameSnapshot = 'snapshot' in source && etag === earlier.etag;
@@ -159,8 +164,12 @@ export class Snapshots {
     const excludes = patternsWithin(path, files.excludes);
     const parentSnapshot = parent && snapshotOf(parent);
     const parentFile = parentSnapshot && writer.fileOf(parentSnapshot);
+    const readAt = Number(parent?.metadata['read-at']);
+    const isFullReadDue =
+      parent === undefined || ('node' in source && Math.abs(this.#options.time - readAt) >= FULL_READ_MS);
     const tunnel = this.#tunnelFor({
       source,
+      isFullReadDue,
       excludes,
       parent: parentFile && { id: idOf(parentFile), node: parent?.metadata['node'] ?? '' },
       marker: 'node' in source ? marker.trim() : undefined,
@@ -177,7 +186,13 @@ export class Snapshots {
     const time = before?.tree === saved.tree ? before.time : new Date(this.#options.time).toISOString();
     const snapshot = { tree: saved.tree, time, path };
     const id = idOf(writer.fileOf(snapshot));
-    const metadata = { ...snapshot, id, node: saved.hostname, excludes: excludes.join('\n') };
+    const metadata = {
+      ...snapshot,
+      id,
+      node: saved.hostname,
+      excludes: excludes.join('\n'),
+      'read-at': String(isFullReadDue ? this.#options.time : readAt),
+    };
     return { name, size, etag, metadata, version: id.slice(0, 32) };
   }
 

@@ -15,6 +15,7 @@ import { chooseGeneration, type Chosen } from './open-backup.ts';
 import { LOCAL, referenceOf, volumesOfMesh } from './volume-backup.ts';
 import type { RestoreStep } from '#agent/platform/contract/backup.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
+import { VolumeReader } from './volume-reader.ts';
 import { isTargetFault } from './storage/errors.ts';
 import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
@@ -46,6 +47,7 @@ export class VolumeRestore {
   readonly #attempted = new Set<string>();
   /** By their name in the mesh, the archives that services will import. */
   readonly #planned = new Map<string, readonly Entry[]>();
+  #reader: VolumeReader;
   #plannedOn: string | undefined;
   #archives = new Map<string, Entry[]>();
   #existing = new Set<string>();
@@ -64,6 +66,7 @@ export class VolumeRestore {
     options: VolumeOptions = {},
   ) {
     this.#folder = backup.volumes();
+    this.#reader = new VolumeReader(this.#folder, 0);
     this.#client = client;
     this.#options = options;
     this.#context = context;
@@ -229,6 +232,7 @@ export class VolumeRestore {
     const { volumes } = await volumesOfMesh(this.#client, this.#context);
     this.#existing = new Set(volumes.map(referenceOf));
     this.#orphaned = new Set(volumes.filter(({ isOrphaned }) => isOrphaned === true).map(referenceOf));
+    this.#reader = new VolumeReader(this.#folder, generation.number);
     this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
   }
 
@@ -281,7 +285,7 @@ export class VolumeRestore {
     if (checked === undefined) return this.#importSingly(service, archives, on);
     await this.#verify(archives, this.#hasVolumes(service) && !checked.isLost);
     if (this.#options.isDryRun === true) return;
-    const parts = joinParts(archives.map(([, entries]) => contentOf(this.#folder, entries)));
+    const parts = joinParts(archives.map(([volume, entries]) => this.#reader.content(volume, entries)));
     const { node, undo } = await this.#client.call(
       'volumes.import-all',
       { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers },
@@ -304,7 +308,7 @@ export class VolumeRestore {
     await this.#verify(archives, this.#hasVolumes(service));
     if (this.#options.isDryRun === true) return;
     for (const [volume, entries] of archives) {
-      const body = withProgress(contentOf(this.#folder, entries), context, { bytes: 0 });
+      const body = withProgress(this.#reader.content(volume, entries), context, { bytes: 0 });
       const input = { volume, on, isLocal: isLocal(entries) };
       const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
       this.#report(volume, node, undo);
@@ -314,12 +318,17 @@ export class VolumeRestore {
   /** An import stops the service, so damage must show before it. A dry run ends here. */
   async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
     const isDryRun = this.#options.isDryRun === true;
-    if (isDryRun || mayBeRunning)
-      for (const [volume, entries] of archives)
-        await verifyContent(this.#folder, entries).catch((error: unknown) => {
-          if (isFault(error, 'RN-OBJECT-008')) this.damaged.push(volume);
-          throw error;
-        });
+    if (!isDryRun && !mayBeRunning) return;
+    for (const [volume, entries] of archives) {
+      const { signal } = this.#context;
+      const present = (path: string): AsyncIterable<Uint8Array> =>
+        this.#client.stream('volumes.export', { volume, path }, { signal });
+      await this.#reader.verify(volume, entries, mayBeRunning ? present : undefined).catch((error: unknown) => {
+        if (isFault(error, 'RN-OBJECT-008')) this.damaged.push(volume);
+        throw error;
+      });
+      if (isDryRun) this.#failed.push(...this.#reader.losses(volume));
+    }
     if (isDryRun) this.restored.push(...archives.map(([volume]) => volume));
   }
 
@@ -328,6 +337,7 @@ export class VolumeRestore {
       undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
     this.#context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
     this.restored.push(volume);
+    this.#failed.push(...this.#reader.losses(volume));
   }
 
   async #attempt(names: string | readonly string[], work: () => Promise<unknown>): Promise<void> {

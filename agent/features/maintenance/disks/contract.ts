@@ -10,6 +10,7 @@ export const contract = {
     DATA_DISK_MISSING: "the disk with this node's volumes, files and images is not connected",
     DATA_DISK_MOVING: 'this node is moving its data to another disk, or that move has stopped',
     DATA_DISK_CHANGED: 'this node keeps its data on another disk now',
+    DATA_DISK_LOSS: 'a move to another disk could not read files, snapshots or images, and had no other copy',
     DISK_UNUSED: 'a disk is plugged in and not mounted, and the node has no data disk or a smaller one',
   },
   operations: {

@@ -1,5 +1,6 @@
+import { describePaths } from '#agent/features/deploy/volumes/public/describe-paths.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Progress } from './public/schemas.ts';
+import type { Loss, Progress } from './public/schemas.ts';
 
 export function describeMove({ to, step, bytes, copiedBytes, failure }: Progress): string {
   if (step === 'cleaning')
@@ -7,4 +8,22 @@ export function describeMove({ to, step, bytes, copiedBytes, failure }: Progress
   if (failure !== null) return `the move to ${to} has stopped: ${failure}`;
   if (step === 'switching') return `apps and files are paused while the last changes move to ${to}`;
   return `copying to ${to}: ${formatBytes(copiedBytes)} of ${formatBytes(bytes)}`;
+}
+
+/** `list` words the names; by default it gives the first few. */
+export function describeLoss({ kind, service = '', names, count }: Loss, list = describePaths(names, count)): string {
+  const outcomes: Record<Loss['kind'], string> = {
+    file: `no other copy had these files of ${service}, in which zeros now stand for the unreadable parts: ${list}`,
+    salvaged: `these snapshots of ${service} lack a file, and have an empty NAME.unreadable in its place: ${list}`,
+    'left-out': `these snapshots of ${service} are gone from this node: ${list}`,
+    object: `no reachable node has an intact copy of these stored files, or of their old versions: ${list}`,
+    images: 'its container images were left behind, and are fetched again',
+  };
+  return `the old disk had bad blocks: ${outcomes[kind]}`;
+}
+
+/** With all names that are known. */
+export function describeLossFully(loss: Loss): string {
+  const others = loss.count - loss.names.length;
+  return describeLoss(loss, loss.names.join(', ') + (others > 0 ? ` and ${String(others)} more` : ''));
 }

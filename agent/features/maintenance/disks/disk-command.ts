@@ -16,7 +16,7 @@ import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { NodeDisks } from './public/schemas.ts';
-import { describeMove } from './describe.ts';
+import { describeLossFully, describeMove } from './describe.ts';
 import { describeContents, describeUse, findDisk, refusal, roleOf, usableOn } from './public/use-disk.ts';
 
 const POLL_MS = 1_000;
@@ -54,6 +54,7 @@ function show(report: NodeDisks, { output }: VerbContext): number {
   output.document('store-disk', report);
   output.line(printable(problem ?? `${node} keeps its data on ${place}`));
   if (move !== null) output.line(printable(describeMove(move)));
+  for (const loss of report.losses ?? []) output.line(printable(describeLossFully(loss)));
   if (!report.hasImages && problem === null) output.note("Podman's images are not on it.");
   const rows = disks.map((each) => [each.device, each.name, describeContents(each), roleOf(report, each), each.id]);
   const columns = ['DEVICE', 'DISK', 'CONTENTS', 'USE', 'ID'];

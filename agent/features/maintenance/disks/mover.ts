@@ -8,6 +8,7 @@ import { type ChosenDisk, describeDisk, type DiskMove, type MoveRequest } from '
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Progress } from './public/schemas.ts';
+import type { Losses } from './losses.ts';
 import type { Mounts } from './mounts.ts';
 import { copiesFor, freeBytesOn, planMove, volumesOf } from './plan.ts';
 import { refusal } from './public/use-disk.ts';
@@ -20,6 +21,7 @@ const ATTEMPTS_MAX = 3;
 export class Mover {
   readonly #platform: Platform;
   readonly #mounts: Mounts;
+  readonly #losses: Losses;
   readonly #loop: RunningLoop;
   /** For everything that writes the stored move. */
   readonly #queue = new Semaphore(1);
@@ -28,7 +30,8 @@ export class Mover {
   #failures = 0;
   #cleaningFailure: string | undefined;
 
-  constructor(platform: Platform, mounts: Mounts) {
+  constructor(platform: Platform, mounts: Mounts, losses: Losses) {
+    this.#losses = losses;
     this.#platform = platform;
     this.#mounts = mounts;
     this.#loop = platform.loop('moving to another disk', { every: ROUND_MS, startNow: true, ...LONG_ROUNDS }, () =>
@@ -141,7 +144,7 @@ export class Mover {
     const signal = AbortSignal.any([this.#attempt.signal, this.#platform.signal]);
     this.#step = 'copying';
     try {
-      await copyAndSwitch(this.#platform, move, signal, () => {
+      await copyAndSwitch(this.#platform, move, this.#losses, signal, () => {
         this.#step = 'switching';
         // Only the owner may have the apps stopped a second time.
         this.#failures = ATTEMPTS_MAX;

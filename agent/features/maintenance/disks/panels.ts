@@ -3,7 +3,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Block, Cell, Panel, Row } from '#agent/platform/contract/panel.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeDisks } from './public/schemas.ts';
-import { describeMove } from './describe.ts';
+import { describeLossFully, describeMove } from './describe.ts';
 import { controlMoveAction, disksOfMesh, useDiskAction } from './public/actions.ts';
 import { describeContents, requestFor, roleOf, usableOn } from './public/use-disk.ts';
 
@@ -47,7 +47,7 @@ function stateOf({ path, place, problem, move }: NodeDisks): Cell {
 }
 
 function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
-  const { node, move, problem } = report;
+  const { node, move, problem, losses = [] } = report;
   const rows = report.disks.map((disk): Row => {
     const role = roleOf(report, disk);
     const canBeUsed = role === 'unused' || (role === 'mounted' && usableOn(disk) !== undefined);
@@ -62,7 +62,7 @@ function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
     {
       kind: 'details',
       title: node,
-      entries: [['Data', stateOf(report)]],
+      entries: [['Data', stateOf(report)], ...losses.map((loss) => ['Lost', describeLossFully(loss)] as const)],
       actions: move === null || move.step === 'cleaning' ? [] : controls.map((each) => controlMoveAction(node, each)),
     },
     {

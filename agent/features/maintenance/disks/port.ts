@@ -30,8 +30,11 @@ export interface Disks {
   completeClaim(folder: string): Promise<void>;
   /** Empties the folder only if it has this move's mark. */
   discard(folder: string, move: string): Promise<void>;
-  /** One pass, which is durable when it returns. It leaves out the pool. Nothing may write during a final one. */
-  copy(folders: FolderCopy, isFinal: boolean, signal: AbortSignal): Promise<void>;
+  /**
+   * One pass, which is durable when it returns. It leaves out the pool. Nothing may write during a final one. It is
+   * incomplete if a file on the old disk was `unreadable`, and throws for any other failure.
+   */
+  copy(folders: FolderCopy, isFinal: boolean, signal: AbortSignal): Promise<'copied' | 'unreadable'>;
   /** Empties the folder. */
   remove(folder: string): Promise<void>;
 }
@@ -40,8 +43,8 @@ async function run(script: string, ...words: readonly string[]): Promise<void> {
   await runAsRoot({ script, words });
 }
 
-async function onFolders(words: readonly string[], signal?: AbortSignal): Promise<void> {
-  await runWithOwnMounts(FOLDERS, words, signal);
+async function onFolders(words: readonly string[]): Promise<void> {
+  await runWithOwnMounts(FOLDERS, words);
 }
 
 export const DISKS: Port<Disks> = {
@@ -73,7 +76,10 @@ export const DISKS: Port<Disks> = {
     claim: (folder, move) => onFolders(['claim', folder, move]),
     completeClaim: (folder) => onFolders(['complete_claim', folder]),
     discard: (folder, move) => onFolders(['discard', folder, move]),
-    copy: ({ kind, from, to }, isFinal, signal) => onFolders([`copy_${kind}`, from, to, String(isFinal)], signal),
+    copy: async ({ kind, from, to }, isFinal, signal) => {
+      const output = await runWithOwnMounts(FOLDERS, [`copy_${kind}`, from, to, String(isFinal)], signal);
+      return output.includes('unreadable') ? 'unreadable' : 'copied';
+    },
     remove: (folder) => onFolders(['remove', folder]),
   }),
 };

@@ -1,10 +1,12 @@
 /** The disks feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { DATA_DISK_SKILL, type DataMover, describeDisk } from '#agent/platform/state/data-disk.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
+import { Losses } from './losses.ts';
 import { type Mounted, Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
 import { checkBeforeErasing, planMove, volumesOf } from './plan.ts';
@@ -25,7 +27,11 @@ declare module '#agent/platform/contract/contract.ts' {
 export function start(platform: Platform): Service<'disks'> {
   const { api, dataDisk, machine, members, rpc, workloads } = platform;
   const mounts = new Mounts(platform);
-  const mover = new Mover(platform, mounts);
+  const losses = new Losses(platform);
+  const mover = new Mover(platform, mounts, losses);
+  platform.loop('replacing the stored files of a failing disk', { every: WATCH_MS, ...LONG_ROUNDS }, async () => {
+    if (dataDisk.move === null) await losses.scrubIfRequested();
+  });
   let hasLooked = false;
   platform.loop('mounting the data disk', { every: WATCH_MS, startNow: true }, async () => {
     const disk = dataDisk.choice && (dataDisk.choice.device?.uuid.slice(0, 8) ?? 'mounted');
@@ -52,6 +58,7 @@ export function start(platform: Platform): Service<'disks'> {
       services: [...(await volumesOf(platform)).heldServices()],
       move: mover.progress(),
       disks: mounts.devices,
+      losses: losses.list(),
     };
   };
   const prepare = async (before: NodeDisks, { disk: device, erase }: UseRequest): Promise<Mounted> => {
@@ -117,6 +124,9 @@ export function start(platform: Platform): Service<'disks'> {
         yield { copiedBytes: bytes };
       },
     },
-    problems: () => (hasLooked ? problemsOf(platform, mounts.devices, mover.progress()) : []),
+    problems: () => [
+      ...(hasLooked ? problemsOf(platform, mounts.devices, mover.progress()) : []),
+      ...losses.problems(),
+    ],
   };
 }

@@ -1,8 +1,10 @@
 /** The steps of a stored move. The former disk stays whole until one write switches, so each can be repeated. */
 import { dirname } from 'node:path';
+import type { Rescue } from '#agent/features/deploy/volumes/public/relocation.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { describeDisk, type DiskMove } from '#agent/platform/state/data-disk.ts';
 import { SECOND } from '#core/time/time.ts';
+import type { Losses, LostItem } from './losses.ts';
 import { copiesFor, volumesFolderOn, volumesOf } from './plan.ts';
 import { DISKS, type FolderCopy } from './port.ts';
 
@@ -13,10 +15,11 @@ const PASSES_MAX = 4;
 export async function copyAndSwitch(
   platform: Platform,
   move: DiskMove,
+  losses: Losses,
   signal: AbortSignal,
   onSwitching: () => void,
 ): Promise<void> {
-  const { clock, dataDisk, machine, workloads } = platform;
+  const { api, clock, dataDisk, machine, workloads } = platform;
   const port = machine.use(DISKS);
   const path = move.to?.path ?? null;
   const hasImages = move.to?.hasImages === true;
@@ -33,13 +36,34 @@ export async function copyAndSwitch(
     if (volumes.missingFolder() !== move.abandoned && move.kind === 'copy')
       throw new Error('the disk of the volumes was unmounted');
   };
+  const rescue: Rescue = {
+    signal,
+    fromBackup: (file) => api.stream('backups.fetch', { path: file, asArchive: true }, { signal }),
+    onLoss: (loss) => losses.add(move.id, [loss]),
+  };
+  /** Unlike a mended file, these are lost only with the switch. */
+  let lostSnapshots: readonly LostItem[] = [];
+  let hasLostImages = false;
+  const copyVolumes = async (copy: FolderCopy, isFinal: boolean): Promise<void> => {
+    await port.claim(copy.to, move.id);
+    while ((await port.copy(copy, isFinal, signal)) === 'unreadable') {
+      check();
+      if (isFinal || !(await volumes.mendLocal(rescue))) throw new Error(`a file in ${copy.from} cannot be read`);
+    }
+    lostSnapshots = await volumes.copyPool(copy.to, isFinal, rescue);
+  };
+  // Podman does not notice that a layer lacks a file, so it starts without images, as on a replaced disk.
+  const copyImages = async (copy: FolderCopy, isFinal: boolean): Promise<void> => {
+    if (hasLostImages || (await port.copy(copy, isFinal, signal)) === 'copied') return;
+    check();
+    await port.remove(copy.to);
+    hasLostImages = true;
+  };
   const pass = async (isFinal: boolean): Promise<readonly FolderCopy[]> => {
     check();
     const copies = await copiesFor(platform, path, hasImages);
     for (const copy of copies) {
-      if (copy.kind === 'volumes') await port.claim(copy.to, move.id);
-      await port.copy(copy, isFinal, signal);
-      if (copy.kind === 'volumes') await volumes.copyPool(copy.to, isFinal, signal);
+      await (copy.kind === 'volumes' ? copyVolumes : copyImages)(copy, isFinal);
       check();
     }
     return copies;
@@ -68,6 +92,8 @@ export async function copyAndSwitch(
   };
   const commit = (): void => {
     check();
+    losses.add(move.id, [...lostSnapshots, ...(hasLostImages ? [{ kind: 'images', name: 'all' } as const] : [])]);
+    if (store.hasLeftChunks()) losses.requestScrub(move.id);
     dataDisk.saveMove({ ...move, vacated });
   };
   await workloads.imageStorage.hold(async () => {

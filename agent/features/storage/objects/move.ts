@@ -6,6 +6,8 @@ import { isSameFolder } from './public/same-folder.ts';
 export interface StoreMove {
   /** May be repeated. */
   copy(signal: AbortSignal): Promise<void>;
+  /** Whether chunks could not be read. After the move, a scrub replaces them. */
+  hasLeftChunks(): boolean;
   /** Stops the store, and copies the rest. The store has moved once `change` has changed the data disk. */
   finish(change: () => Promise<void>): Promise<void>;
 }
@@ -24,6 +26,7 @@ export function beginMove(lifecycle: Lifecycle, path: string | null): StoreMove 
   };
   return {
     copy: async (signal) => copy?.copyChunks(signal),
+    hasLeftChunks: () => (copy?.unreadable.size ?? 0) > 0,
     finish: async (change) => {
       await lifecycle.whileStopped(async () => {
         checkSource();

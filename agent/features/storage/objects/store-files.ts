@@ -32,6 +32,8 @@ export async function sizeOfStore(folder: string): Promise<number> {
 export class StoreCopy {
   /** Of the current pass, including what was there already. */
   bytes = 0;
+  /** The chunks with bad blocks, which are left behind. */
+  readonly unreadable: Set<string> = new Set();
   readonly #from: string;
   readonly #to: string;
   readonly #copied: string[] = [];
@@ -50,11 +52,12 @@ export class StoreCopy {
       const source = join(this.#from, CHUNKS, chunk);
       const target = join(this.#to, CHUNKS, chunk);
       const size = await sizeOfFile(source);
-      if (size !== undefined && size !== (await sizeOfFile(target))) {
+      if (size !== undefined && !this.unreadable.has(chunk) && size !== (await sizeOfFile(target))) {
         // The chunk may be freed meanwhile. Any other failure ends the move, so that the old disk keeps what could not be copied.
-        await this.#write([source], target).catch((error: unknown) =>
-          existsSync(source) ? Promise.reject(error as Error) : undefined,
-        );
+        await this.#write([source], target).catch((error: NodeJS.ErrnoException) => {
+          if (error.code === 'EIO' && error.syscall === 'read') this.unreadable.add(chunk);
+          else if (existsSync(source)) throw error;
+        });
         this.#copied.push(chunk);
       }
       bytes += size ?? 0;

@@ -2,9 +2,10 @@
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
-import type { PoolCopy } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
+import type { PoolCopy, PoolDamage } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
 import type { Device } from '#agent/features/maintenance/disks/public/schemas.ts';
 import type { Disks } from '#agent/features/maintenance/disks/port.ts';
+import { badFilesOf, isBad, mapFiles } from './bad-blocks.ts';
 import type { FakeHost } from './host.ts';
 import type { FakeVolumeDisk } from './volume-disk.ts';
 
@@ -21,6 +22,7 @@ export class FakeDisks {
   /** By device. Null is a blank disk. */
   readonly contents = new Map<string, FileSystem | null>();
   folderBytes = 1e6;
+  hasUnreadableImage = false;
   readonly #claims = new Map<string, string>();
   readonly #host: FakeHost & { readonly root: string };
   readonly #volumes: FakeVolumeDisk;
@@ -85,13 +87,17 @@ export class FakeDisks {
         }),
       completeClaim: (folder) => call('completeClaim', 20, () => void this.#claims.delete(folder)),
       discard: (folder, move) => call('discard', 100, () => void (this.#claims.get(folder) === move && empty(folder))),
-      copy: ({ from, to }) =>
+      copy: ({ kind, from, to }) =>
         call('copy', 300, () => {
           medium.requirePresent();
+          const local = [...medium.below(`${from}/local`).values()];
+          if (kind === 'images' ? this.hasUnreadableImage : local.some((tree) => badFilesOf(tree).length > 0))
+            return 'unreadable';
           this.#mirror(`${from}/local`, `${to}/local`);
           for (const path of logs.keys()) if (path.startsWith(`${to}/`)) logs.delete(path);
           for (const [path, bytes] of logs)
             if (path.startsWith(`${from}/`)) logs.set(join(to, basename(path)), Buffer.from(bytes));
+          return 'copied';
         }),
       remove: (folder) => call('remove', 100, () => empty(folder)),
     };
@@ -100,14 +106,40 @@ export class FakeDisks {
   poolCopy(): PoolCopy {
     const { medium } = this.#volumes;
     return {
-      copy: (folder, _bytes, isFinal) =>
+      copy: (folder, { isFinal, soleCopies }) =>
         medium.read('copyPool', 700, () => {
           medium.requireWritable(POOL);
           medium.folders.add(`${folder}/pool`);
-          this.#mirror(POOL, `${folder}/pool`, (path) => isFinal || path.includes('/snapshots/'));
+          this.#mirror(
+            POOL,
+            `${folder}/pool`,
+            (path) => (isFinal && !path.includes('/whole-')) || path.includes('/snapshots/'),
+          );
+          if (isFinal && medium.nested.size > 0) throw new Error('it contains a subvolume');
+          const damage = this.#leaveDamage(`${folder}/pool`, soleCopies);
+          if (isFinal && damage.some(({ kind }) => kind === 'unreadable')) medium.failRead();
+          return damage;
         }),
       end: () => medium.read('endCopyPool', 50, () => undefined),
     };
+  }
+
+  #leaveDamage(pool: string, soleCopies: readonly string[]): PoolDamage[] {
+    const { medium } = this.#volumes;
+    const damage: PoolDamage[] = [];
+    for (const [path, tree] of medium.below(POOL)) {
+      if (badFilesOf(tree).length === 0 || path.includes('/whole-')) continue;
+      const [copy] = path.split('/');
+      const name = basename(path);
+      const isSalvaged = soleCopies.includes(copy) || name.endsWith('-unreplicated');
+      const ofSnapshot = isSalvaged ? 'salvaged' : 'left-out';
+      const kind = tree.uuid === undefined ? 'unreadable' : ofSnapshot;
+      const salvaged = mapFiles(tree, (file, text) => (isBad(text) ? [`${file}.unreadable`, ''] : [file, text]));
+      medium.set(`${pool}/${path}`, kind === 'salvaged' ? { ...salvaged, uuid: `salvaged-${tree.uuid}` } : undefined);
+      damage.push({ kind, copy, name });
+    }
+    medium.sync();
+    return damage;
   }
 
   #mirror(from: string, to: string, isWanted = (_path: string) => true): void {

@@ -11,6 +11,7 @@ import {
   type VolumeDisk,
 } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { inOrder } from '#agent/features/deploy/volumes/disk/port.ts';
+import { badFilesOf, intact, isBad, mapFiles, withBadBlock, ZEROS } from './bad-blocks.ts';
 import type { FakeHost, VolumeFiles } from './host.ts';
 import { archiveOf, bytesOf, type Files, filesOf } from './volume-archives.ts';
 import { Medium, type Tree } from './volume-medium.ts';
@@ -21,6 +22,7 @@ const TOTAL_BYTES = 64e9;
 const LARGE_STREAM_BYTES = 1.1e6;
 
 const isStaged = (path: string): boolean => /\/(import-|\.import\/)\d+$/.test(path);
+const isWhole = (path: string): boolean => basename(path).startsWith('whole-');
 
 export interface StoredVolumes {
   readonly kind: 'live' | 'snapshot' | 'local';
@@ -86,16 +88,27 @@ export class FakeVolumeDisk {
       medium.sync(dirname(path));
     };
     return {
-      read: (file) => medium.volume(path)?.get(file),
+      read: (file) => (isBad(medium.volume(path)?.get(file)) ? medium.failRead() : medium.volume(path)?.get(file)),
       list: () => [...(medium.volume(path)?.keys() ?? [])],
       write: (file, content) => change((files) => files.set(file, content)),
       remove: (file) => change((files) => files.delete(file)),
     };
   }
 
+  /** As an app does that makes a subvolume at `path` in its volume, or writes there. */
+  writeNested(volume: string, path: string, files: Files): void {
+    const medium = this.#medium;
+    const live = medium.locate(dirname(volume));
+    const nested = new Map(medium.nested.get(live));
+    if (!nested.has(`${basename(volume)}/${path}`)) medium.setVolume(volume, new Map(medium.volume(volume)));
+    medium.nested.set(live, nested.set(`${basename(volume)}/${path}`, files));
+  }
+
   /** For checkers: it also works while the disk is unmounted, hung or missing. */
   stored(service: string): StoredVolumes[] {
-    const own = [...this.#medium.trees].filter(([path]) => path.includes(`/${service}.`) && !isStaged(path));
+    const own = [...this.#medium.trees].filter(
+      ([path]) => path.includes(`/${service}.`) && !isStaged(path) && !isWhole(path),
+    );
     return own.map(([path, { uuid, volumes }]) => {
       const writableKind = /\/live-\d+$/.test(path) ? 'live' : 'local';
       return { kind: uuid === undefined ? writableKind : 'snapshot', name: basename(path), volumes };
@@ -170,7 +183,7 @@ export class FakeVolumeDisk {
         return medium.isReadOnly ? 'ro' : 'rw';
       },
       hasLargeSectors: () => false,
-      errorCount: () => 0,
+      errorCount: () => medium.errors,
       progress: () => ({
         isWaiting: medium.hang !== undefined && medium.mounts.has(POOL),
         completed: medium.completed,
@@ -237,6 +250,7 @@ export class FakeVolumeDisk {
   #copyCalls(): CopyCalls {
     const medium = this.#medium;
     const snapshotOf = (copy: string, id: string): Tree => medium.get(`${copy}/snapshots/${id}`);
+    const checks = new Map<string, Tree>();
     const endTransfer = (copy: string, kept: ReadonlyMap<string, Tree>): void => {
       for (const id of [...medium.below(`${copy}/snapshots`).keys(), ...kept.keys()])
         medium.set(`${copy}/snapshots/${id}`, kept.get(id));
@@ -288,7 +302,12 @@ export class FakeVolumeDisk {
       async *send(copy, id, parent) {
         yield await medium.read('send', 20, () => {
           const { uuid, volumes } = snapshotOf(copy, id);
-          const listed = [...volumes].map(([name, files]) => [name, [...files]]);
+          if (badFilesOf({ volumes }, parent === undefined ? undefined : snapshotOf(copy, parent)).length > 0)
+            medium.failRead();
+          const listed = [...volumes].map(([name, files]) => [
+            name,
+            [...files].map(([file, text]) => [file, intact(text)]),
+          ]);
           const stream = { id, uuid, parent: parent && snapshotOf(copy, parent).uuid, volumes: listed };
           const bytes = differenceOf(volumes, parent && snapshotOf(copy, parent).volumes);
           const padding = bytes > LARGE_STREAM_BYTES ? ' '.repeat(LARGE_STREAM_BYTES) : '';
@@ -314,20 +333,49 @@ export class FakeVolumeDisk {
         medium.read('difference', 10, () =>
           differenceOf(snapshotOf(copy, id).volumes, snapshotOf(copy, other).volumes),
         ),
-      prepareCheck: (copy, subvolume) => medium.write('prepareCheck', copy, () => void medium.get(subvolume)),
-      unreadable: () => medium.read('unreadable', 100, () => []),
+      nested: (copy, live) =>
+        medium.read('nested', 5, () => [...(medium.nested.get(medium.locate(`${copy}/${live}`))?.keys() ?? [])]),
+      flatten: (copy, live, paths, target) =>
+        medium.write('flatten', copy, () => {
+          const nested = medium.nested.get(medium.locate(`${copy}/${live}`));
+          const { volumes } = medium.get(`${copy}/${live}`);
+          medium.set(`${copy}/${target}`, undefined);
+          medium.set(`${copy}/${target}`, { volumes });
+          for (const path of paths) {
+            const [name, ...folder] = path.split('/');
+            const added = [...nested.get(path)].map(([file, text]) => [[...folder, file].join('/'), text]);
+            const volume = `${copy}/${target}/${name}`;
+            medium.setVolume(volume, new Map([...medium.volume(volume), ...added]));
+          }
+        }),
+      prepareCheck: (copy, subvolume) =>
+        medium.write('prepareCheck', copy, () => void checks.set(copy, medium.get(subvolume))),
+      unreadable: (copy, files) =>
+        medium.read('unreadable', 100, () => {
+          const found = badFilesOf(checks.get(copy)!).filter((file) => files.length === 0 || files.includes(file));
+          medium.errors += found.length;
+          return found;
+        }),
       removeCopy: (copy) => this.#delete('removeCopy', copy),
     };
   }
 
   #apply(copy: string, { id, uuid, parent, volumes }: Stream): void {
-    const hasParent = this.#medium
+    const base = this.#medium
       .below(copy)
       .values()
-      .some((tree) => tree.uuid === parent);
-    if (parent !== undefined && !hasParent) throw new Error('cannot find parent subvolume');
+      .find((tree) => parent !== undefined && tree.uuid === parent);
+    if (parent !== undefined && base === undefined) throw new Error('cannot find parent subvolume');
     const tree = { uuid, volumes: new Map(volumes.map(([name, files]) => [name, new Map(files)])) };
-    this.#medium.create(`${copy}/snapshots/${id}`, tree);
+    const isShared = (file: string, text: string, name: string): boolean =>
+      base?.volumes.get(name)?.get(file) === withBadBlock(text);
+    const isDamaged = base !== undefined && badFilesOf(base).length > 0;
+    this.#medium.create(
+      `${copy}/snapshots/${id}`,
+      isDamaged
+        ? mapFiles(tree, (file, text, name) => [file, isShared(file, text, name) ? withBadBlock(text) : text])
+        : tree,
+    );
   }
 
   #delete(name: string, path: string): Promise<void> {
@@ -419,7 +467,23 @@ export class FakeVolumeDisk {
       async *pack(path, entry) {
         const files = await medium.read('pack', 40, () => medium.volume(path) && select(path, entry));
         if (files === undefined) throw new Error('the volume is not there');
+        if (files.values().some(isBad)) medium.failRead();
         yield new Uint8Array(await archiveOf(files));
+      },
+      unreadableIn: (folder) =>
+        medium.read('unreadableIn', 100, () => badFilesOf(medium.find(folder) ?? { volumes: new Map() })),
+      mend: async (folder, entry, archive) => {
+        const [other] = archive === null ? [ZEROS] : (await filesOf(await bytesOf(archive))).values();
+        return medium.write('mend', folder, () => {
+          const [name, ...rest] = entry.split('/');
+          const files = new Map(medium.volume(`${folder}/${name}`));
+          const text = files.get(rest.join('/'));
+          if (text === undefined) throw new Error(`${entry} is not a plain file`);
+          if (!isBad(text)) return true;
+          if (archive !== null && other !== intact(text)) return false;
+          medium.setVolume(`${folder}/${name}`, files.set(rest.join('/'), other));
+          return true;
+        });
       },
       fingerprint: (path) => medium.read('fingerprint', 20, () => JSON.stringify([...select(path)])),
       size: (path) => medium.read('size', 20, () => (medium.volume(path) ? sizeOfAll(select(path)) : null)),

@@ -21,6 +21,10 @@ export class Medium {
   readonly transfers = new Map<string, ReadonlyMap<string, Tree>>();
   /** The path on the disk of each mount point. */
   readonly mounts = new Map<string, string>();
+  /** By the subvolume that they are in, and by `VOLUME/PATH`. No snapshot has them. */
+  readonly nested = new Map<string, ReadonlyMap<string, Files>>();
+  /** Reads that have met a bad block. */
+  errors = 0;
   isFull = false;
   isMissing = false;
   /** The mounted pool has met a write error. */
@@ -58,6 +62,11 @@ export class Medium {
     if (this.isMissing) throw unavailable('the data disk is missing', 'Connect and mount it.');
   }
 
+  failRead(): never {
+    this.errors += 1;
+    throw new Error('Input/output error');
+  }
+
   requireWritable(path: string): void {
     this.requirePresent();
     if (this.isReadOnly && isInPool(path)) throw new Error('Read-only file system');
@@ -92,6 +101,7 @@ export class Medium {
     const located = this.locate(path);
     if (!this.#durable.has(located)) this.#durable.set(located, this.trees.get(located));
     this.#store(located, tree);
+    if (tree === undefined) this.nested.delete(located);
   }
 
   create(path: string, tree: Tree): void {

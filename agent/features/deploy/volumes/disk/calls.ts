@@ -99,6 +99,10 @@ export interface CopyCalls {
   usage: (copy: string, folders: readonly string[], timeoutMs: number) => Promise<readonly FolderUsage[]>;
   /** About how many bytes the snapshot `id` has and `other` lacks. Its cost follows their difference, not their size. */
   difference: (copy: string, id: string, other: string) => Promise<number>;
+  /** The paths of the subvolumes that an app has made in `live`, parents first. Its snapshots lack their contents. */
+  nested: (copy: string, live: string) => Promise<readonly string[]>;
+  /** Makes `target` a copy of `live` in which those are folders. It may be `live` itself, while nothing writes to that. */
+  flatten: (copy: string, live: string, nested: readonly string[], target: string) => Promise<void>;
   /** Makes the snapshot that `unreadable` reads and then deletes. */
   prepareCheck: (copy: string, subvolume: string) => Promise<void>;
   /** Reads those files, or all if none is given. Paths begin with `./`. */
@@ -122,6 +126,13 @@ export interface FolderCalls {
   /** False if the way to it has a link. */
   hasEntry: (path: string, entry: string) => Promise<boolean>;
   pack: (path: string, entry?: string) => AsyncIterable<Uint8Array>;
+  /** Reads all files below the folder. Paths begin with `./`. */
+  unreadableIn: (folder: string) => Promise<readonly string[]>;
+  /**
+   * Replaces a damaged file below a folder of volumes, to which nothing may write. It takes the file of the untrusted tar
+   * archive, and returns false unless that has the same size, time and readable bytes. For null, bad blocks become zeros.
+   */
+  mend: (folder: string, entry: string, archive: AsyncIterable<Uint8Array> | null) => Promise<boolean>;
   /** Changes with any file in the folder. It reads no contents. */
   fingerprint: (path: string) => Promise<string>;
   /** Null if it could not be measured in time. */

@@ -4,7 +4,7 @@ import { streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { joinIntoBlocks } from '#core/node/block-pool.ts';
 import { type CopyCalls, type SnapshotOrder, STAGING } from './calls.ts';
 import type { PoolHelpers } from './pool-helpers.ts';
-import { linesOf, outputOf, run } from './run.ts';
+import { linesOf, outputOf, pathsOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
 
 const IDS_PER_LINK = 50;
@@ -45,7 +45,9 @@ export function linuxCopies(helpers: PoolHelpers): CopyCalls {
     },
     difference: async (copy, id, other) => Number(await outputOf(scripts.DIFFERENCE, copy, id, other)),
     prepareCheck: (copy, subvolume) => run(scripts.PREPARE_CHECK, copy, subvolume),
-    unreadable: async (copy, files) => (await outputOf(scripts.UNREADABLE, copy, ...files)).split('\0').filter(Boolean),
+    unreadable: (copy, files) => pathsOf(scripts.UNREADABLE, copy, ...files),
+    nested: (copy, live) => pathsOf(scripts.NESTED, `${copy}/${live}`),
+    flatten: (copy, live, nested, target) => run(scripts.FLATTEN, copy, live, target, ...nested),
     removeCopy: (copy) => run(scripts.REMOVE_COPY, copy),
   };
 }

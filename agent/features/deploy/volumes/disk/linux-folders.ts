@@ -1,8 +1,13 @@
 import { runAsRoot, streamAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { TAR_OPTIONS } from '../public/tar-options.ts';
-import { type FolderCalls, stagingOf } from './calls.ts';
-import { ask, outputOf, run } from './run.ts';
+import { type FolderCalls, STAGING, stagingOf } from './calls.ts';
+import { ask, outputOf, pathsOf, run } from './run.ts';
 import * as scripts from './shell/scripts.ts';
+
+async function unpack(path: string, input: AsyncIterable<Uint8Array>): Promise<void> {
+  await run(scripts.EMPTY_FOLDER, path);
+  await runAsRoot({ script: scripts.UNPACK, words: [path, ...TAR_OPTIONS], input, confinedTo: path });
+}
 
 export const linuxFolders: FolderCalls = {
   hasVolume: (path) => ask(scripts.HAS_VOLUME, path),
@@ -10,9 +15,14 @@ export const linuxFolders: FolderCalls = {
   setAside: (path, aside, replacement = '') => ask(scripts.SET_ASIDE, path, aside, replacement),
   deleteFolder: (path) => run(scripts.DELETE_FOLDER, path),
   deleteFile: (path, entry) => run(scripts.DELETE_FILE, path, entry),
-  unpack: async (path, input) => {
-    await run(scripts.EMPTY_FOLDER, path);
-    await runAsRoot({ script: scripts.UNPACK, words: [path, ...TAR_OPTIONS], input, confinedTo: path });
+  unpack,
+  unreadableIn: (folder) => pathsOf(scripts.UNREADABLE_IN, folder),
+  mend: async (folder, entry, archive) => {
+    const staging = `${folder}/${STAGING}`;
+    if (archive === null) return ask(scripts.MEND, folder, entry, staging, '');
+    const unpacked = `${staging}/unpacked`;
+    await unpack(unpacked, archive);
+    return ask(scripts.MEND, folder, entry, staging, unpacked);
   },
   hasEntry: (path, entry) => ask(scripts.HAS_ENTRY, path, `./${entry}`),
   pack: (path, entry) =>

@@ -6,12 +6,29 @@ import { POOL } from './calls.ts';
 import { run } from './run.ts';
 import { COPY_POOL, END_COPY_POOL } from './shell/scripts.ts';
 
-export interface PoolCopy {
+export interface PoolDamage {
   /**
-   * Brings the pool in `folder` up to date, and creates it with `bytes` if there is none. Only a final pass makes the
-   * writable subvolumes; nothing may change the mounted pool meanwhile. It can be repeated after any interruption.
+   * `unreadable`: a writable subvolume, at which the pass has left its copy; a final pass throws instead.
+   * `salvaged`: a snapshot that lacks its unreadable files. `left-out`: a snapshot that was not copied.
    */
-  copy(folder: string, bytes: number, isFinal: boolean, signal: AbortSignal): Promise<void>;
+  readonly kind: 'unreadable' | 'salvaged' | 'left-out';
+  /** `SERVICE.ID`. */
+  readonly copy: string;
+  readonly name: string;
+}
+
+export interface Pass {
+  /** A new pool gets this size. */
+  readonly bytes: number;
+  /** Only a final pass makes the writable subvolumes; nothing may change the mounted pool meanwhile. */
+  readonly isFinal: boolean;
+  /** The copies whose snapshots no other node has. They are salvaged, like all unreplicated changes. */
+  readonly soleCopies: readonly string[];
+}
+
+export interface PoolCopy {
+  /** Brings the pool in `folder` up to date, or creates it. It can be repeated after any interruption. */
+  copy(folder: string, pass: Pass, signal: AbortSignal): Promise<readonly PoolDamage[]>;
   /** Frees what the passes have kept in the mounted pool. */
   end(): Promise<void>;
 }
@@ -22,9 +39,12 @@ export const POOL_COPY: Port<PoolCopy> = {
   name: 'the copy of the volumes',
   deadlines: { copy: 14 * DAY, end: HOUR },
   linux: () => ({
-    copy: async (folder, bytes, isFinal, signal) => {
-      const words = [`${POOL}.next`, folder, String(bytes), NO_GROWTH, POOL, String(isFinal)];
-      await runWithOwnMounts(COPY_POOL, words, signal);
+    copy: async (folder, { bytes, isFinal, soleCopies }, signal) => {
+      const words = [`${POOL}.next`, folder, String(bytes), NO_GROWTH, POOL, String(isFinal), soleCopies.join(' ')];
+      const output = await runWithOwnMounts(COPY_POOL, words, signal);
+      return [...output.matchAll(/^(unreadable|salvaged|left-out) (\S+) (\S+)$/gm)].map(
+        ([, kind, copy = '', name = '']) => ({ kind: kind as PoolDamage['kind'], copy, name }),
+      );
     },
     end: () => run(END_COPY_POOL, POOL),
   }),

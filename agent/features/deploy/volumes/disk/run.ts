@@ -10,6 +10,11 @@ export async function linesOf(script: string, ...words: readonly string[]): Prom
   return (await outputOf(script, ...words)).split('\n').filter(Boolean);
 }
 
+/** For a script that ends each path with a zero byte. */
+export async function pathsOf(script: string, ...words: readonly string[]): Promise<readonly string[]> {
+  return (await outputOf(script, ...words)).split('\0').filter(Boolean);
+}
+
 /** For a script that prints something to say yes. */
 export async function ask(script: string, ...words: readonly string[]): Promise<boolean> {
   return (await outputOf(script, ...words)) !== '';

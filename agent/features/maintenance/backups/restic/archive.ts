@@ -1,6 +1,6 @@
 /** A tree as a pax archive for GNU tar. `restic dump` would lose hard links, holes, devices and named pipes. */
 import { idOf, isPlainName, nameOf, type TreeNode } from './format.ts';
-import { type Piece, type Repository, unusable } from './repository.ts';
+import { isDamage, type Piece, type Repository, unusable } from './repository.ts';
 
 const BLOCK_BYTES = 512;
 /** restic cuts a run of zeros into blobs of its smallest size. */
@@ -28,36 +28,59 @@ interface Member {
 
 const paddingOf = (length: number): Buffer => Buffer.alloc(-length & (BLOCK_BYTES - 1));
 
+export const END_OF_ARCHIVE: Uint8Array = Buffer.alloc(2 * BLOCK_BYTES);
+
+/** A file or folder, with its path in the archive. */
+export interface Item {
+  readonly node: TreeNode;
+  readonly path: Buffer;
+}
+
 /** `name` is that of the top member. */
-export function archiveOf(repository: Repository, top: TreeNode, name: string): AsyncIterable<Uint8Array> {
+export async function* archiveOf(repository: Repository, top: TreeNode, name: string): AsyncGenerator<Uint8Array> {
+  yield* repository.content(membersOf(repository, { node: top, path: Buffer.from(name) }));
+  yield Buffer.from(END_OF_ARCHIVE);
+}
+
+/** With `onSkipped`, a file whose blobs are unknown is left out, and a folder whose listing is damaged stays empty. */
+export function membersOf(repository: Repository, top: Item, onSkipped?: (item: Item) => void): AsyncIterable<Piece> {
   const linked = new Map<string, string>();
-  async function memberOf(node: TreeNode, type: Member['type'], path: Buffer): Promise<Member> {
+  async function memberOf({ node, path }: Item, type: Member['type']): Promise<Member> {
     const { linktarget = '', linktarget_raw: raw, links = 1 } = node;
     if (type === 'symlink') return { type, records: { linkpath: raw ? Buffer.from(raw, 'base64') : linktarget } };
     if (type !== 'file') return { type };
-    if (links > 1) {
-      // With the content, because JSON rounds a large inode number.
-      const identity = idOf(Buffer.from([node.device_id, node.inode, node.mtime, node.content].join()));
-      const first = linked.get(identity);
-      if (first !== undefined) return { type: 'hardLink', records: { linkpath: Buffer.from(first, 'latin1') } };
-      linked.set(identity, path.toString('latin1'));
-    }
-    return fileOf(repository, node.content ?? [], path);
+    if (links <= 1) return fileOf(repository, node.content ?? [], path);
+    // With the content, because JSON rounds a large inode number.
+    const identity = idOf(Buffer.from([node.device_id, node.inode, node.mtime, node.content].join()));
+    const first = linked.get(identity);
+    if (first !== undefined) return { type: 'hardLink', records: { linkpath: Buffer.from(first, 'latin1') } };
+    const file = await fileOf(repository, node.content ?? [], path);
+    linked.set(identity, path.toString('latin1'));
+    return file;
   }
-  async function* piecesOf(node: TreeNode, path: Buffer): AsyncGenerator<Piece> {
+  async function* piecesOf(item: Item): AsyncGenerator<Piece> {
+    const { node, path } = item;
     if (node.type === 'socket') return;
-    const { type, records, size = 0, pieces = [] } = await memberOf(node, node.type, path);
+    const skip = (error: unknown): undefined => {
+      if (onSkipped === undefined || item === top || !isDamage(error)) throw error;
+      onSkipped(item);
+    };
+    const member = await memberOf(item, node.type).catch(skip);
+    if (member === undefined) return;
+    const { type, records, size = 0, pieces = [] } = member;
     const extended = encodeRecords({ path, ...(size > SIZE_MAX && { size }), ...recordsOf(node), ...records });
     yield* [headerOf('pax', extended.length, node, path), extended, paddingOf(extended.length)];
     yield* [headerOf(type, size, node, path), ...pieces, paddingOf(size)];
-    for (const child of node.subtree === undefined ? [] : await repository.nodes(node.subtree)) {
-      const childName = nameOf(child);
-      if (!isPlainName(childName)) throw unusable('a file in the backup has an invalid name');
-      yield* piecesOf(child, Buffer.concat([path, Buffer.from('/'), childName]));
-    }
-    if (node === top) yield Buffer.alloc(2 * BLOCK_BYTES);
+    if (node.subtree === undefined) return;
+    for (const child of (await repository.nodes(node.subtree).catch(skip)) ?? []) yield* piecesOf(childOf(item, child));
   }
-  return repository.content(piecesOf(top, Buffer.from(name)));
+  return piecesOf(top);
+}
+
+export function childOf({ path }: Item, node: TreeNode): Item {
+  const name = nameOf(node);
+  if (!isPlainName(name)) throw unusable('a file in the backup has an invalid name');
+  return { node, path: Buffer.concat([path, Buffer.from('/'), name]) };
 }
 
 /** A file with holes is in GNU's sparse format 1.0, whose regions begin and end at whole blocks. */
@@ -72,7 +95,7 @@ async function fileOf(repository: Repository, blobs: readonly string[], path: Bu
       pieces.push(paddingOf(position));
       regions.push([start, position + paddingOf(position).length - start]);
     }
-    position += (await repository.placeOf(blob)).plainLength;
+    position += await repository.lengthOf(blob);
     if (blob === ZERO_BLOB && blobs[index + 1] !== ZERO_BLOB) {
       start = position - (position % BLOCK_BYTES);
       pieces.push(Buffer.alloc(position - start));

@@ -23,6 +23,7 @@ export const backupJob = z.object({
   source,
   parent: z.object({ id: z.string().regex(/^[0-9a-f]{64}$/), node: name }).optional(),
   excludes: excludes.describe('patterns, relative to the source'),
+  isFullReadDue: z.boolean().optional().describe('for a file system without change times'),
   marker: name.optional().describe("the text of the backup's own `backup.json`"),
 });
 export type BackupJob = z.infer<typeof backupJob>;

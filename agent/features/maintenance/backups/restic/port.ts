@@ -18,8 +18,8 @@ export interface Source {
   readonly node: string;
   /** Files that have not changed since this snapshot are not read. */
   readonly parent: string | undefined;
-  /** Otherwise only the size and the modification time tell of a change. */
-  readonly hasSameInodes: boolean;
+  /** Reads all files if their file system has no lasting inodes, so that only size and time tell of a change. */
+  readonly isFullReadDue: boolean;
   /** Patterns, relative to `path`. */
   readonly excludes: readonly string[];
   /** A folder whose `backup.json` begins with this is left out, so that a backup does not copy itself. */
@@ -54,16 +54,15 @@ export const RESTIC: Port<Restic> = {
     install: async () => {
       await runAsRoot({ script: INSTALL_PACKAGE, words: ['restic'] });
     },
-    backUp: ({ path, node, parent, hasSameInodes, excludes, marker }, connection) => {
+    backUp: ({ path, node, parent, isFullReadDue, excludes, marker }, connection) => {
       const literal = path.replaceAll(/[*?[\\]/g, String.raw`\$&`);
       const options = [
         `--host=${node}`,
         parent === undefined ? '--force' : `--parent=${parent}`,
-        ...(hasSameInodes ? [] : ['--ignore-inode']),
         ...excludes.map((pattern) => `--exclude=${literal}/${pattern}`),
         ...(marker === undefined ? [] : [`--exclude-if-present=backup.json:${marker}`]),
       ];
-      return run(['back_up', path, ...options], connection);
+      return run(['back_up', path, String(isFullReadDue), ...options], connection);
     },
     prune: (repackBytesMax, connection) => run(['prune', `--max-repack-size=${repackBytesMax}`], connection),
   }),

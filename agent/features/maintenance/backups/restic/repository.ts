@@ -46,6 +46,11 @@ export const unusable = (text: string): Fault =>
     next: 'If the mesh still has the files, repair the backup with `robonet backup run TARGET --verify`. Otherwise choose another date, or get the intact files with `restic restore`, as the file of the recovery key says.',
   });
 
+export const isDamage = (error: unknown): boolean => isFault(error, 'RN-OBJECT-008');
+
+/** Gives the bytes that replace a damaged or missing blob. */
+export type StandIn = (blob: string, length: number) => Promise<Uint8Array>;
+
 export class Repository {
   readonly storage: Storage;
   readonly folder: string;
@@ -59,6 +64,8 @@ export class Repository {
   readonly #sizes = new Map<string, number>();
   #catalog: Promise<Catalog> | undefined;
   #hasListedPacks = false;
+  /** What a reader found in the index files. Unlike the catalog, it keeps the blobs of a pack that proves missing. */
+  #indexed: BlobIndex | undefined;
 
   constructor(storage: Storage, key: StoreKey, folder: string) {
     this.storage = storage;
@@ -118,6 +125,10 @@ export class Repository {
     return place;
   }
 
+  async lengthOf(blob: string): Promise<number> {
+    return (this.#indexed?.find(blob) ?? (await this.placeOf(blob))).plainLength;
+  }
+
   async nodes(tree: string): Promise<Generator<format.TreeNode>> {
     return format.nodesOf(await this.#blob(tree, await this.#readNear(await this.placeOf(tree))));
   }
@@ -136,7 +147,7 @@ export class Repository {
       await this.root(tree);
       return await this.#measure(tree, blobs);
     } catch (error) {
-      if (isFault(error, 'RN-OBJECT-008')) return undefined;
+      if (isDamage(error)) return undefined;
       throw error;
     }
   }
@@ -148,24 +159,29 @@ export class Repository {
     return (isSuspect ? await this.measure(tree) : blobs.find(tree)) !== undefined;
   }
 
-  /** Reads one batch ahead. */
-  async *content(pieces: AsyncIterable<Piece> | Iterable<Piece>): AsyncGenerator<Uint8Array> {
+  /** Reads one batch ahead. Without `standIn`, it throws at the first damage. */
+  async *content(pieces: AsyncIterable<Piece> | Iterable<Piece>, standIn?: StandIn): AsyncGenerator<Uint8Array> {
+    const read = (all: readonly Piece[]): Promise<Buffer> =>
+      this.#readBatch(all).catch((error: unknown) => {
+        if (standIn === undefined || !isDamage(error)) throw error;
+        return this.#readSingly(all, standIn);
+      });
     let reading: Promise<Buffer> | undefined;
     let batch: Piece[] = [];
     let bytes = 0;
     for await (const piece of pieces) {
       batch.push(piece);
-      bytes += typeof piece === 'string' ? (await this.placeOf(piece)).plainLength : piece.length;
+      bytes += typeof piece === 'string' ? await this.lengthOf(piece) : piece.length;
       if (bytes < BATCH_BYTES) continue;
       const earlier = reading;
-      reading = this.#readBatch(batch);
+      reading = read(batch);
       reading.catch(() => undefined); // it is awaited later
       batch = [];
       bytes = 0;
       if (earlier !== undefined) yield await earlier;
     }
     if (reading !== undefined) yield await reading;
-    if (bytes > 0) yield await this.#readBatch(batch);
+    if (bytes > 0) yield await read(batch);
   }
 
   async #load(isWithPacks: boolean): Promise<Catalog> {
@@ -180,7 +196,10 @@ export class Repository {
     const [indexes, stored] = await Promise.all([this.files('index'), isWithPacks ? this.files('data') : undefined]);
     const { last } = this.indexCache;
     const isCached = last?.indexes.size === indexes.size && indexes.keys().every((id) => last.indexes.has(id));
-    if (isCached && !isWithPacks) return last;
+    if (isCached && !isWithPacks) {
+      this.#indexed = last.blobs;
+      return last;
+    }
     this.indexCache.last = undefined;
     await forEachLimited([...indexes], READS_AT_ONCE, async ([id, size]) => {
       await this.addIndex(catalog, id, await this.read(`index/${id}`, 0, size), stored);
@@ -191,7 +210,9 @@ export class Repository {
       catalog[pack === undefined ? 'unreadable' : 'unindexed'].push(id);
       if (pack !== undefined) addPack(catalog, compact(pack));
     });
-    if (!isWithPacks) this.indexCache.last = catalog;
+    if (isWithPacks) return catalog;
+    this.indexCache.last = catalog;
+    this.#indexed = catalog.blobs;
     return catalog;
   }
 
@@ -239,6 +260,18 @@ export class Repository {
         plain.set(id, await this.#blob(id, range.subarray(offset - start, offset - start + length)));
     });
     return Buffer.concat(pieces.map((piece) => plain.get(piece) ?? (piece as Uint8Array)));
+  }
+
+  async #readSingly(pieces: readonly Piece[], standIn: StandIn): Promise<Buffer> {
+    const parts: Uint8Array[] = [];
+    for (const piece of pieces) {
+      const part = await this.#readBatch([piece]).catch(async (error: unknown) => {
+        if (typeof piece !== 'string' || !isDamage(error)) throw error;
+        return standIn(piece, await this.lengthOf(piece));
+      });
+      parts.push(part);
+    }
+    return Buffer.concat(parts);
   }
 
   /** After a repair, a stale index may have named a pack that is gone, so a blob that fails is looked up again. */

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Usage: PASSWORD CACHE back_up PATH [OPTION]... or PASSWORD CACHE prune [OPTION]...
+# Usage: PASSWORD CACHE back_up PATH IS_FULL_READ_DUE [OPTION]... or PASSWORD CACHE prune [OPTION]...
 # restic speaks HTTP/2 to what it takes for rclone, which is this script's standard input and output.
 exec 3<&0 4>&1 </dev/null >/dev/null
 # restic assembles each pack in a temporary file, which must not pass through a card.
@@ -32,8 +32,8 @@ prune() {
 }
 
 back_up() {
-  path=$1
-  shift
+  path=$1 is_full_read_due=$2
+  shift 2
   if [ ! -e "$path" ] || [ -L "$path" ]; then
     echo 'it is not there' >&2
     exit 1
@@ -43,8 +43,13 @@ back_up() {
     export RESTIC_FEATURES=device-id-for-hardlinks
     set -- --no-scan "$@"
   fi
-  # These file systems number their inodes anew at each mount.
-  case $(stat -f -c %T "$path") in msdos | exfat | fuse* | cifs | smb*) set -- --ignore-inode "$@" ;; esac
+  # These file systems number their inodes anew at each mount. The option also ignores change times.
+  case $(stat -f -c %T "$path") in
+    msdos | exfat | fuse* | cifs | smb*)
+      set -- --ignore-inode "$@"
+      [ "$is_full_read_due" = false ] || set -- --force "$@"
+      ;;
+  esac
   cd "$(dirname "$path")" || exit
   device=$(stat -c %d "$path")
   code=0

@@ -20,6 +20,14 @@ const progress = z.object({
   copiedBytes: z.number().describe('an estimate'),
   failure: text,
 });
+export const loss = z.object({
+  kind: z
+    .enum(['file', 'salvaged', 'left-out', 'object', 'images'])
+    .describe('damaged files of volumes, snapshots without them, dropped snapshots, stored files, or all images'),
+  service: z.string().optional(),
+  names: z.array(z.string()).describe('at most 100'),
+  count: z.int(),
+});
 export const nodeDisks = z.object({
   ...diskStatus.shape,
   node: z.string(),
@@ -29,6 +37,7 @@ export const nodeDisks = z.object({
   services: z.array(z.string()).describe('those whose volumes the node holds'),
   move: progress.nullable(),
   disks: z.array(device),
+  losses: z.array(loss).optional().describe('what moves could not read, until the owner accepts it'),
 });
 export const useRequest = z.strictObject({
   disk: z.string().max(100).describe('a device, or `system`'),
@@ -38,6 +47,7 @@ export const useRequest = z.strictObject({
 export const controlRequest = z.strictObject({ action: z.enum(['resume', 'cancel']) });
 
 export type Device = Immutable<z.output<typeof device>>;
+export type Loss = Immutable<z.output<typeof loss>>;
 export type Progress = z.output<typeof progress>;
 export type NodeDisks = Immutable<z.output<typeof nodeDisks>>;
 export type UseRequest = z.output<typeof useRequest>;

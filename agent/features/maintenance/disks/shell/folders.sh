@@ -45,9 +45,14 @@ remove() {
   [ "$1" = "$STORAGE" ] || mountpoint -q "$1" || rmdir "$1"
 }
 
-# 24 means that files have vanished, which only a running app can cause.
+# 24 means that files have vanished, which only a running app can cause. 23 with the sender's EIO means bad blocks.
 transfer() {
-  rsync -aHAXS --numeric-ids --modify-window=-1 "$@" "$from/" "$to/" || { [ $? = 24 ] && [ "$is_final" = false ]; }
+  code=0
+  errors=$(rsync -aHAXS --numeric-ids --modify-window=-1 "$@" "$from/" "$to/" 2>&1) || code=$?
+  if [ $code = 0 ] || { [ $code = 24 ] && [ "$is_final" = false ]; }; then return; fi
+  [ $code = 23 ] && printf '%s\n' "$errors" | grep -aq '^rsync: \[sender\] .* (5)$' || fail "$errors"
+  echo unreadable
+  exit 0
 }
 
 # .copied has the time at which the last complete pass began. Without it, a power cut may have torn any file.

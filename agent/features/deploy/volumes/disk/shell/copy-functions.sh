@@ -11,9 +11,15 @@ drop() {
     if [ -L "$each" ]; then
       rm "$each"
     elif [ -e "$each" ]; then
-      btrfs subvolume delete "$each" >/dev/null 2>&1 || rm -rf "$each"
+      btrfs subvolume delete "$each" >/dev/null 2>&1 || drop_with_nested "$each"
     fi
   done
+}
+
+# rm cannot empty a read-only subvolume.
+drop_with_nested() {
+  find "$1" -depth -type d -inum 256 -exec btrfs subvolume delete {} \; >/dev/null 2>&1 || true
+  rm -rf "$1"
 }
 
 is_among() {

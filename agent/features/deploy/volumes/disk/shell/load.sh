@@ -25,5 +25,12 @@ for replaced in replaced-*; do
   drop "$replaced"
 done
 
+for former in former-*; do
+  if [ -d "$former" ] && [ ! -d "${former#former-}" ]; then
+    mv -T "$former" "${former#former-}"
+  fi
+  drop "$former"
+done
+
 ls snapshots
 ls

@@ -11,12 +11,19 @@ export const DROP = script('copy-functions.sh', 'drop.sh');
 export const BEGIN_RECEIVE = script('copy-functions.sh', 'begin-receive.sh');
 export const COMMIT_RECEIVE = script('copy-functions.sh', 'commit-receive.sh');
 export const PREPARE_CHECK = script('copy-functions.sh', 'prepare-check.sh');
-export const UNREADABLE = script('copy-functions.sh', 'unreadable.sh');
+export const UNREADABLE = script('copy-functions.sh', 'unreadable-functions.sh', 'unreadable.sh');
+export const FLATTEN = script('copy-functions.sh', 'flatten.sh');
 export const TRIM = script('copy-functions.sh', 'trim.sh');
 export const REMOVE_COPY = script('copy-functions.sh', 'remove-copy.sh');
 
 export const MOUNT = script('image-functions.sh', 'mount.sh');
-export const COPY_POOL = script('image-functions.sh', 'copy-functions.sh', 'mount.sh', 'copy-pool.sh');
+export const COPY_POOL = script(
+  'image-functions.sh',
+  'copy-functions.sh',
+  'unreadable-functions.sh',
+  'mount.sh',
+  'copy-pool.sh',
+);
 export const END_COPY_POOL = script('copy-functions.sh', 'end-copy-pool.sh');
 export const CONVERT = script('image-functions.sh', 'convert.sh');
 export const MOUNT_EARLIER = script('image-functions.sh', 'mount-earlier.sh');
@@ -39,4 +46,7 @@ export const UNPACK = script('unpack.sh');
 export const HAS_ENTRY = script('has-entry.sh');
 export const PACK = script('pack.sh');
 export const FINGERPRINT = script('fingerprint.sh');
+export const NESTED = script('nested.sh');
+export const UNREADABLE_IN = script('unreadable-functions.sh', 'unreadable-in.sh');
+export const MEND = script('mend.sh');
 export const SIZE = script('size.sh');

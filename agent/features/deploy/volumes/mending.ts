@@ -1,0 +1,80 @@
+/** Makes a holder's damaged files readable again, so that its volumes can leave a failing disk. */
+import { messageOf } from '#core/node/command-line/report.ts';
+import { canMove, type Holder } from './holder.ts';
+import { localFolderOf, type LocalSet } from './local-set.ts';
+import { isOnline, reportOf } from './parts.ts';
+import type { Rescue } from './public/relocation.ts';
+import { newestOf } from './snapshots.ts';
+
+type Source = () => AsyncIterable<Uint8Array>;
+
+/** Of the replicated or of the local volumes. Stops the service meanwhile. Returns false if all files can be read. */
+export async function mendFiles(
+  set: LocalSet,
+  holder: Holder,
+  kind: 'replicated' | 'local',
+  rescue: Rescue,
+): Promise<boolean> {
+  const { parts, service, copy } = set;
+  const { disk } = parts.pool;
+  const isLocal = kind === 'local';
+  if (isLocal && canMove(set.record)) return false;
+  const folder = isLocal ? localFolderOf(parts, service, set.id) : copy.livePath(holder.epoch);
+  const found = await (isLocal ? disk.unreadableIn(folder) : set.findDamage([]));
+  if (found.length === 0) return false;
+  await holder.whileStopped('saving damaged files', async () => {
+    // The standbys then have the present version of each file, unless its changes are what is damaged.
+    if (!isLocal) await replicateNow(set, holder);
+    const standbys = isLocal ? [] : await snapshotsOfStandbys(set);
+    for (const entry of found.map((path) => path.slice('./'.length))) {
+      const [name = '', ...rest] = entry.split('/');
+      const path = rest.join('/');
+      const fromStandbys = standbys.map(({ node, snapshot }): Source => () => {
+        const request = { service, name, snapshot, path };
+        return parts.platform.streams.open(node, 'volumes.pack', request, { signal: rescue.signal });
+      });
+      const fromBackup: Source = () => rescue.fromBackup(`${service}/${entry}`);
+      if (await mendFromAny(set, folder, entry, [...fromStandbys, fromBackup])) continue;
+      rescue.signal.throwIfAborted();
+      // First, so that no power cut leaves zeros of which nobody knows.
+      rescue.onLoss({ service, kind: 'file', name: entry });
+      await disk.mend(folder, entry, null);
+    }
+    // The snapshots with the bad blocks stay behind, and the standbys need a parent in common.
+    if (!isLocal) await replicateNow(set, holder);
+  });
+  await set.recheckDamage();
+  return true;
+}
+
+async function mendFromAny(set: LocalSet, folder: string, entry: string, sources: readonly Source[]): Promise<boolean> {
+  const { platform, pool } = set.parts;
+  for (const source of sources)
+    try {
+      if (await pool.disk.mend(folder, entry, source())) return true;
+    } catch (error) {
+      platform.log('info', `a copy of ${set.service}/${entry} cannot be used: ${messageOf(error)}`);
+    }
+  return false;
+}
+
+/** A standby without a copy is left out, because the service is stopped. */
+async function replicateNow({ parts, record }: LocalSet, holder: Holder): Promise<void> {
+  const { replicator } = holder;
+  await holder.snapshotOfStopped();
+  const current = record.standbys.filter((node) => isOnline(parts, node) && replicator.statusOf(node).ageMs !== null);
+  await Promise.allSettled(current.map((node) => replicator.flush(node)));
+}
+
+async function snapshotsOfStandbys({
+  parts,
+  service,
+  record,
+}: LocalSet): Promise<{ node: string; snapshot: string }[]> {
+  const found = [];
+  for (const node of record.standbys) {
+    const snapshot = newestOf((await reportOf(parts, node, service))?.snapshots ?? [])?.id;
+    if (snapshot !== undefined) found.push({ node, snapshot });
+  }
+  return found;
+}
