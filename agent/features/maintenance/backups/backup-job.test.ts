@@ -84,6 +84,19 @@ test('retries expire no generation of the stored files', async () => {
   expect(await open().numbers()).toContain(1);
 });
 
+test('a kept generation keeps the data that it shares with a later one that expires', async () => {
+  source.known.schedule.periods = { daily: 0, weekly: 0, monthly: 2 };
+  await run(-9 * DAY);
+  const oldest = now;
+  await run(DAY, 'printf another >media/film');
+  source.stored = 'second';
+  await run(DAY, 'printf replaced >data/letter');
+  await run(DAY, 'printf replaced! >data/letter');
+  expect((await numbers())[2]).toEqual([1, 4]);
+  expect(await fetched('notes/data/letter', oldest)).toBe('precious');
+  expect((await run(MINUTE, '', { verifiesAll: true })).findings).toEqual([]);
+});
+
 test('a backup of 7c9d13a4 keeps all its generations through the upgrade', async () => {
   cpSync('test/fixtures/backup-7c9d13a4', join(top, 'backup'), { recursive: true });
   source.known.schedule.keep = 3;

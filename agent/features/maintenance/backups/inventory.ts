@@ -5,15 +5,26 @@ import { expired, type HistoryPolicy } from './history.ts';
 
 export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'run' | 'volumes' | 'apps'>;
 
+/** Generations expire in any order, so it has the sets of all that need it. */
+interface ListedFile {
+  readonly entry: Entry;
+  listedBy: bigint;
+  /** The finished ones that have had its content. */
+  readonly promisedBy: bigint;
+}
+
 export class Inventory {
   newest: Generation | undefined;
   /** Generations of which no copy is intact. */
   readonly damaged: number[] = [];
   readonly #folder: BackupFolder;
   readonly #heads = new Map<number, Head>();
-  /** By version, with the newest generation that lists it. */
-  readonly #files = new Map<string, { readonly entry: Entry; readonly generation: number }>();
-  readonly #lastFinished = new Map<string, number>();
+  /** By version. */
+  readonly #files = new Map<string, ListedFile>();
+  /** By number, the bit that stands for a generation in a set. A million files cannot each have an array. */
+  readonly #bits = new Map<number, bigint>();
+  /** The set of those in `#heads`. */
+  #kept = 0n;
   readonly #needRepair: number[] = [];
 
   private constructor(folder: BackupFolder) {
@@ -42,7 +53,7 @@ export class Inventory {
 
   /** Whether a finished generation has had the version's file. */
   isPromised(version: string): boolean {
-    return this.#heads.has(this.#lastFinished.get(version) ?? 0);
+    return ((this.#files.get(version)?.promisedBy ?? 0n) & this.#kept) !== 0n;
   }
 
   async repair(): Promise<void> {
@@ -71,9 +82,12 @@ export class Inventory {
   ): Promise<number[]> {
     const numbers = expired(this.heads(), policy, pinned);
     if (numbers.length > 0 && !(await this.#folder.storage.canDelete())) return [];
-    for (const number of numbers) this.#heads.delete(number);
-    for (const [version, { entry, generation }] of this.#files) {
-      if (this.#heads.has(generation) || this.isPromised(version)) continue;
+    for (const number of numbers) {
+      this.#heads.delete(number);
+      this.#kept &= ~(this.#bits.get(number) ?? 0n);
+    }
+    for (const [version, { entry, listedBy, promisedBy }] of this.#files) {
+      if (((listedBy | promisedBy) & this.#kept) !== 0n) continue;
       await this.#folder.data.remove(entry);
       this.#files.delete(version);
       onRemove?.(version);
@@ -86,13 +100,20 @@ export class Inventory {
     const { number, time, isFinished, run, volumes, apps, entries, fallbacks } = generation;
     this.newest = generation;
     this.#heads.set(number, { number, time, isFinished, run, volumes, apps });
+    const bit = this.#bits.get(number) ?? 1n << BigInt(this.#bits.size);
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
-    for (const [version, { entry, generation: last }] of this.#files)
-      if (last === number) this.#files.set(version, { entry, generation: 0 });
-    for (const entry of [...entries, ...fallbacks]) this.#files.set(entry.version, { entry, generation: number });
+    if (this.#bits.has(number)) for (const file of this.#files.values()) file.listedBy &= ~bit;
+    this.#bits.set(number, bit);
+    this.#kept |= bit;
     const uncopied = new Set(generation.uncopied);
-    if (isFinished)
-      for (const { version } of [...entries, ...fallbacks])
-        if (!uncopied.has(version)) this.#lastFinished.set(version, number);
+    for (const entry of [...entries, ...fallbacks]) {
+      const { listedBy = 0n, promisedBy = 0n } = this.#files.get(entry.version) ?? {};
+      const isPromised = isFinished && !uncopied.has(entry.version);
+      this.#files.set(entry.version, {
+        entry,
+        listedBy: listedBy | bit,
+        promisedBy: isPromised ? promisedBy | bit : promisedBy,
+      });
+    }
   }
 }
