@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Health } from './health.ts';
-import { rollbackVersion, withChange } from './history.ts';
+import { keptSources, rollbackVersion, withChange } from './history.ts';
 import { plan } from './plan.ts';
 import { versionOf } from './public/versions.ts';
 
@@ -87,6 +87,24 @@ describe('history', () => {
     expect(rollbackVersion('3', ['2', '1'], { proven: ['1'], failed: [] })).toBe('1');
     expect(rollbackVersion('1', ['3', '2'], { proven: ['1'], failed: [] })).toBeUndefined();
     expect(rollbackVersion('3', ['2', '1'], { proven: [], failed: [] })).toBe('2');
+  });
+
+  test('failed updates and restarts push out neither the earlier versions nor their sources', () => {
+    const first = change('owner', 1, 'created');
+    const second = change('owner', 2);
+    const attempts = Array.from({ length: 30 }, (_, index) => change('owner', 10 + index));
+    const restarts = attempts.map(({ at }) => ({ ...second, spec: { ...second.spec, generation: at } }));
+    const versionsOf = (changes) => changes.map(({ spec }) => versionOf(spec));
+    const failed = versionsOf(attempts);
+    for (const later of [attempts, restarts]) {
+      let history = [first, second];
+      for (const each of later) history = withChange(history, each, failed);
+      expect([history.length, history[0]]).toEqual([20, first]);
+    }
+    expect(rollbackVersion('now', ['first'], { proven: versionsOf(restarts).slice(-20), failed })).toBe('first');
+    const sourcesOf = (changes) => versionsOf(changes).map((version) => ({ version }));
+    expect(keptSources(sourcesOf([first, ...attempts]), [], failed)).toEqual(sourcesOf([first, ...attempts.slice(-6)]));
+    expect(keptSources(sourcesOf([first, ...restarts]), versionsOf([first]), [])).toHaveLength(7);
   });
 
   test("one node's many changes do not push out the state before them", () => {

@@ -17,7 +17,7 @@ import { describePrivileges, describeProgram, stopPeriodOf, describeNodes } from
 import type { Applied, ChangeAction } from './contract.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { errors, refused } from './public/errors.ts';
-import { type Change, withChange } from './history.ts';
+import { type Change, keptSources, withChange } from './history.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { checkAgents } from './older-agents.ts';
 import type { Parts } from './parts.ts';
@@ -300,11 +300,14 @@ export class Registry {
     const source = given === undefined ? kept : given;
     const others = records.deploymentsOf(name).sources.filter((each) => each.version !== version);
     const all = source == null ? others : [...others, { ...source, version }];
-    const { versions } = records.placementOf(name);
+    const { versions, failed } = records.placementOf(name);
+    const current = records.definitions.local.get(name);
+    const earlier = current && records.rollbackOf(current);
+    const needed = [...Object.keys(versions), ...(earlier == null ? [] : [versionOf(earlier)])];
     const value: Deployments = {
       last: { id, kind, version, at: platform.clock.wall(), isComplete: false },
       replaced: replacedSources(this.#parts, name, source, by),
-      sources: all.filter((each, index) => index >= all.length - LIMITS.sourcesMax || each.version in versions),
+      sources: keptSources(all, needed, failed),
     };
     return { kind: 'put', key: KEYS.deployments + name, value };
   }
@@ -371,7 +374,7 @@ export class Registry {
         {
           kind: 'put',
           key: KEYS.histories + name,
-          value: withChange(earlier, added).map((change) => ({
+          value: withChange(earlier, added, records.placementOf(name).failed).map((change) => ({
             ...change,
             spec: packSpec(change.spec),
           })),

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { HOUR, MINUTE } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
+import { withMark } from './records.ts';
 import {
   contradictionOf,
   isAhead,
@@ -152,6 +153,27 @@ test('a long series of imports keeps the data from before it, and a bounded numb
   }
   expect(ids).toContain('1-3-2-undo');
   expect(ids.length).toBeLessThan(60);
+});
+
+test('a clock that is wrong after each of many restarts deletes no earlier day', () => {
+  const days = Array.from({ length: 14 }, (_, index) => (100 + index) * DAY);
+  const restarts = Array.from({ length: 60 }, (_, index) => (index % 2 === 0 ? 0 : 113 * DAY) + index * MINUTE);
+  const kept = thinned([...days, ...restarts]).map((id) => parseSnapshot(id).at);
+  expect(kept).toEqual(expect.arrayContaining(days.slice(1)));
+});
+
+test('a series of failovers keeps the changes that the first one set aside, also after one wrong date', () => {
+  const unreplicated = Array.from({ length: 40 }, (_, index) => `${index + 1}-1-${index}-unreplicated`);
+  const surplus = surplusSnapshots([...unreplicated, '41-1-50', '41-2-900000000'], []);
+  expect(surplus).toEqual(unreplicated.slice(10, 30));
+});
+
+test('many updates in one day keep the snapshots from before that day', () => {
+  const times = [DAY, 8 * DAY, ...Array.from({ length: 30 }, (_, index) => 15 * DAY + index * MINUTE)];
+  let record = {};
+  for (const [index, at] of times.entries())
+    record = withMark(record, { snapshot: `1-${index + 1}-${at / 1_000}`, from: `v${index}`, to: `v${index + 1}` });
+  expect(record.marks.map(({ from }) => from).join()).toBe('v0,v1,v2,v25,v26,v27,v28,v29,v30,v31');
 });
 
 test("a standby's last snapshot outlasts thinning after a backup has replaced it", () => {

@@ -110,6 +110,8 @@ export const VOLUME_LIMITS = {
   /** The earliest snapshots from before the restores and imports of this period are kept too. */
   recentUndoSnapshots: 30,
   recentUndoMs: 7 * DAY,
+  /** The earliest snapshots with unreplicated changes from this period are kept too. */
+  recentFailoverMs: 35 * DAY,
   /** Snapshots from before a service's updates. */
   markedSnapshots: 10,
   /** Failovers and undone updates whose abandoned snapshots are recognized. */

@@ -1,8 +1,12 @@
 /** What the replicated store holds about the volumes of one service (docs/internals/volumes.md). */
 import * as z from 'zod';
 import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
+import { DAY } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { SNAPSHOT_ID } from './snapshots.ts';
+import { parseSnapshot, SNAPSHOT_ID } from './snapshots.ts';
+
+/** These marks stay, however close they are to the one before. */
+const LATEST_MARKS = 3;
 
 /** Only an approved key lets a node delete data. */
 export const KEYS = {
@@ -144,5 +148,14 @@ export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet
 export function withMark(record: VolumeSet, added: Mark): VolumeSet {
   const { marks = [] } = record;
   const earlier = marks.at(-1)?.from === added.from ? marks.slice(0, -1) : marks;
-  return { ...record, marks: [...earlier, added].slice(-LIMITS.markedSnapshots) };
+  return { ...record, marks: thinned([...earlier, added]) };
+}
+
+/** Many updates in one day lose their middle, and never the marks of earlier days. */
+function thinned(marks: readonly Mark[]): Mark[] {
+  if (marks.length <= LIMITS.markedSnapshots) return [...marks];
+  const times = marks.map(({ snapshot }) => parseSnapshot(snapshot).at);
+  const followsSoon = (at: number, index: number): boolean => Math.abs(at - (times[index - 1] ?? Infinity)) < DAY / 2;
+  const repeated = times.slice(0, -LATEST_MARKS).findIndex(followsSoon);
+  return thinned(marks.toSpliced(Math.max(0, repeated), 1));
 }

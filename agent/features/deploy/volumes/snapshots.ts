@@ -154,6 +154,13 @@ export function surplusSnapshots(
     history.filter(
       ({ at }, index) => Math.floor(at / periodMs) !== Math.floor((history[index - 1]?.at ?? -Infinity) / periodMs),
     );
+  // A clock that jumps back and forth begins the same periods again and again, and each counts only once here.
+  const lastPeriods = (count: number, periodMs: number): readonly Snapshot[] => {
+    const firsts = firstOfEach(periodMs);
+    const byPeriod = Map.groupBy(firsts, ({ at }) => Math.floor(at / periodMs));
+    const distinct = [...byPeriod.values()].flatMap((own) => own.slice(0, 1));
+    return [...last(count, firsts), ...last(count, distinct)];
+  };
   const labelled = (label: Label): readonly Snapshot[] =>
     ids
       .map(parseSnapshot)
@@ -163,21 +170,25 @@ export function surplusSnapshots(
     history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
   const last = (count: number, snapshots: readonly Snapshot[]): readonly Snapshot[] =>
     count === 0 ? [] : snapshots.slice(-count);
-  const recentSince = (history.at(-1)?.at ?? 0) - LIMITS.recentUndoMs;
+  // By the earlier of the last two days with a snapshot, so that one wrong date does not end the period.
+  const today = Math.min(...last(2, firstOfEach(DAY)).map(({ at }) => at), history.at(-1)?.at ?? 0);
+  const recent = (snapshots: readonly Snapshot[], periodMs: number): readonly Snapshot[] =>
+    snapshots.filter(({ at }) => at >= today - periodMs);
   const kept = [
     history.slice(-LIMITS.latestSnapshots),
     last(LIMITS.minutelySnapshots, firstOfEach(MINUTE)),
     last(retention.tenMinutely, firstOfEach(10 * MINUTE)),
-    last(retention.hourly, firstOfEach(HOUR)),
-    last(retention.daily, firstOfEach(DAY)),
-    last(retention.weekly, firstOfEach(7 * DAY)),
+    lastPeriods(retention.hourly, HOUR),
+    lastPeriods(retention.daily, DAY),
+    lastPeriods(retention.weekly, 7 * DAY),
     // Otherwise a restore to a time within a pause would lack the last changes before it.
     unchangedFor(LIMITS.pauseMs).slice(-LIMITS.minutelySnapshots),
     last(Math.min(retention.daily, LIMITS.dailySnapshots), unchangedFor(HOUR)),
     // A series of imports or restores loses its middle, never the data from before it.
-    labelled('undo')
-      .filter(({ at }) => at >= recentSince)
-      .slice(0, LIMITS.recentUndoSnapshots),
+    recent(labelled('undo'), LIMITS.recentUndoMs).slice(0, LIMITS.recentUndoSnapshots),
+    // So does a series of failovers.
+    recent(labelled('unreplicated'), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
+    recent(lastBeforeSkippedEpochs(history), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),
     labelled('unreplicated').slice(-LIMITS.labelledSnapshots),
     lastBeforeSkippedEpochs(history).slice(-LIMITS.labelledSnapshots),
