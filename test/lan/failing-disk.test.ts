@@ -17,7 +17,7 @@ const eventually = (script, host?) =>
   );
 const reported = (pattern) => eventually(`{ robonet status || true; } | tr -s ' \n' ' ' | grep -E '${pattern}'`);
 const replicated = (service, host, check) =>
-  eventually(`cd "$(ls -dv ${POOL}/${service}.*/snapshots/*[0-9] | tail -1)/data"; ${check}`, host);
+  eventually(`cd "$(ls -dv ${POOL}/${service}.*/snapshots/*[0-9] | tail -1)/data"; test -z "$(ls ../../../partial)"; ${check}`, host);
 
 /** 1 MiB with the mark in its middle. An intact copy stays in /root. */
 const marked = (mark, path) =>
@@ -77,7 +77,7 @@ test('a file that has kept its size and time reaches the backup after a move', a
 
 test("a standby's bad block is repaired before the volume moves there", async () => {
   await sh(marked('STANDBY-MARK', `${dataOf('notes')}/first`), 'b');
-  await replicated('notes', 'a', 'test -s first');
+  await replicated('notes', 'a', 'test $(stat -c %s first) -gt 1048576');
   await sh(rot('/var/old.img', '/mnt/old', 'STANDBY-MARK'));
   await sh('robonet volume move notes --to a');
   await eventually(`cat ${dataOf('notes')}/first >/dev/null`);
