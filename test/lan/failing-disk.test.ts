@@ -17,7 +17,10 @@ const eventually = (script, host?) =>
   );
 const reported = (pattern) => eventually(`{ robonet status || true; } | tr -s ' \n' ' ' | grep -E '${pattern}'`);
 const replicated = (service, host, check) =>
-  eventually(`cd "$(ls -dv ${POOL}/${service}.*/snapshots/*[0-9] | tail -1)/data"; test -z "$(ls ../../../partial)"; ${check}`, host);
+  eventually(
+    `cd "$(ls -dv ${POOL}/${service}.*/snapshots/*[0-9] | tail -1)/data"; test -z "$(ls ../../../partial)"; ${check}`,
+    host,
+  );
 
 /** 1 MiB with the mark in its middle. An intact copy stays in /root. */
 const marked = (mark, path) =>

@@ -45,7 +45,7 @@ export interface DiskMove {
   readonly bytes: number;
   /** On the new disk, at the start. */
   readonly freeBytes: number;
-  /** Why it has stopped. The former disk is still in use. */
+  /** Why release 0.4 has stopped it. The former disk is still in use. */
   readonly failure?: string | undefined;
   /** The folders to delete. The write that sets this is the switch: from then on, `to` is the data disk. */
   readonly vacated?: readonly string[] | undefined;

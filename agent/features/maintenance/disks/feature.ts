@@ -7,11 +7,12 @@ const CHECK_MS = 10_000;
 
 export const disks: Feature = {
   name: 'disks',
-  requires: ['approvals', 'status', 'objects', 'volumes'],
+  requires: ['approvals', 'status', 'objects', 'operations', 'volumes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   dataMover: (platform) => platform.use('disks'),
   background: ({ loop, dataDisk, stateDirectory }, wake) => {

@@ -1,94 +1,146 @@
-/** Begins, resumes and cancels this node's one move. */
+/** Stores this node's one move, and gives the operation `disks.move` its steps. */
 import { randomBytes } from 'node:crypto';
+import type { Operations } from '#agent/features/cluster/operations/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
-import type { RunningLoop } from '#agent/platform/control/loops.ts';
-import type { Platform } from '#agent/platform/feature.ts';
-import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
+import type { Platform, StepContext } from '#agent/platform/feature.ts';
+import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { type ChosenDisk, describeDisk, type DiskMove, type MoveRequest } from '#agent/platform/state/data-disk.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Progress } from './public/schemas.ts';
 import type { Losses } from './losses.ts';
 import type { Mounts } from './mounts.ts';
+import { diskMove, type MoveInput, type MoveStep, type Observed } from './move-steps.ts';
 import { copiesFor, freeBytesOn, planMove, volumesOf } from './plan.ts';
+import type { Progress } from './public/schemas.ts';
 import { refusal } from './public/use-disk.ts';
 import { abandon, cleanUp, copyAndSwitch } from './switch.ts';
 
-const ROUND_MS = 5 * SECOND;
+const RETRY_MS = 5 * SECOND;
 /** A pass can fail because an app changed its volumes meanwhile. */
 const ATTEMPTS_MAX = 3;
+
+type Context = StepContext<MoveInput, number>;
 
 export class Mover {
   readonly #platform: Platform;
   readonly #mounts: Mounts;
   readonly #losses: Losses;
-  readonly #loop: RunningLoop;
   /** For everything that writes the stored move. */
   readonly #queue = new Semaphore(1);
+  /** For storing a move and starting its operation, which no other start may come between. */
+  readonly #starts = new Semaphore(1);
+  #operations: Operations | undefined;
+  /** The stored move whose operation was last started or found. */
+  #started: string | undefined;
   #step: Progress['step'] = 'waiting';
-  #attempt = new AbortController();
-  #failures = 0;
   #cleaningFailure: string | undefined;
 
   constructor(platform: Platform, mounts: Mounts, losses: Losses) {
-    this.#losses = losses;
     this.#platform = platform;
     this.#mounts = mounts;
-    this.#loop = platform.loop('moving to another disk', { every: ROUND_MS, startNow: true, ...LONG_ROUNDS }, () =>
-      this.#queue.run(() => this.#round()),
-    );
+    this.#losses = losses;
   }
 
   progress(): Progress | null {
     const { dataDisk } = this.#platform;
     if (dataDisk.move === null) return null;
-    const { to, bytes, freeBytes, vacated, failure } = dataDisk.move;
+    const { to, bytes, freeBytes, vacated } = dataDisk.move;
     const isPresent = dataDisk.isPresent(to);
     const usedBytes = isPresent ? freeBytes - freeBytesOn(this.#platform, to?.path ?? null) : 0;
-    const absence = this.#step === 'waiting' ? this.#absence(dataDisk.move) : undefined;
     return {
       to: describeDisk(to),
       step: vacated === undefined ? this.#step : 'cleaning',
       bytes,
       copiedBytes: Math.max(0, Math.min(bytes, usedBytes)),
-      failure: failure ?? absence ?? this.#cleaningFailure ?? null,
+      failure: this.#failureOf(dataDisk.move) ?? null,
     };
   }
 
-  /** Returns once the move is stored. One to the same disk continues. */
+  /** Returns once the move is stored and runs. One to the same disk continues. */
   async begin(request: MoveRequest, device?: ChosenDisk['device']): Promise<void> {
     const { dataDisk } = this.#platform;
     if (this.progress()?.failure === null) {
       if ((dataDisk.move?.to?.path ?? null) === request.path) return;
       throw refusal('this node is already moving its data', 'Wait, or run `robonet store disk --cancel`.');
     }
-    await this.#queue.run(() => this.#store(request, device));
-    this.#startOver();
-  }
-
-  resume(): void {
-    const { dataDisk } = this.#platform;
-    if (dataDisk.move?.failure !== undefined) dataDisk.saveMove({ ...dataDisk.move, failure: undefined });
-    this.#startOver();
-  }
-
-  cancel(): Promise<void> {
-    const { dataDisk } = this.#platform;
-    this.#attempt.abort();
-    return this.#queue.run(async () => {
-      this.#attempt = new AbortController();
-      const { move } = dataDisk;
-      if (move === null || move.vacated !== undefined)
-        throw refusal('no move is left to cancel', 'See where the data is with `robonet store disk`.');
-      await abandon(this.#platform, move);
-      await this.#mounts.release(move.to);
+    await this.#starts.run(async () => {
+      await this.#queue.run(() => this.#store(request, device));
+      await this.#run();
     });
   }
 
-  #startOver(): void {
-    this.#failures = 0;
+  /** Call it repeatedly. Release 0.4 stored a move without an operation, and a power cut can leave one so. */
+  adopt(): Promise<void> {
+    return this.#starts.run(async () => {
+      const { move } = this.#platform.dataDisk;
+      if (move === null || this.#started === move.id) return;
+      const operations = await this.#useOperations();
+      const isCancelled = this.#ownOf(operations).at(-1)?.state === 'cancelled' && move.vacated === undefined;
+      if (isCancelled || move.failure !== undefined || this.#operationOf(move) !== undefined) this.#started = move.id;
+      else await this.#run();
+    });
+  }
+
+  resume(): Promise<void> {
+    return this.#starts.run(() => this.#run());
+  }
+
+  /** Leaves one open operation, that of the stored move, and lets it run. */
+  async #run(): Promise<void> {
+    const { authority, dataDisk, members } = this.#platform;
+    const operations = await this.#useOperations();
+    const { move } = dataDisk;
+    if (move === null) return;
+    if (move.failure !== undefined) dataDisk.saveMove({ ...move, failure: undefined });
     this.#cleaningFailure = undefined;
-    this.#loop.wake();
+    const own = this.#operationOf(move);
+    for (const other of this.#ownOf(operations).filter(isOpen))
+      if (other.id !== own?.id) await operations.cancel(other.id);
+    const { aid: node, name } = members.self();
+    const input: MoveInput = { node, name, move: move.id, to: describeDisk(move.to) };
+    if (own === undefined) await operations.start({ kind: diskMove.name, input }, authority.ofAgent('disks'));
+    else await operations.resume(own.id);
+    this.#started = move.id;
+  }
+
+  /** Returns once the partial copy is deleted. */
+  async cancel(): Promise<void> {
+    const operations = await this.#useOperations();
+    const { move } = this.#platform.dataDisk;
+    const tooLate = refusal('no move is left to cancel', 'See where the data is with `robonet store disk`.');
+    if (move === null || move.vacated !== undefined) throw tooLate;
+    const own = this.#operationOf(move);
+    if (own !== undefined) await operations.cancel(own.id);
+    await this.onCancel(move.id);
+    if (this.#platform.dataDisk.move?.id === move.id) throw tooLate;
+  }
+
+  /** A move that has switched cannot be undone, and so goes on. */
+  async onCancel(id: string): Promise<void> {
+    const { dataDisk } = this.#platform;
+    await this.#queue.run(async () => {
+      const { move } = dataDisk;
+      if (move?.id !== id || move.vacated !== undefined) return;
+      await abandon(this.#platform, move);
+      await this.#mounts.release(move.to);
+    });
+    if (dataDisk.move?.id === id) await this.resume();
+  }
+
+  async observe(): Promise<Observed> {
+    await this.#mounts.refresh();
+    const { move } = this.#platform.dataDisk;
+    return { move, missingDisk: move === null ? undefined : this.#missingDisk(move) };
+  }
+
+  async perform(step: MoveStep, context: Context): Promise<void> {
+    const { clock, dataDisk } = this.#platform;
+    const isDone = await this.#queue.run(async () => {
+      const { move } = dataDisk;
+      if (move?.id !== context.input.move) return true;
+      return step === 'copy' ? this.#copy(move, context) : this.#clean(move);
+    });
+    if (!isDone) await clock.sleep(RETRY_MS, { signal: context.signal });
   }
 
   async #store(request: MoveRequest, device: ChosenDisk['device']): Promise<void> {
@@ -116,47 +168,70 @@ export class Mover {
     await this.#mounts.release(earlier?.to);
   }
 
-  #absence({ from, to, kind, vacated }: DiskMove): string | undefined {
-    const needed = kind === 'copy' && vacated === undefined ? [to, from ?? null] : [to];
-    const absent = needed.find((disk) => !this.#platform.dataDisk.isPresent(disk));
-    return absent === undefined ? undefined : `${describeDisk(absent)} is missing`;
+  async #useOperations(): Promise<Operations> {
+    this.#operations ??= await this.#platform.use('operations');
+    return this.#operations;
   }
 
-  async #round(): Promise<void> {
-    const { dataDisk } = this.#platform;
-    const stored = dataDisk.move;
-    if (stored === null || stored.failure !== undefined) return;
-    await this.#mounts.refresh();
-    if (this.#absence(stored) !== undefined) return;
-    if (stored.vacated === undefined) await this.#copy(stored);
-    const { move } = dataDisk;
-    if (move?.vacated === undefined) return;
+  /** Oldest first. */
+  #ownOf(operations: Operations | undefined): readonly OperationView[] {
+    const own = operations?.list().filter(({ kind }) => kind === diskMove.name) ?? [];
+    return own.sort((a, b) => a.startedAt - b.startedAt);
+  }
+
+  /** Undefined unless it is open. */
+  #operationOf({ id }: DiskMove): OperationView | undefined {
+    return this.#ownOf(this.#operations).find((each) => isOpen(each) && (each.input as MoveInput | null)?.move === id);
+  }
+
+  #failureOf(move: DiskMove): string | undefined {
+    if (move.failure !== undefined) return move.failure;
+    const operation = this.#operationOf(move);
+    if (operation?.state === 'stopped') return operation.error?.message;
+    if (operation === undefined && this.#started === move.id) return 'it was cancelled';
+    const missing = this.#step === 'waiting' ? this.#missingDisk(move) : undefined;
+    return missing === undefined ? this.#cleaningFailure : `${missing} is missing`;
+  }
+
+  #missingDisk({ from, to, kind, vacated }: DiskMove): string | undefined {
+    const needed = kind === 'copy' && vacated === undefined ? [to, from ?? null] : [to];
+    const absent = needed.find((disk) => !this.#platform.dataDisk.isPresent(disk));
+    return absent === undefined ? undefined : describeDisk(absent);
+  }
+
+  /** Returns false if it is to be repeated, and throws to stop the operation. */
+  async #copy(move: DiskMove, context: Context): Promise<boolean> {
+    const { dataDisk, log, workloads } = this.#platform;
+    let failures = context.checkpoint ?? 0;
+    this.#step = 'copying';
     try {
-      await cleanUp(this.#platform, move);
-      await this.#mounts.release(move.from);
+      await copyAndSwitch(this.#platform, move, this.#losses, context.signal, () => {
+        this.#step = 'switching';
+        // Only the owner may have the apps stopped a second time.
+        failures = ATTEMPTS_MAX;
+      });
+      return true;
     } catch (error) {
-      this.#cleaningFailure = messageOf(error);
+      log('warning', `the move to ${describeDisk(move.to)} was interrupted: ${messageOf(error)}`);
+      context.signal.throwIfAborted();
+      if ((await workloads.services.isSystemStopping()) || dataDisk.move?.vacated !== undefined) return false;
+      const givesUp = failures + 1 >= ATTEMPTS_MAX;
+      await context.save(givesUp ? 0 : failures + 1);
+      if (givesUp) throw refusal(messageOf(error), 'Remove the cause, and resume the move.');
+      return false;
+    } finally {
+      this.#step = 'waiting';
     }
   }
 
-  async #copy(move: DiskMove): Promise<void> {
-    const { dataDisk, log, workloads } = this.#platform;
-    const signal = AbortSignal.any([this.#attempt.signal, this.#platform.signal]);
-    this.#step = 'copying';
+  async #clean(move: DiskMove): Promise<boolean> {
     try {
-      await copyAndSwitch(this.#platform, move, this.#losses, signal, () => {
-        this.#step = 'switching';
-        // Only the owner may have the apps stopped a second time.
-        this.#failures = ATTEMPTS_MAX;
-      });
+      await cleanUp(this.#platform, move);
+      await this.#mounts.release(move.from);
+      return true;
     } catch (error) {
-      log('warning', `the move to ${describeDisk(move.to)} was interrupted: ${messageOf(error)}`);
-      this.#failures += 1;
-      const isStopping = (await workloads.services.isSystemStopping()) || signal.aborted;
-      const givesUp = this.#failures >= ATTEMPTS_MAX && !isStopping && dataDisk.move?.vacated === undefined;
-      if (givesUp) dataDisk.saveMove({ ...move, failure: messageOf(error) });
-    } finally {
-      this.#step = 'waiting';
+      this.#cleaningFailure = messageOf(error);
+      return false;
     }
   }
 }

@@ -20,7 +20,7 @@ const PROGRESS_MS = 200;
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
-    disks: DataMover;
+    disks: DataMover & { readonly mover: Mover };
   }
 }
 
@@ -29,6 +29,7 @@ export function start(platform: Platform): Service<'disks'> {
   const mounts = new Mounts(platform);
   const losses = new Losses(platform);
   const mover = new Mover(platform, mounts, losses);
+  platform.loop('continuing a move to another disk', { every: WATCH_MS, startNow: true }, () => mover.adopt());
   platform.loop('replacing the stored files of a failing disk', { every: WATCH_MS, ...LONG_ROUNDS }, async () => {
     if (dataDisk.move === null) await losses.scrubIfRequested();
   });
@@ -106,12 +107,12 @@ export function start(platform: Platform): Service<'disks'> {
         return 'mounted';
       },
       'disks.control': async ({ action }) => {
-        if (action === 'resume') mover.resume();
-        else await mover.cancel();
+        await (action === 'resume' ? mover.resume() : mover.cancel());
         return action === 'resume' ? 'resumed' : 'cancelled';
       },
     },
     provides: {
+      mover,
       async *move(request, signal) {
         await mover.begin(request);
         const { bytes = 0, to } = dataDisk.move ?? {};

@@ -1,7 +1,10 @@
 /** Moves to another disk, and disks that go missing. The checks of data notice any lost write. */
 import assert from 'node:assert/strict';
+import { disks as feature } from '#agent/features/maintenance/disks/feature.ts';
 import { objects } from '#agent/features/storage/objects/feature.ts';
+import { Control } from '#agent/platform/operations/control.ts';
 import { inject } from '../faults.ts';
+import { interrupted } from '../interruption.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { checkRecovery } from '../recovery-check.ts';
@@ -99,6 +102,48 @@ export const scenarios: Record<string, Scenario> = {
     assert.notEqual(await assertSettled(world, machine), null);
     await world.must('store disk --system');
     assert.equal(await assertSettled(world, machine), null);
+  },
+
+  async 'a move is an operation, which needs no client, and which can be cancelled there'(world) {
+    const owner = await Owner.setUp(world, 2, 1);
+    const machine = world.apps[0].holder;
+    const line = () => `store disk ${machine.drives.plugIn()} --erase --on ${machine.name} --yes`;
+    const { operation, cuts } = await interrupted(world, line());
+    assert.deepEqual([operation.state, cuts.length], ['done', 2]);
+    const path = await assertSettled(world, machine);
+
+    machine.callFaults.add((name) => (name === 'disks.copy' ? Promise.reject(new Error('bad cable')) : undefined));
+    assert.match((await world.robonet(line())).err, /has stopped: bad cable/);
+    machine.callFaults.clear();
+    const { id } = (await machine.api('operations.list')).find(({ state }) => state === 'stopped');
+    await world.must(`operations cancel ${id} --yes`);
+    assert.equal(await assertSettled(world, machine), path);
+    await checkRecovery(world, owner);
+  },
+
+  async 'a move that was stored without an operation finishes, and one that had stopped waits for the owner'(world) {
+    await Owner.setUp(world, 1, 1);
+    const [machine] = world.members;
+    for (const failure of [undefined, 'it broke']) {
+      const { start } = Control.prototype;
+      const { path: before } = await machine.api('disks.list');
+      const { promise: isStored, resolve } = Promise.withResolvers();
+      Control.prototype.start = () => new Promise(() => resolve());
+      const command = world.robonet(`store disk ${machine.drives.plugIn()} --erase --yes`);
+      await isStored;
+      await machine.inAgent(({ host }) => {
+        const { dataDisk } = host.platformFor(feature);
+        dataDisk.saveMove({ ...dataDisk.move, failure });
+      });
+      await whileOff(world, machine, () => Object.assign(Control.prototype, { start }));
+      await command;
+      if (failure !== undefined) {
+        await sleep(20_000);
+        assert.match((await problem(world, 'DATA_DISK_MOVING')).text, /it broke/);
+        await follow(world, 'DATA_DISK_MOVING');
+      }
+      assert.notEqual(await assertSettled(world, machine), before);
+    }
   },
 
   async "a single node's app returns with its image after its disk has died"(world) {
