@@ -14,8 +14,8 @@ import { shell } from './plugins.ts';
 
 type Row = Record<string, string | null>;
 
-/** The commits of data format 1 and 2, and of releases 0.2 and 0.3. */
-type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775';
+/** The commits of data format 1 and 2, and of releases 0.2 to 0.4. */
+type Release = 'b7fa499' | 'b4890c2d' | 'eaa91080' | 'a0c9b775' | '7c9d13a4';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
