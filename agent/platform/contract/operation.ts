@@ -5,6 +5,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { ApiCaller } from './contract.ts';
 import type { Principal } from './principal.ts';
+import type { Effect } from './request-text.ts';
 
 /** A call of an API method, an RPC or a stream. */
 export interface Call {
@@ -15,6 +16,8 @@ export interface Call {
 /** A transaction that waits for approval. Keys begin with their feature's name. The requester chose every byte. */
 export interface RequestedWrites {
   readonly writes: readonly Write<unknown>[];
+  /** What a person who approves it would read. */
+  readonly effects: readonly Effect[];
   /** The value in this voter's copy of the store. */
   stored(this: void, key: string): unknown;
   /** Of the key's last write; 0 if it is missing. */

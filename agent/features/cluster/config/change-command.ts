@@ -6,7 +6,8 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { settingsTable } from './show-command.ts';
-import { previewChange, resultLines, submitChange, type Wanted } from './public/submit-change.ts';
+import { resultLines } from './public/await-change.ts';
+import { previewChange, submitChange, type Wanted } from './public/submit-change.ts';
 import { diffLines } from './public/diff-lines.ts';
 
 export async function setOrUnset(invocation: Invocation, context: VerbContext): Promise<undefined> {

@@ -54,7 +54,11 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'change settings',
       input: changeRequest,
-      output: z.object({ change: changeView.nullable(), request: z.string().nullable() }),
+      output: z.object({
+        change: changeView.nullable(),
+        request: z.string().nullable(),
+        digest: z.string().optional().describe('of what it does, for the signature of an operation'),
+      }),
     },
     'config.await': {
       summary: 'Wait until the online nodes have processed a change.',

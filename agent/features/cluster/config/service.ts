@@ -2,6 +2,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { digestOf } from './public/signed-change.ts';
 import { findReflashed, mayBeRunning } from './boards.ts';
 import type { SettingView } from './contract.ts';
 import { errors } from './public/errors.ts';
@@ -53,6 +54,7 @@ export function start(platform: Platform): Service<'config'> {
         if (change === null) return { change, request: null };
         return {
           change: viewChange(history, change, members.list()),
+          digest: digestOf(change),
           request: request.dryRun ? null : await store.propose(history, change, summarize(change, members.list())),
         };
       },

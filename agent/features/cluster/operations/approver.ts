@@ -1,6 +1,6 @@
 /** Each voter approves a step's high-risk request if it follows from what an admin signed, judged from its own copy of both. */
 import { isExactOrderOf } from '#agent/features/cluster/approvals/public/intent.ts';
-import { stagedFor } from '#agent/lib/requests/explain-request.ts';
+import { effectsOfRequest, stagedFor } from '#agent/lib/requests/explain-request.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -52,5 +52,11 @@ async function isCovered(platform: Platform, mandate: Mandate, request: string, 
     return value && unpack(value.subarray());
   };
   const revisionOf = (key: string): number => platform.node.store.local.get(key)?.revision ?? 0;
-  return writes !== undefined && kind.approves?.(mandate.input, { writes, stored, revisionOf }) === true;
+  // Such a key would be deleted later, without an approval.
+  const expires = writes?.some(
+    (write) => write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined),
+  );
+  if (writes === undefined || expires === true) return false;
+  const effects = await effectsOfRequest(platform, request);
+  return kind.approves?.(mandate.input, { writes, effects, stored, revisionOf }) === true;
 }

@@ -2,7 +2,8 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
 import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
-import { awaitReplicas, viewOf } from '#agent/features/deploy/services/public/rollout-progress.ts';
+import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
+import { awaitReplicas } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

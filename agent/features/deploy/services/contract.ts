@@ -6,7 +6,7 @@ import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
 import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import type { PlannedMove } from './public/operations.ts';
-import type { ApiContext, Contract } from '#agent/platform/contract/contract.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';

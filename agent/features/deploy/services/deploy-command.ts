@@ -2,7 +2,8 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
-import { confirmAndApply, planDeployment, remarksOf } from './public/deploy.ts';
+import { confirmAndApply, planDeployment } from './public/deploy.ts';
+import { remarksOf } from './public/plan-texts.ts';
 import type { Target } from './public/deployment.ts';
 import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -14,7 +15,7 @@ import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import { readEnvFiles } from './public/env-file.ts';
 import { refused } from './public/errors.ts';
-import { viewOf } from './public/rollout-progress.ts';
+import { viewOf } from './public/follow-deployment.ts';
 import { parseVolume, withVolumes } from './public/volume-options.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 

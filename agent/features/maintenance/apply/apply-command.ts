@@ -1,24 +1,22 @@
-/** Checks the whole file and shows the difference, then applies the settings, packages, files, services, apps, workflows and removals, in this order. */
-import { dirname, resolve } from 'node:path';
+/** Checks the whole file and shows the difference, then has an operation apply the settings, packages, files, services, apps, workflows and removals, in this order. */
+import { basename, dirname, resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { composeRequest } from '#agent/features/deploy/services/public/compose/load.ts';
 import { invalid, loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
-import { previewChange, resultLines, submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
-import { describePrivileges } from '#agent/features/deploy/services/public/containers.ts';
-import {
-  applyPlan,
-  type CommandRequest,
-  planDeployment,
-  remarksOf,
-  textsOf,
-} from '#agent/features/deploy/services/public/deploy.ts';
+import { errors } from '#agent/features/cluster/config/public/errors.ts';
+import { changeRequestOf, previewChange } from '#agent/features/cluster/config/public/submit-change.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
+import { composeRequest } from '#agent/features/deploy/services/public/compose/load.ts';
+import { type CommandRequest, importFolders, planDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import type { DeploymentPlan } from '#agent/features/deploy/services/public/deployment.ts';
 import { readEnvFiles } from '#agent/features/deploy/services/public/env-file.ts';
-import { reportRollout, viewOf } from '#agent/features/deploy/services/public/rollout-progress.ts';
-import { stopAndWait } from '#agent/features/deploy/services/public/stop-service.ts';
+import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
+import { appChangeOf } from '#agent/features/deploy/services/public/operations.ts';
+import { remarksOf } from '#agent/features/deploy/services/public/plan-texts.ts';
+import { reportRollout } from '#agent/features/deploy/services/public/rollout-progress.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Feature } from '#agent/platform/feature.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -27,13 +25,14 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
-import { errors } from '#agent/features/cluster/config/public/errors.ts';
+import { type Application, application, TASKS_LABEL } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
-import { newReplacements, planMachines, provideMachines } from './machines.ts';
+import { newReplacements, planMachines, upload, uploadManifests } from './machines.ts';
 import { type MeshFile, readMeshFile } from './mesh-file.ts';
+import { linesOf } from './plan-lines.ts';
+import type { Task } from './tasks.ts';
 import { planWorkflows, readWorkflows } from './workflows.ts';
 
-const GOSSIP_POLL_MS = 300;
 const WORKFLOW_VERBS = { created: 'save', updated: 'save a new version', removed: 'remove' };
 
 export async function apply(
@@ -117,54 +116,57 @@ export async function apply(
   );
   if (changes.length > 0 && !invocation.flag('yes')) await confirm(signal);
 
-  if (changesSettings)
-    output.line(
-      ...resultLines(
-        await submitChange(invocation, context, { edits: file.edits, prune, ifVersion: settings.version }),
-      ),
-    );
-  await provideMachines(client, machines.plans, reason, context);
-  const patiently = <Result>(what: string, work: () => Promise<Result>): Promise<Result> =>
-    untilNodesFit(what, work, changesNodes ? LIMITS.gossipMsMax : 0, signal);
-  let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
-  const pending = new Set(removals);
-  const remove = async (name: string): Promise<void> => {
-    if (!pending.delete(name)) return;
-    const unconfirmed = await stopAndWait(client, name, context);
-    output.line(
-      printable(
-        `Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`,
-      ),
-    );
-  };
-  const deploy = async (request: CommandRequest, plan: DeploymentPlan): Promise<void> => {
-    const view = await applyPlan(client, request, plan, context);
-    exit = Math.max(exit, reportRollout(view, view.version, context));
-  };
-  for (const { request, plan, displaced } of deployments) {
-    for (const name of displaced) await remove(name);
-    await patiently(`service ${request.name}`, () => deploy(request, plan));
+  const uploaded = await uploadManifests(client, machines.plans, context);
+  const tasks: Task[] = [];
+  if (settings.version !== undefined) {
+    const request = await changeRequestOf(invocation, context, { edits: file.edits, prune });
+    tasks.push({ kind: 'settings', request: { ...request, ifVersion: settings.version } });
+  }
+  tasks.push(...uploaded.map((machine): Task => ({ kind: 'machine', machine, reason })));
+  if (uploaded.some(({ skills }) => skills.length > 0)) tasks.push({ kind: 'skills' });
+  const early = new Set<string>();
+  for (const { request, displaced } of deployments) {
+    for (const name of displaced.filter((each) => !early.has(each))) {
+      early.add(name);
+      tasks.push({ kind: 'remove', name });
+    }
+    tasks.push({ kind: 'deploy', what: `service ${request.name}`, request, confirmed: null, isUnchanged: false });
   }
   const deployedApps: string[] = [];
   for (const app of apps) {
-    // A node that got Podman must also get the app's private values.
-    const plan =
-      (installs ? undefined : appPlans.get(app.name)) ??
-      (await patiently(`app ${app.name}`, () => planDeployment(client, app, context)));
-    const unseen = linesOf(plan).filter((line) => !changes.includes(line));
-    changes.push(...unseen);
-    if (unseen.length > 0) output.line(...unseen);
-    if (unseen.length > 0 && !invocation.flag('yes')) await confirm(signal);
-    (linesOf(plan).length === 0 ? unchanged : deployedApps).push(app.name);
-    // An unchanged app may still have a new source to store.
-    await (linesOf(plan).length === 0 ? applyPlan(client, app, plan, context, true) : deploy(app, plan));
+    const { folder: _folder, ...request } = app;
+    const plan = appPlans.get(app.name);
+    if (plan !== undefined) await importFolders(client, app, plan, context);
+    const isUnchanged = plan !== undefined && linesOf(plan).length === 0 && !installs;
+    (isUnchanged ? unchanged : deployedApps).push(app.name);
+    const confirmed = invocation.flag('yes') ? null : plan === undefined ? [] : linesOf(plan);
+    tasks.push({ kind: 'deploy', what: `app ${app.name}`, request, confirmed, isUnchanged });
   }
-  for (const { name, submit } of workflows) await patiently(`workflow ${name}`, submit);
-  for (const name of unchanged) {
+  tasks.push(...workflows.map(({ name, definition }): Task => ({ kind: 'workflow', name, definition })));
+  tasks.push(...removals.filter((name) => !early.has(name)).map((name): Task => ({ kind: 'remove', name })));
+  const plans = [...deployments.map(({ plan }) => plan), ...appPlans.values()].filter((plan) => plan !== undefined);
+  const signed = {
+    file: basename(path),
+    settings: settings.digest ?? null,
+    machines: uploaded,
+    names: [...deployments.map(({ request }) => request.name), ...apps.map(({ name }) => name), ...removals],
+    changes: plans.map(appChangeOf),
+  };
+  const onData = (lines: unknown): void => {
+    changes.push(...(lines as string[]));
+    output.line(...(lines as string[]));
+  };
+  if (tasks.length > 0)
+    await operate(client, application, { ...signed, ...(await uploadTasks(client, tasks, context)) }, context, {
+      onData,
+    });
+
+  let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+  for (const name of [...deployments.map(({ request }) => request.name), ...deployedApps, ...unchanged]) {
     const view = await viewOf(client, name, context);
-    if (view.state === 'degraded') exit = Math.max(exit, reportRollout(view, view.version, context));
+    if (!unchanged.includes(name) || view.state === 'degraded')
+      exit = Math.max(exit, reportRollout(view, view.version, context));
   }
-  for (const name of removals) await remove(name);
   output.document('apply', {
     changes,
     configVersion: settings.version ?? null,
@@ -180,6 +182,17 @@ export async function apply(
     unchecked: machines.unchecked,
   });
   return exit;
+}
+
+async function uploadTasks(
+  client: AgentClient,
+  tasks: readonly Task[],
+  { signal }: VerbContext,
+): Promise<Pick<Application, 'node' | 'tasks' | 'taskCount'>> {
+  const node = (await client.call('status', {}, { signal })).self.aid;
+  const readers = await client.call('secrets.readers', { name: TASKS_LABEL, nodes: [node] }, { signal });
+  const sealed = seal(TASKS_LABEL, JSON.stringify(tasks), readers);
+  return { node, tasks: await upload(client, node, sealed, signal), taskCount: tasks.length };
 }
 
 async function load(path: string, features: readonly Feature[]): Promise<MeshFile> {
@@ -203,31 +216,4 @@ async function load(path: string, features: readonly Feature[]): Promise<MeshFil
   )
     throw invalid(`${path} has no settings or services`, 'See `robonet apply --help` for its sections.');
   return file;
-}
-
-function linesOf(plan: DeploymentPlan): readonly string[] {
-  const { name, spec, lines, needsApproval } = plan;
-  if (lines.length + textsOf(plan, 'confirm').length === 0) return [];
-  const approval = needsApproval ? [`approve ${describePrivileges(spec, name)}`] : [];
-  return [...lines, ...remarksOf(plan), ...approval].map((line) => printable(`app ${name}: ${line}`));
-}
-
-async function untilNodesFit<Result>(
-  what: string,
-  work: () => Promise<Result>,
-  patienceMs: number,
-  signal: AbortSignal,
-): Promise<Result> {
-  for (const deadline = systemClock.mono() + patienceMs; ; await systemClock.sleep(GOSSIP_POLL_MS, { signal })) {
-    try {
-      return await work();
-    } catch (error) {
-      if (!isFault(error) || !['RN-TASK-001', 'RN-WORKFLOW-001'].includes(error.code)) throw error;
-      if (systemClock.mono() < deadline) continue;
-      if (error.code !== 'RN-TASK-001') throw error;
-      throw new Fault('RN-TASK-001', error.message, {
-        effect: `The changes before ${what} were applied; it and the later ones were not.`,
-      });
-    }
-  }
 }

@@ -2,9 +2,11 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { errors } from './errors.ts';
 import { digest, machineDifference, machineState } from './machine-state.ts';
 
 export const contract = {
+  errors,
   api: {
     'apply.compare': {
       summary: "How a node's packages and files differ from these.",

@@ -1,11 +1,10 @@
-/** Plans and provides the packages and files of an apply file, node by node. */
+/** Plans and uploads the packages and files of an apply file, node by node. */
 import { hash, randomBytes } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { modeText } from '#agent/features/work/actions/public/bundle.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { invalid } from '#agent/features/cluster/config/public/catalog.ts';
 import { unusable } from '#agent/features/work/files/public/command-support.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
@@ -19,13 +18,17 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { MachineWork } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import type { MachineSections, Selection } from './machine-sections.ts';
 import type { Manifest } from './machine-state.ts';
 import { linesOf, summaryOf } from './manifest-text.ts';
 import type { MeshFile } from './mesh-file.ts';
 
-const SKILLS: Readonly<Record<string, string>> = { podman: CONTAINERS_SKILL, 'btrfs-progs': REPLICATION_SKILL };
+const SKILLS = new Map([
+  ['podman', CONTAINERS_SKILL],
+  ['btrfs-progs', REPLICATION_SKILL],
+]);
 
 type Wanted = Omit<Manifest, 'salt'>;
 
@@ -105,44 +108,36 @@ export async function newReplacements(client: AgentClient, plans: readonly Machi
   return recent.filter((node) => replacements.some(({ aid }) => aid === node.aid)).map(({ name }) => name);
 }
 
-/** One approval for each node, which receives only its own files. Throws at the first failure. */
-export async function provideMachines(
+/** Each node receives only its own files. They wait there for the approval. */
+export async function uploadManifests(
   client: AgentClient,
   plans: readonly MachinePlan[],
-  reason: string | undefined,
-  context: VerbContext,
-): Promise<void> {
-  const { output, signal } = context;
+  { signal }: VerbContext,
+): Promise<MachineWork[]> {
+  const uploaded: MachineWork[] = [];
   for (const { node, packages, files, lines } of plans) {
-    const bytes = Buffer.from(
-      JSON.stringify({ salt: randomBytes(16).toString('hex'), packages, files } satisfies Manifest),
-    );
-    const digest = hash('sha256', bytes);
-    await client.call(
-      'files.upload',
-      { node: node.aid, digest, size: bytes.length, offset: 0 },
-      { signal, body: Readable.from([bytes]) },
-    );
-    const input = { what: summaryOf(lines), manifest: digest };
-    const { request } = await client.call('approvals.request', {
-      name: 'apply.provide',
-      input,
-      nodes: [node.aid],
-      reason,
+    const manifest = { salt: randomBytes(16).toString('hex'), packages, files } satisfies Manifest;
+    uploaded.push({
+      node: node.aid,
+      name: node.name,
+      what: summaryOf(lines),
+      manifest: await upload(client, node.aid, manifest, signal),
+      skills: packages.flatMap((name) => SKILLS.get(name) ?? []),
     });
-    await approved(client, { request, value: null }, context);
-    output.line(printable(`Packages and files of ${node.name} are in place.`));
   }
-  const lacksSkill = (nodes: readonly NodeView[]): boolean =>
-    plans.some(({ node, packages }) => {
-      const skills = nodes.find(({ aid }) => aid === node.aid)?.capabilities?.skills ?? [];
-      return Object.entries(SKILLS).some(([name, skill]) => packages.includes(name) && !skills.includes(skill));
-    });
-  if (!lacksSkill([])) return;
-  output.note('Waiting for the nodes to announce Podman and btrfs; this takes up to a minute.');
-  const deadline = systemClock.mono() + LIMITS.skillsMsMax;
-  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && systemClock.mono() < deadline)
-    await systemClock.sleep(SECOND, { signal });
+  return uploaded;
+}
+
+/** Returns the digest under which the node keeps it. */
+export async function upload(client: AgentClient, node: string, value: unknown, signal: AbortSignal): Promise<string> {
+  const bytes = Buffer.from(JSON.stringify(value));
+  const digest = hash('sha256', bytes);
+  await client.call(
+    'files.upload',
+    { node, digest, size: bytes.length, offset: 0 },
+    { signal, body: Readable.from([bytes]) },
+  );
+  return digest;
 }
 
 async function load(

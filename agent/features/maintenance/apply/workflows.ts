@@ -8,7 +8,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 export interface WorkflowChange {
   readonly name: string;
   readonly change: 'created' | 'updated' | 'removed';
-  readonly submit: () => Promise<unknown>;
+  /** Undefined for a removal. */
+  readonly definition?: WorkflowFile['workflow'];
 }
 
 export function readWorkflows(paths: readonly string[], { output }: VerbContext): readonly WorkflowFile[] {
@@ -27,7 +28,7 @@ interface Options {
   readonly checksLater: boolean;
 }
 
-/** Changes nothing until `submit`. */
+/** Changes nothing. */
 export async function planWorkflows(
   client: AgentClient,
   files: readonly WorkflowFile[],
@@ -45,9 +46,8 @@ export async function planWorkflows(
         ? null
         : (await client.call('workflows.apply', { definition, dryRun: true }, { signal })).version;
     const before = saved.find((each) => each.name === name);
-    const submit = (): Promise<unknown> => client.call('workflows.apply', { definition, dryRun: false }, { signal });
     if (before?.version !== version)
-      changes.push({ name, change: before === undefined ? 'created' : 'updated', submit });
+      changes.push({ name, change: before === undefined ? 'created' : 'updated', definition });
   }
   for (const { name } of prune ? saved : [])
     if (
@@ -58,7 +58,6 @@ export async function planWorkflows(
       changes.push({
         name,
         change: 'removed',
-        submit: () => client.call('workflows.remove', { name, dryRun: false }, { signal }),
       });
   return changes;
 }

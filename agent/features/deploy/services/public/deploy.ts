@@ -2,6 +2,7 @@
 import { resolve } from 'node:path/posix';
 import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -11,8 +12,10 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { nativePath } from '#core/node/portable-path.ts';
 import { describePrivileges } from './containers.ts';
-import type { DeploymentPlan, DeployRequest, Effect } from './deployment.ts';
-import { followDeployment, reportRollout, viewOf } from './rollout-progress.ts';
+import type { DeploymentPlan, DeployRequest } from './deployment.ts';
+import { remarksOf, textsOf } from './plan-texts.ts';
+import { followDeployment, viewOf } from './follow-deployment.ts';
+import { reportRollout } from './rollout-progress.ts';
 import type { ServiceView } from './view.ts';
 import { reportVolumes } from './volume-options.ts';
 
@@ -46,8 +49,21 @@ export function planDeployment(
   return client.call('services.plan', ...callOf(request, signal));
 }
 
-export const textsOf = ({ effects }: DeploymentPlan, level: Effect['level']): string[] =>
-  effects.filter((effect) => effect.level === level).map(({ text }) => printable(text));
+/** Fills the new volumes from this computer's folders. */
+export async function importFolders(
+  client: AgentClient,
+  { name, folder }: CommandRequest,
+  { imports }: DeploymentPlan,
+  context: VerbContext,
+): Promise<void> {
+  const { output, signal } = context;
+  if (folder === undefined) return;
+  for (const { volume, path, on } of imports) {
+    output.note(printable(`Copying ${path} into the volume ${volume}.`));
+    const body = withProgress(archiveOf(nativePath(resolve(folder, path))), context, { bytes: 0 });
+    await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
+  }
+}
 
 export async function applyPlan(
   client: AgentClient,
@@ -56,18 +72,11 @@ export async function applyPlan(
   context: VerbContext,
   isDetached = false,
 ): Promise<ServiceView> {
-  const { output, signal } = context;
-  const { name, folder } = request;
-  if (folder !== undefined) {
-    for (const { volume, path, on } of plan.imports) {
-      output.note(printable(`Copying ${path} into the volume ${volume}.`));
-      const body = withProgress(archiveOf(nativePath(resolve(folder, path))), context, { bytes: 0 });
-      await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body });
-    }
-  }
-  const started = await client.call('services.deploy', ...callOf({ ...request, ifRevision: plan.revision }, signal));
-  await followDeployment(client, started, context, isDetached);
-  return viewOf(client, name, context);
+  await importFolders(client, request, plan, context);
+  const call = callOf({ ...request, ifRevision: plan.revision }, context.signal);
+  const approve = (id: string): Promise<null> => approved(client, { request: id, value: null }, context);
+  await followDeployment(client, await client.call('services.deploy', ...call), context, { approve, isDetached });
+  return viewOf(client, request.name, context);
 }
 
 export async function confirmPlan(plan: DeploymentPlan, invocation: Invocation, context: VerbContext): Promise<void> {
@@ -109,10 +118,6 @@ async function hasStopped(
     );
   return unconfirmed.length === 0;
 }
-
-/** What a dry run says besides the changes. */
-export const remarksOf = ({ effects }: DeploymentPlan): string[] =>
-  effects.filter(({ level, kind }) => level !== 'change' && kind !== 'grant').map(({ text }) => printable(text));
 
 /** The whole of a command that changes an app. It also has `--dry-run` and `--reason`. */
 export async function runDeployment(

@@ -1,10 +1,11 @@
 /** The long operations of services: a change that needs approval, and the spreading of apps. */
 import * as z from 'zod';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
-import { appLock, type OperationKind, type RequestedWrites } from '#agent/platform/contract/operation.ts';
+import { appLock, type Call, type OperationKind, type RequestedWrites } from '#agent/platform/contract/operation.ts';
+import type { DeploymentPlan } from './deployment.ts';
 import { serviceName } from './spec.ts';
 
-const appChange = z.object({
+export const appChange = z.object({
   name: serviceName,
   /** Of the definition that it replaces; 0 for a new app. */
   revision: z.int(),
@@ -16,8 +17,19 @@ const appChange = z.object({
 });
 export type AppChange = z.output<typeof appChange>;
 
+export const appChangeOf = ({ name, revision, version, spec }: DeploymentPlan): AppChange => ({
+  name,
+  revision,
+  version,
+  replicas: spec.replicas,
+  secrets: Object.values(spec.secrets),
+});
+
 /** What planning the change asks of other nodes. */
-const PLANNING_METHODS = ['services.deploy', 'services.private-source', 'services.compare-files'];
+const PLANNING_METHODS = ['services.plan', 'services.deploy', 'services.private-source', 'services.compare-files'];
+
+export const plansOrDeploys = (name: string, { method, input }: Call): boolean =>
+  method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name);
 
 /** Its private data is the `DeployRequest`, which may hold passwords. Its result is the id of the deployment. */
 export const changeOfApp: OperationKind<AppChange> = {
@@ -26,8 +38,7 @@ export const changeOfApp: OperationKind<AppChange> = {
   needsAdmin: true,
   title: ({ name, revision }) => `${revision === 0 ? 'installing' : 'changing'} ${name}`,
   locks: ({ name }) => [appLock(name)],
-  permits: ({ name }, { method, input }) =>
-    method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name),
+  permits: ({ name }, call) => plansOrDeploys(name, call),
   approves: (change, { writes }) => writes.every((write) => isPartOf(change, write)),
 };
 

@@ -1,0 +1,86 @@
+/** Follows an approved change: the progress of its rollout, and the result on each node. */
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { CONFIG_LIMITS } from './limits.ts';
+import type { ChangeView, Delivery } from './schemas.ts';
+
+const POLL_MS = 100;
+/** The leader records a new name a moment after the node announces it. */
+const RENAME_MS_MAX = 10_000;
+/** Longer than the agent caches its member list. */
+const RENAME_POLL_MS = 300;
+export const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
+
+type Client = ApiCaller<ClientOptions>;
+export type Result = Delivery & { readonly change: ChangeView | null };
+
+/** Throws if the change is reverted. */
+export async function awaitChange(client: Client, planned: ChangeView, context: WorkContext): Promise<Result> {
+  const { state, reverts, version } = await followRollout(client, planned, context);
+  if (state !== 'applied') {
+    const why =
+      state === 'cancelled' ? 'it was cancelled' : reverts.map((revert) => `${revert.node}: ${revert.why}`).join('; ');
+    throw new Fault(errors['RN-CONFIG-003'], printable(`version ${version} was reverted: ${why}`));
+  }
+  const delivery = await client.call('config.await', { version }, { signal: context.signal, timeoutMs: TIMEOUT_MS });
+  await awaitNames(client, planned, delivery, context);
+  return { change: { ...planned, state, waitingFor: [] }, ...delivery };
+}
+
+export function resultLines({ change, current, pending, conflicts }: Result): readonly string[] {
+  if (change === null) return ['Nothing to change.'];
+  return [
+    `Version ${change.version} has reached ${current.length} of ${current.length + pending.length} nodes.`,
+    ...(pending.length === 0 ? [] : [`Not yet on ${pending.join(', ')}; nodes catch up when they are back.`]),
+    ...conflicts.map((conflict) => `Conflict on ${conflict}. To override the file, set it with --node.`),
+  ].map(printable);
+}
+
+async function followRollout(
+  client: Client,
+  { version, id }: ChangeView,
+  { output, signal }: WorkContext,
+): Promise<ChangeView> {
+  for (let shown = ''; !signal.aborted; await systemClock.sleep(POLL_MS)) {
+    const [change] = await client.call('config.history', { version });
+    if (change?.id !== id)
+      throw new Fault(errors['RN-CONFIG-002'], 'the configuration changed while this change waited for approval');
+    if (change.state !== 'running') return change;
+    const stage = change.stages.findIndex((names) => names.some((name) => change.waitingFor.includes(name)));
+    const text = `Stage ${stage + 1} of ${change.stages.length}: waiting for ${change.waitingFor.join(', ')}.`;
+    if (text !== shown) output.note(text);
+    shown = text;
+  }
+  const effect = `The rollout continues. To cancel it: \`robonet config rollback ${version - 1}\`.`;
+  output.note(effect);
+  throw new Fault('RN-CLI-003', 'interrupted', { effect });
+}
+
+/** Waits so that the next command can use the new names. */
+async function awaitNames(
+  client: Client,
+  { edits }: ChangeView,
+  { pending }: Delivery,
+  { output, signal }: WorkContext,
+): Promise<void> {
+  let names = edits.flatMap(({ key, layer, to }) =>
+    key === 'name' && typeof to === 'string' && !pending.some((name) => layer === `node ${name}`) ? [to] : [],
+  );
+  for (
+    const deadline = systemClock.mono() + RENAME_MS_MAX;
+    names.length > 0 && systemClock.mono() < deadline;
+    await systemClock.sleep(RENAME_POLL_MS)
+  ) {
+    const { nodes } = await client.call('status', {}, { signal });
+    names = names.filter((name) => !nodes.some((node) => node.name === name));
+  }
+  if (names.length > 0)
+    output.note(
+      `The member list does not show ${names.join(', ')} yet. After several renames in a row, that can take 10 minutes.`,
+    );
+}

@@ -1,0 +1,107 @@
+/** Follows a deployment, for a command or an operation. */
+import { stripVTControlCharacters } from 'node:util';
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { assert } from '#core/errors/assert.ts';
+import { Fault, faultFromReport } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { DeploymentView } from './deployment.ts';
+import { errors } from './errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { patienceFor } from './patience.ts';
+import type { ServiceView } from './view.ts';
+
+const FIRST_POLL_MS = 20;
+const POLL_MS = 300;
+const FAILURE_LINES = 10;
+
+type Client = ApiCaller<ClientOptions>;
+
+interface FollowOptions {
+  /** Resolves when the request is done. */
+  readonly approve: (request: string) => Promise<unknown>;
+  readonly isDetached: boolean;
+}
+
+/**
+ * Has the deployment's requests approved and reports its progress. Returns when it is done or waits for a node; if
+ * `isDetached`, when it is committed. Aborting cancels it until then.
+ */
+export async function followDeployment(
+  client: Client,
+  { name, id }: DeploymentView,
+  context: WorkContext,
+  { approve, isDetached }: FollowOptions,
+): Promise<void> {
+  const { output, signal } = context;
+  const shown = new Set<string>();
+  let signed: string | null = null;
+  let progressAt = systemClock.mono();
+  try {
+    for (let delayMs = FIRST_POLL_MS; ; delayMs = Math.min(POLL_MS, 2 * delayMs)) {
+      await systemClock.sleep(delayMs, { signal });
+      const deployment = await client.call('services.deployment', { name, id }, { signal });
+      assert(deployment !== null, 'a deployment with an id has a state');
+      const { phase, request, error, progress } = deployment;
+      const isPreparing = phase === 'preparing' || phase === 'approval';
+      const isRefused = error !== null && error.code !== 'RN-SERVICE-003';
+      if (isDetached && !isPreparing && !isRefused) return;
+      const news = progress.filter((line) => !shown.has(line));
+      for (const line of news) {
+        shown.add(line);
+        output.note(printable(line));
+      }
+      if (error !== null) {
+        await showLog(client, deployment, context);
+        throw faultFromReport(error);
+      }
+      if (request !== null && request !== signed) await approve(request);
+      signed = request;
+      if (isPreparing || news.length > 0) progressAt = systemClock.mono();
+      if (phase === 'done' || (await hasSettled(client, deployment, systemClock.mono() - progressAt, context))) return;
+    }
+  } catch (error) {
+    if (signal.aborted) await client.call('services.cancel', { id }).catch(() => false);
+    throw error;
+  }
+}
+
+/** Whether the rest of the rollout waits for a node. Throws if it is stuck otherwise. */
+async function hasSettled(
+  client: Client,
+  { name, version, unplaced }: DeploymentView,
+  idleMs: number,
+  context: WorkContext,
+): Promise<boolean> {
+  const isSlow = idleMs > LIMITS.startupGraceMs;
+  if (unplaced === undefined && !isSlow) return false;
+  const view = await viewOf(client, name, context);
+  if (unplaced !== undefined)
+    return isSlow || view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
+  if (idleMs <= patienceFor(view)) return false;
+  throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, {
+    next: `Run \`robonet service list ${name}\` and \`robonet status\`.`,
+  });
+}
+
+/** The last output of the version that failed. A line without a version is the system's, about what ran before it. */
+async function showLog(
+  client: Client,
+  { name, version, phase, failedOn: node }: DeploymentView,
+  { output, signal }: WorkContext,
+): Promise<void> {
+  if (node === undefined) return;
+  const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
+  const untilUndo = phase === 'undone' ? log.slice(0, log.findLastIndex((line) => line.version === version) + 1) : log;
+  const lastOfOther = untilUndo.findLastIndex((line) => (line.version ?? version) !== version);
+  for (const { text } of untilUndo.slice(lastOfOther + 1).slice(-FAILURE_LINES))
+    output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
+}
+
+export async function viewOf(client: Client, name: string, { signal }: WorkContext): Promise<ServiceView> {
+  const [view] = await client.call('services.list', { name }, { signal });
+  assert(view !== undefined, 'a named service is listed or refused');
+  return view;
+}

@@ -1,0 +1,24 @@
+/** Stops a service, with an approval if it is protected and the caller is no admin. */
+import type { ClientOptions } from '#agent/api/client.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { isFault } from '#core/errors/fault.ts';
+
+/** Returns the nodes on which it may still run. */
+export async function stopService(
+  client: ApiCaller<ClientOptions>,
+  name: string,
+  context: WorkContext,
+  approve: (request: string) => Promise<unknown>,
+): Promise<readonly string[]> {
+  const options = { signal: context.signal, timeoutMs: 0 };
+  try {
+    return (await client.call('services.stop', { name }, options)).unconfirmed;
+  } catch (error) {
+    if (!isFault(error, 'RN-SERVICE-004')) throw error;
+  }
+  context.output.note(`${name} is protected, so stopping it needs approval.`);
+  const { request, nodes } = await client.call('services.request-stop', { name }, options);
+  if (request !== null) await approve(request);
+  return (await client.call('services.await-stop', { name, nodes }, options)).unconfirmed;
+}

@@ -1,0 +1,64 @@
+/** `robonet apply` as an operation. Its input is what the other nodes need to check its requests. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { makesChange } from '#agent/features/cluster/config/public/signed-change.ts';
+import { appChange, changeOfApp, plansOrDeploys } from '#agent/features/deploy/services/public/operations.ts';
+import { appLock, type Call, nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { APPLY_LIMITS as LIMITS } from './limits.ts';
+
+const machineWork = z.object({
+  node: z.string(),
+  name: z.string(),
+  what: z.string(),
+  manifest: z.string(),
+  /** What the node announces once it has the packages. */
+  skills: z.array(z.string()),
+});
+export type MachineWork = z.output<typeof machineWork>;
+
+const input = z.object({
+  file: z.string().max(200),
+  /** The node through which the files were uploaded. */
+  node: z.string(),
+  /** The digest of the upload with the tasks. It is sealed for that node, because the apps' sources hold passwords. */
+  tasks: z.string().regex(/^[\da-f]{64}$/),
+  taskCount: z.int(),
+  /** The digest of the change of settings. */
+  settings: z.string().nullable(),
+  machines: z.array(machineWork),
+  /** The services and apps that it deploys or removes. */
+  names: z.array(z.string()),
+  /** Those that could be planned. */
+  changes: z.array(appChange),
+});
+export type Application = z.output<typeof input>;
+
+export const TASKS_LABEL = 'apply';
+
+/** Methods of the API, which no other node serves to a member. The running node takes their inputs from the signed upload. */
+const OWN_METHODS = ['config.change', 'workflows.apply', 'workflows.remove', 'services.stop', 'services.cancel'];
+
+export const application: OperationKind<Application> = {
+  name: 'apply.file',
+  input,
+  needsAdmin: false,
+  patienceMs: LIMITS.installMsMax,
+  title: ({ file }) => `applying ${file}`,
+  locks: ({ names, machines }) => ['apply', ...names.map(appLock), ...machines.map(({ node }) => nodeLock(node))],
+  runsOn: ({ node }) => node,
+  permits: ({ names, machines }, call) =>
+    OWN_METHODS.includes(call.method) ||
+    machines.some((machine) => provides(machine, call)) ||
+    names.some((name) => plansOrDeploys(name, call)),
+  approves: ({ settings, changes }, request) =>
+    (settings !== null && makesChange(settings, request)) ||
+    changes.some((change) => changeOfApp.approves?.(change, request) === true),
+};
+
+function provides({ node, what, manifest }: MachineWork, { method, input: call }: Call): boolean {
+  const { name, input: given, nodes } = call;
+  return (
+    method === 'approvals.request' &&
+    isDeepStrictEqual([name, given, nodes], ['apply.provide', { what, manifest }, [node]])
+  );
+}

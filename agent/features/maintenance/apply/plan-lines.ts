@@ -1,0 +1,12 @@
+import { describePrivileges } from '#agent/features/deploy/services/public/containers.ts';
+import type { DeploymentPlan } from '#agent/features/deploy/services/public/deployment.ts';
+import { remarksOf, textsOf } from '#agent/features/deploy/services/public/plan-texts.ts';
+import { printable } from '#core/terminal/table.ts';
+
+/** What the owner confirms of an app. Empty if it is unchanged. */
+export function linesOf(plan: DeploymentPlan): readonly string[] {
+  const { name, spec, lines, needsApproval } = plan;
+  if (lines.length + textsOf(plan, 'confirm').length === 0) return [];
+  const approval = needsApproval ? [`approve ${describePrivileges(spec, name)}`] : [];
+  return [...lines, ...remarksOf(plan), ...approval].map((line) => printable(`app ${name}: ${line}`));
+}
