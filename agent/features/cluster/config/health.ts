@@ -5,7 +5,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
 import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
 import { CONFIG_LIMITS as LIMITS } from './public/limits.ts';
-import type { Change } from './records.ts';
+import type { Change } from './public/records.ts';
 
 const RETRY_MS = 1_000;
 const PEERS_PER_ATTEMPT = 3;

@@ -3,7 +3,7 @@ import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { Write } from '#mesh/store/types.ts';
 import { progressOf, slotOf } from './history.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
-import { type Change, changeSchema, entrySchema, type History, type Outcome, outcomeSchema } from './records.ts';
+import { type Change, changeSchema, entrySchema, type History, type Outcome, outcomeSchema } from './public/records.ts';
 
 export const BASELINE = 'approved/baseline/';
 export const CHANGES = 'approved/changes/';

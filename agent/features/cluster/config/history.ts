@@ -1,6 +1,6 @@
 /** Derives the state of rollouts and the content of the layers from the stored history. Pure. */
 import type { CHANGE_STATES } from './public/change-states.ts';
-import type { Assignment, Change, Entry, History } from './records.ts';
+import type { Assignment, Change, Entry, History } from './public/records.ts';
 
 export const slotOf = ({ scope, key }: Assignment): string => `${scope} ${key}`;
 

@@ -1,7 +1,7 @@
 /** Decides which layer gives a node each of its values. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, type Values } from '#agent/platform/config/values.ts';
-import type { Entry } from './records.ts';
+import type { Entry } from './public/records.ts';
 
 /** The layer of config.yaml and the agent's flags. */
 export const LOCAL = 'local';

@@ -1,7 +1,7 @@
 /** How far this node has come in the history, kept across restarts. */
 import * as z from 'zod';
 import type { FeatureState } from '#agent/platform/state/state.ts';
-import { outcomeSchema } from './records.ts';
+import { outcomeSchema } from './public/records.ts';
 
 const FILE = { name: 'state.json', isCache: true };
 

@@ -12,7 +12,7 @@ import { errors } from './public/errors.ts';
 import { changesIn, entriesAt, fold, latestVersion, slotOf } from './history.ts';
 import { overlayOf, resolve } from './layers.ts';
 import { CONFIG_LIMITS as LIMITS } from './public/limits.ts';
-import type { Assignment, Change, Edit, Entry, History } from './records.ts';
+import type { Assignment, Change, Edit, Entry, History } from './public/records.ts';
 import { assignmentOf, restoration } from './requested-edits.ts';
 import { showValue } from './public/diff-lines.ts';
 import { viewSettings } from './views.ts';

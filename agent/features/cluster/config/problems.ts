@@ -8,7 +8,7 @@ import { findReflashed } from './boards.ts';
 import { changesIn } from './history.ts';
 import type { Resolution } from './layers.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
-import type { History } from './records.ts';
+import type { History } from './public/records.ts';
 import { conflictText, summarize, viewChange } from './views.ts';
 
 export function configProblems(

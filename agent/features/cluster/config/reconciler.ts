@@ -8,7 +8,7 @@ import { changesIn, fold, latestVersion, progressOf } from './history.ts';
 import type { HistoryStore } from './history-store.ts';
 import { overlayOf, type Resolution, resolve } from './layers.ts';
 import { emptyState, type NodeState, readState, writeState } from './node-state.ts';
-import type { Change, History } from './records.ts';
+import type { Change, History } from './public/records.ts';
 import { summarize } from './views.ts';
 
 const RETRY_MS = 5_000;

@@ -11,7 +11,7 @@ import {
 } from '#agent/platform/contract/request-text.ts';
 import { BASELINE, CHANGES } from './history-store.ts';
 import { slotOf } from './history.ts';
-import { type Assignment, changeSchema, type Edit, entrySchema } from './records.ts';
+import { type Assignment, changeSchema, type Edit, entrySchema } from './public/records.ts';
 
 function effectOf({ scope, key, value }: Assignment, { nameOf }: WriteContext): Effect {
   const target =

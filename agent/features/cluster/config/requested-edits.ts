@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { findReflashed } from './boards.ts';
 import { checkValue, findSetting, invalid, parseValue } from './public/catalog.ts';
 import type { ChangeRequest } from './contract.ts';
-import type { Assignment, Entry } from './records.ts';
+import type { Assignment, Entry } from './public/records.ts';
 
 type Requested = ChangeRequest['edits'][number];
 

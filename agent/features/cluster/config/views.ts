@@ -5,7 +5,7 @@ import type { ChangeView } from './public/schemas.ts';
 import type { SettingView } from './contract.ts';
 import { progressOf } from './history.ts';
 import { LOCAL, type Resolution } from './layers.ts';
-import type { Change, Edit, History } from './records.ts';
+import type { Change, Edit, History } from './public/records.ts';
 
 type Names = readonly { readonly aid: string; readonly name: string }[];
 

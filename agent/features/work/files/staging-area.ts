@@ -3,8 +3,9 @@
  * member can touch another's upload.
  */
 import {
-  appendFileSync,
+  closeSync,
   existsSync,
+  fsyncSync,
   mkdirSync,
   readdirSync,
   rmSync,
@@ -15,6 +16,7 @@ import {
 import { join } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { openForAppend, writeAll } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 
@@ -55,7 +57,14 @@ export class StagingArea {
     if (offset + data.length > size)
       throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
     this.#makeRoom(size, length);
-    appendFileSync(path, data, { mode: 0o600 });
+    const descriptor = openForAppend(path);
+    try {
+      writeAll(descriptor, data, undefined, length);
+      // An operation may need a complete upload after a power cut.
+      if (length + data.length === size) fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
     return length + data.length;
   }
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import type { RequestedWrites } from '#agent/platform/contract/operation.ts';
-import { type Change, changeSchema } from '../records.ts';
+import { type Change, changeSchema } from './records.ts';
 
 /** Covers all that the change does, and not its time, id or reason. */
 export function digestOf({ version, edits, rollout, cancels, restores }: Change): string {
