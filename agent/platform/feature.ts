@@ -113,6 +113,8 @@ export interface Feature {
   readonly runsBackups?: (platform: Platform, node: string) => Promise<boolean>;
   /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
   readonly dataMover?: (platform: Platform) => Promise<DataMover>;
+  /** The file `SERVICE/VOLUME/PATH` of the newest backup as a tar archive, for the disk moves of an earlier feature. */
+  readonly backedUpFile?: (platform: Platform, path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
   /** Tries to move a service's volumes to a standby, for the command `leave` of an earlier feature. */

@@ -7,7 +7,7 @@ import { robonetProgram } from './stage/programs.ts';
 
 const POOL = '/run/robonet-volumes/pool';
 const dataOf = (service) => `$(echo ${POOL}/${service}.*/live-*/data)`;
-const BACK_UP = 'robonet backup run /srv/backup --on a --every 1d --system-disk';
+const BACK_UP = 'robonet backup run /srv/backup --system-disk';
 
 const sh = async (script, host = 'a') =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 240_000 })).trim();

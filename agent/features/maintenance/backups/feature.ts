@@ -48,6 +48,7 @@ export const backups: Feature = {
     { prefix: 'trusted/restore', what: 'restore results', hasRoutineWrites: true },
   ],
   operationKinds: () => import('./operations.ts'),
+  backedUpFile: ({ api }, path, signal) => api.stream('backups.fetch', { path, asArchive: true }, { signal }),
   service: () => import('./service.ts'),
   // `status` tells of data without a backup.
   background: ({ node: { store } }, wake) => {

@@ -142,7 +142,7 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
         throw new Error(`the mesh cannot tell whether it exists: ${unlisted.error}`);
       requireNeeds(item, lost);
       if (kind === SERVICE && loss === 'volumes') {
-        const paths = await planHostPaths(item, sources, restore, context);
+        const paths = await planHostPaths(item, sources, restore, plan, context);
         plan.notes.push(...(paths.notes ?? []));
         const volumes =
           attempt?.isImported === true ? NO_STEP : sources.volumes.planService(name, [], name, request.on);
@@ -155,7 +155,7 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
         { ...item, value: validate(state.schema, item.value) },
         {
           ...restore,
-          read: (id) => saved.read(kind, id),
+          read: (id) => saved.salvage(kind, id, plan.failed),
           readPrivate: (id) => readPrivate(sources, plan, kind, id),
         },
       );
@@ -182,6 +182,7 @@ async function planHostPaths(
   { name, blobs }: SavedItem,
   { saved, request }: Sources,
   { api, nodes }: Pick<Restore, 'api' | 'nodes'>,
+  { failed }: RestorePlan,
   { output }: WorkContext,
 ): Promise<RestoreStep> {
   const [app] = await api.call('services.list', { name });
@@ -202,7 +203,7 @@ async function planHostPaths(
     notes: [...notes, ...Array.from(held.keys(), (path) => `${path} is filled only if it is empty`)],
     apply: async () => {
       for (const [path, id] of held) {
-        const body = saved.read(SERVICE, id);
+        const body = saved.salvage(SERVICE, id, failed);
         const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
         const kept = `${path} holds files and was NOT restored; \`robonet backup get\` copies them from the backup`;
         output.line(printable(isFilled ? `restored ${path} on ${node}` : kept));

@@ -10,7 +10,8 @@ import { errors } from './storage/errors.ts';
 import type { Entry, Generation } from './generations.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { privateKeyOf } from './recovery-key.ts';
-import { blobName, MANIFEST, type Manifest, manifestSchema, type SavedItem } from './state/manifest.ts';
+import { blobName, hostPathOf, MANIFEST, type Manifest, manifestSchema, type SavedItem } from './state/manifest.ts';
+import { VolumeReader } from './volume-reader.ts';
 
 export async function readManifest(folder: BackupFolder, entries: readonly Entry[] = []): Promise<Manifest> {
   return manifestSchema.parse(await json(contentOf(folder, entries)));
@@ -39,13 +40,15 @@ export class SavedState {
   /** When the run began that last found a change. */
   readonly time: number;
   readonly #folder: BackupFolder;
+  readonly #reader: VolumeReader;
   readonly #streams: ReadonlyMap<string, Entry[]>;
 
-  private constructor(folder: BackupFolder, streams: ReadonlyMap<string, Entry[]>, manifest: Manifest, time: number) {
-    this.time = time;
+  private constructor(folder: BackupFolder, generation: Generation, manifest: Manifest) {
+    this.time = generation.time ?? 0;
+    this.#reader = new VolumeReader(folder, generation.number);
     this.manifest = manifest;
     this.#folder = folder;
-    this.#streams = streams;
+    this.#streams = Map.groupBy(generation.entries, ({ name }) => name);
   }
 
   /** The newest intact generation up to the time. Undefined for a backup from before they held state. */
@@ -62,9 +65,9 @@ export class SavedState {
       const skip = (number: number, why: string): void =>
         void failed.push({ name: `generation ${number} of apps and settings`, error: `${why}, so it was passed over` });
       for (const { number, why } of skipped) skip(number, why);
-      const streams = Map.groupBy(generation.entries, ({ name }) => name);
+      const ofManifest = generation.entries.filter(({ name }) => name === MANIFEST);
       try {
-        return new SavedState(folder, streams, await readManifest(folder, streams.get(MANIFEST)), generation.time ?? 0);
+        return new SavedState(folder, generation, await readManifest(folder, ofManifest));
       } catch (error) {
         if (!isFault(error, 'RN-OBJECT-008')) throw error;
         skip(generation.number, 'damaged');
@@ -75,6 +78,13 @@ export class SavedState {
 
   read(kind: string, id: string): AsyncIterable<Uint8Array> {
     return contentOf(this.#folder, this.#entriesOf(kind, id));
+  }
+
+  /** Like `read`, but a host path lacks only its damaged files, which are added to `failed`. */
+  async *salvage(kind: string, id: string, failed: { name: string; error: string }[]): AsyncGenerator<Uint8Array> {
+    const name = hostPathOf(blobName(kind, id)) ?? id;
+    yield* this.#reader.content(name, this.#entriesOf(kind, id));
+    failed.push(...this.#reader.losses(name));
   }
 
   isEmpty(kind: string, id: string): boolean {

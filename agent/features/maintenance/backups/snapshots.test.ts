@@ -20,6 +20,7 @@ import { archiveProblem } from './report.ts';
 import { RESTIC } from './restic/port.ts';
 import { messageOf, readResponse } from './restic/tunnel.ts';
 import { RepositoryWriter } from './restic/writer.ts';
+import { SavedState } from './saved-state.ts';
 import { RUN_RESTIC } from './shell/scripts.ts';
 import { errors } from './storage/errors.ts';
 import { LocalStorage } from './storage/local-storage.ts';
@@ -204,6 +205,20 @@ describe('a restore of a damaged snapshot', () => {
       expect.stringMatching(/^file app\/data\/note: .*its version of/),
     ]);
     expect(sh('cd out; cat note other; ls album')).toBe('twoother\nphoto\nthree\ntwo');
+  });
+
+  test('saves the rest of a host path too', async () => {
+    await run();
+    await damage(1, 'note');
+    const { generation } = await open().volumes().readGeneration(1);
+    const entries = [{ ...generation.entries[0], name: 'service host app /srv/films' }];
+    const failed = [];
+    const saved = new SavedState(open().volumes(), { ...generation, entries });
+    sh(
+      'mkdir out; tar -x -C out; diff -r {data,out}/album',
+      await buffer(saved.salvage('service', 'host app /srv/films', failed)),
+    );
+    expect(failed).toMatchObject([{ name: 'file /srv/films/note' }]);
   });
 
   test('replaces no volume in use by a copy that has lost most files, and none by one without data', async () => {

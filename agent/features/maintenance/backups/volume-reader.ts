@@ -1,4 +1,4 @@
-/** Reads the volumes of one generation for a restore. It saves what a damaged copy still has, and names the rest. */
+/** Reads the volumes or host paths of one generation for a restore. It saves what a damaged copy still has, and names the rest. */
 import { Readable } from 'node:stream';
 import { extract } from 'tar-stream';
 import { isFault } from '#core/errors/fault.ts';
@@ -32,15 +32,17 @@ export class VolumeReader {
     this.#generation = generation;
   }
 
-  /** An archive that was made without restic has no separate files, so any damage in it throws. */
-  content(volume: string, entries: readonly Entry[]): AsyncIterable<Uint8Array> {
+  /** Any damage throws in a single file, and in an archive that was made without restic. */
+  async *content(volume: string, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
+    const { repository } = this.#folder;
     const [entry] = entries;
     const snapshot = entry && snapshotOf(entry);
-    if (entry === undefined || snapshot === undefined) return contentOf(this.#folder, entries);
+    if (entry === undefined || snapshot === undefined || (await repository.root(snapshot.tree)).type !== 'dir')
+      return yield* contentOf(this.#folder, entries);
     const sources = { recovered: this.#recovered, earlier: () => this.#earlierSnapshots(entry.name) };
-    const salvage = new Salvage(this.#folder.repository, sources);
+    const salvage = new Salvage(repository, sources);
     this.#readings.set(volume, salvage);
-    return salvage.archive(snapshot.tree);
+    yield* salvage.archive(snapshot.tree);
   }
 
   /**

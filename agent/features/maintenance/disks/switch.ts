@@ -19,7 +19,7 @@ export async function copyAndSwitch(
   signal: AbortSignal,
   onSwitching: () => void,
 ): Promise<void> {
-  const { api, clock, dataDisk, machine, workloads } = platform;
+  const { clock, dataDisk, machine, workloads } = platform;
   const port = machine.use(DISKS);
   const path = move.to?.path ?? null;
   const hasImages = move.to?.hasImages === true;
@@ -38,7 +38,10 @@ export async function copyAndSwitch(
   };
   const rescue: Rescue = {
     signal,
-    fromBackup: (file) => api.stream('backups.fetch', { path: file, asArchive: true }, { signal }),
+    async *fromBackup(file) {
+      for (const feature of platform.features)
+        yield* feature.backedUpFile?.(platform.platformOf(feature), file, signal) ?? [];
+    },
     onLoss: (loss) => losses.add(move.id, [loss]),
   };
   /** Unlike a mended file, these are lost only with the switch. */

@@ -1,13 +1,13 @@
 /** Subvolumes that an app makes in its volume, and disks with bad blocks. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { POOL } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { volumes as feature } from '#agent/features/deploy/volumes/feature.ts';
 import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
 import { isBad, rot, ZEROS } from '../fakes/bad-blocks.ts';
 import { inject } from '../faults.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
-import { sleep } from '../os/time.ts';
+import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario } from '../world.ts';
 
@@ -122,6 +122,25 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(loss.text, /files\/changed/);
     await press(world, loss, -1);
     assert(await owner.backUp());
+  },
+
+  async 'a restore takes a damaged file from the volume that it replaces, or else names it'(world) {
+    const { owner, app, holder } = await quietApp(world, 1);
+    filesOn(holder).write('kept', 'k'.repeat(5_000));
+    filesOn(holder).write('gone', 'g'.repeat(5_000));
+    filesOn(holder).write('fine', 'intact');
+    assert(await owner.backUp());
+    for (const file of ['gone', 'fine']) filesOn(holder).remove(file);
+    const folder = `${BACKUP}/restic/volumes/data`;
+    for (const name of readdirSync(folder, { recursive: true }).filter((each) => each.includes('/'))) {
+      const pack = readFileSync(`${folder}/${name}`);
+      if (pack.length > 5_000) writeFileSync(`${folder}/${name}`, pack.fill(0, 100, 200));
+    }
+    app.rewinds.add({ notBefore: -Infinity, notAfter: now(), askedAt: now(), isConfirmed: true });
+    const { code, out, err } = await world.robonet(`backup restore --from ${BACKUP} --volume app1 --yes`);
+    assert.equal(code, 2);
+    assert.deepEqual((out + err).match(/file app1\S+ /g), ['file app1/files/gone: ']);
+    assert.deepEqual(['kept', 'fine'].map(filesOn(holder).read), ['k'.repeat(5_000), 'intact']);
   },
 
   async 'a local volume leaves a failing disk'(world) {

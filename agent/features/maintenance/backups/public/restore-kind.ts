@@ -14,9 +14,11 @@ const FOR_ANY_RESTORE = methods(`
   images.missing images.pull images.put-blob images.put-files images.resolve images.tag
   services.missing-paths services.missing-here
 `);
+/** A restore reads the present files for the parts that are damaged in the backup. */
 const FOR_ITS_APPS = methods(`
   services.apply services.deploy services.stop services.fill-host-path services.fill-here
   volumes.import volumes.import-all volumes.has-lost volumes.unpack volumes.unpack-all
+  volumes.export volumes.pack volumes.snapshot
 `);
 const FOR_WHOLE_RESTORE = methods(`
   backups.buckets backups.inherit backups.record-restore backups.restore-bucket backups.schedule
