@@ -120,7 +120,10 @@ async function* firstFileOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<
   const source = Readable.from(archive).map((piece: Uint8Array) => Buffer.from(piece));
   source.on('error', (error) => members.destroy(error)).pipe(members);
   try {
-    for await (const member of members) return yield* member as AsyncIterable<Uint8Array>;
+    for await (const member of members) {
+      if (member.header.type === 'file') return yield* member as AsyncIterable<Uint8Array>;
+      member.resume();
+    }
   } finally {
     source.destroy();
   }
