@@ -1,8 +1,7 @@
 /** A feature is the folder agent/features/GROUP/NAME and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
-import type { Invocation } from '#core/node/command-line/invocation.ts';
-import type { VerbContext, VerbSpec } from '#core/node/command-line/verb.ts';
+import type { VerbSpec } from '#core/node/command-line/verb.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Activity, ActivityKind } from './contract/activity.ts';
 import type { Announcement } from './peers/announcer.ts';
@@ -117,10 +116,14 @@ export interface Feature {
   readonly backedUpFile?: (platform: Platform, path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
-  /** Tries to move a service's volumes to a standby, for the command `leave` of an earlier feature. */
-  readonly moveVolumes?: (invocation: Invocation, service: string, context: VerbContext) => Promise<void>;
   /** The steps of its long operations (docs/internals/operations.md). */
   readonly operationKinds?: () => Promise<{ readonly operations: readonly OperationSteps[] }>;
+  /** Moves a service's volumes to a standby, for the operation `leave` of an earlier feature. */
+  readonly moveVolumes?: (
+    platform: Platform,
+    move: { readonly volume: string; readonly to: string },
+    signal: AbortSignal,
+  ) => Promise<unknown>;
   readonly undoable?: readonly UndoableKeys[];
   /** Its part of the web page; loaded when a browser first asks for a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;

@@ -71,6 +71,9 @@ export async function leaveMesh(
   const loss = onlyCopiesFault(reply);
   if (loss !== null && !force) throw loss;
   if (loss !== null) reply = await ask(['leave', '--yes'], departureSchema);
+  // Only an agent that has this flag refuses again, after a move of volumes has failed.
+  if (loss !== null && onlyCopiesFault(reply) !== null)
+    reply = await ask(['leave', '--yes', '--accept-loss'], departureSchema);
   if (reply.kind === 'reply') {
     const isRecorded = reply.value.unrecorded === undefined;
     return isRecorded ? true : cannotLeave('no voter recorded its departure');

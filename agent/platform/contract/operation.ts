@@ -54,6 +54,8 @@ export interface OperationKind<Input = unknown> {
   readonly endsOnFailure?: true;
   /** How long it may go without a finished step or an event before it counts as stuck. */
   readonly patienceMs?: Millis;
+  /** For steps that judge by who is online: how long they wait after a restart of the agent. */
+  readonly settleMs?: Millis;
 }
 
 export const appLock = (name: string): string => `app ${name}`;

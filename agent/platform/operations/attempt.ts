@@ -39,6 +39,8 @@ export class Attempt {
   readonly #parts: RunnerParts;
   readonly #id: string;
   readonly #events: EventLog;
+  /** When the agent restarted during the operation, or else -Infinity. */
+  readonly #restartedAt: Millis;
   readonly #aborting = new AbortController();
   readonly #signal: AbortSignal;
   readonly #oneWrite = new Semaphore(1);
@@ -52,7 +54,8 @@ export class Attempt {
   #lastBegun: string | undefined;
   #endsOnFailure = false;
 
-  constructor(parts: RunnerParts, id: string, events: EventLog) {
+  constructor(parts: RunnerParts, id: string, events: EventLog, restartedAt: Millis) {
+    this.#restartedAt = restartedAt;
     this.#parts = parts;
     this.#id = id;
     this.#events = events;
@@ -107,7 +110,13 @@ export class Attempt {
     const { steps, input, principal } = mandate;
     this.#patienceMs = steps.kind.patienceMs ?? LIMITS.patienceMs;
     this.#endsOnFailure = steps.kind.endsOnFailure === true;
+    if (systemClock.mono() - this.#restartedAt < (steps.kind.settleMs ?? 0)) {
+      await this.#wait('waiting for its restarted node to find the others');
+      return false;
+    }
     const stopWatching = platform.authority.watch(principal, (reason) => {
+      // A node that has just left its mesh knows no operators.
+      if (platform.node.ownStatus().mesh === null) return;
       this.#revocation = new Fault(errors['RN-OPERATION-003'], reason);
       this.abort();
     });

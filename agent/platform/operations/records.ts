@@ -113,8 +113,12 @@ export class Records {
 
   get(id: string): Operation | undefined {
     const own = this.#own.get(id);
-    if (own?.local !== undefined)
-      return { id, ...own.local, intent: isOpen(own.local.progress) ? own.intent : undefined, created: 0, own };
+    if (own?.local !== undefined) {
+      // A node that leaves its mesh gets a new identity.
+      const local = { ...own.local.progress, node: this.#platform.members.self().aid };
+      const { revision } = own.local;
+      return { id, progress: local, revision, intent: isOpen(local) ? own.intent : undefined, created: 0, own };
+    }
     // Unlike `get`, `list` skips a value that a member has spoiled.
     const entry = this.#progress.local.list(id).entries.find(({ key }) => key === id);
     if (entry === undefined) return undefined;

@@ -1,6 +1,10 @@
 /** The runner's decisions that need no I/O. */
 import { isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { Call, OperationKind } from '../contract/operation.ts';
+
+/** Long enough for a restarted agent to reach its peers, and to find out which have failed. */
+export const SETTLE_MS = 30 * SECOND;
 
 /** A node did not answer, or there is no quorum. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([

@@ -24,9 +24,13 @@ export class Runner {
   readonly #events = new Map<string, EventLog>();
   /** Operations whose private record is written, and whose start is not in the store yet. */
   readonly starting = new Set<string>();
+  /** Those that began before this agent did. */
+  readonly #inherited: ReadonlySet<string>;
+  readonly #createdAt = systemClock.mono();
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
+    this.#inherited = new Set(parts.records.ownIds());
   }
 
   eventsOf(id: string): EventLog | undefined {
@@ -58,7 +62,7 @@ export class Runner {
 
   #begin(id: string): void {
     const events = this.#events.get(id) ?? new EventLog();
-    const attempt = new Attempt(this.#parts, id, events);
+    const attempt = new Attempt(this.#parts, id, events, this.#inherited.has(id) ? this.#createdAt : -Infinity);
     this.#events.set(id, events);
     this.#attempts.set(id, attempt);
     const run = (): Promise<void> =>

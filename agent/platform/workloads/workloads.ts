@@ -165,6 +165,8 @@ export interface Holding {
   readonly blocks: boolean;
   /** A folder whose data stays on the node. */
   readonly folder?: string | undefined;
+  /** For volumes that can move: the names of their online standbys. */
+  readonly movesTo?: readonly string[] | undefined;
   readonly next?: string | undefined;
 }
 

@@ -9,6 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { DATA_DISK_SKILL } from '#agent/platform/state/data-disk.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
+import type { Entry } from './public/records.ts';
 
 const FILE = { name: 'boards.json', isCache: true };
 /** A new member's capabilities arrive shortly after it. */
@@ -89,6 +90,16 @@ export function findReflashed({ state, members, node }: Platform): readonly Refl
       unclaimed.findLast(({ aid, name }) => name === member.name && isRemovedInOrder(aid));
     return former === undefined ? [] : [{ member, former }];
   });
+}
+
+/** By key, the settings that a board gets back. */
+export function settingsOf(former: Board, entries: readonly Entry[]): Record<string, unknown> {
+  const own = entries.filter(({ scope }) => scope === `node:${former.aid}`);
+  return Object.fromEntries([
+    ['name', former.name],
+    ...Object.entries(former.labels).map(([key, value]): [string, unknown] => [`labels.${key}`, value]),
+    ...own.map(({ key, value }): [string, unknown] => [key, value]),
+  ]);
 }
 
 /** A pinned app outlives its agent, so any other machine at the former address may still run it. */

@@ -24,6 +24,7 @@ const formerNode = z.object({
   name: z.string(),
   wasVoter: z.boolean(),
   dataDisk: z.string().optional().describe("the start of its data disk's UUID, or `mounted`"),
+  settings: z.record(z.string(), value).optional().describe('by key, what `node restore` sets'),
   mayBeRunning: z.boolean(),
 });
 

@@ -1,7 +1,7 @@
 /** Turns the edits of a request into validated assignments. */
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { findReflashed } from './boards.ts';
+import { findReflashed, settingsOf } from './boards.ts';
 import { checkValue, findSetting, invalid, parseValue } from './public/catalog.ts';
 import type { ChangeRequest } from './contract.ts';
 import type { Assignment, Entry } from './public/records.ts';
@@ -59,10 +59,6 @@ export function restoration(
       'Run this through a member that knew the board, or use `robonet node rename` and `robonet node label`.',
     );
   const scope = `node:${aid}`;
-  const assignments = [
-    { scope, key: 'name', value: former.name },
-    ...Object.entries(former.labels).map(([key, value]) => ({ scope, key: `labels.${key}`, value })),
-    ...entries.filter((entry) => entry.scope === `node:${former.aid}`).map(({ key, value }) => ({ scope, key, value })),
-  ];
+  const assignments = Object.entries(settingsOf(former, entries)).map(([key, value]) => ({ scope, key, value }));
   return { formerAid: former.aid, assignments };
 }

@@ -3,10 +3,10 @@ import { fixedName } from '#agent/platform/contract/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { digestOf } from './public/signed-change.ts';
-import { findReflashed, mayBeRunning } from './boards.ts';
+import { findReflashed, mayBeRunning, settingsOf } from './boards.ts';
 import type { SettingView } from './contract.ts';
 import { errors } from './public/errors.ts';
-import { latestVersion } from './history.ts';
+import { entriesAt, latestVersion } from './history.ts';
 import { HistoryStore } from './history-store.ts';
 import { CONFIG_LIMITS } from './public/limits.ts';
 import { configProblems } from './problems.ts';
@@ -71,7 +71,8 @@ export function start(platform: Platform): Service<'config'> {
       'config.reflashed': () =>
         Array.fromAsync(findReflashed(platform), async (board) => {
           const { aid: formerAid, name, wasVoter = false, dataDisk } = board.former;
-          const former = { name, wasVoter, dataDisk, mayBeRunning: await mayBeRunning(platform, board) };
+          const settings = settingsOf(board.former, entriesAt(store.local()));
+          const former = { name, wasVoter, dataDisk, settings, mayBeRunning: await mayBeRunning(platform, board) };
           return { aid: board.member.aid, formerAid, former };
         }),
     },

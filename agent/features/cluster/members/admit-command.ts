@@ -19,7 +19,7 @@ import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
 import { confirmDeparture } from './public/confirm-removal.ts';
-import { closeForGood } from './public/close-node.ts';
+import { closeForGood } from './remove-command.ts';
 import type { Acceptance } from './public/only-copies.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];

@@ -10,7 +10,7 @@ import {
   reasonOption,
   refused,
 } from '#agent/cli/options.ts';
-import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
@@ -30,7 +30,7 @@ const cannot = [
   'the request is not pending, was already answered here, or this node cannot vote on it',
 ] as const;
 
-export const commands = (features: readonly Feature[]): readonly CommandGroup[] => [
+export const commands: readonly CommandGroup[] = [
   {
     topic: 'Inspect the mesh',
     commands: [
@@ -187,8 +187,11 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
       {
         name: 'leave',
         summary: 'leave the mesh',
+        description:
+          'Its volumes first move to their standbys, and its vote to another node. Ctrl-C ends only the wait.',
         options: [
           { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
+          { flags: '--accept-loss', text: 'leave even if the move of volumes to a standby is refused' },
           ...onlyCopyOptions,
           dryRunOption,
         ],
@@ -200,8 +203,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           ],
         ],
         exits: [agentSilent, refused],
-        run: async (invocation, context) =>
-          (await import('./join-command.ts')).leaveMesh(features, invocation, context),
+        run: async (invocation, context) => (await import('./leave-command.ts')).leaveMesh(invocation, context),
       },
       {
         name: 'invite',

@@ -1,18 +1,12 @@
-/** `init`, `join` and `leave`. */
+/** `init` and `join`. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
-import { outlook } from '#agent/features/cluster/approvals/public/approval.ts';
-import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
 import { firstAdmin, recordOperator } from '#agent/features/cluster/approvals/public/operators.ts';
-import { onlyCopiesOn } from './public/only-copies.ts';
-import { confirmDeparture } from './public/confirm-removal.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { printStatus } from '#agent/features/cluster/status/public/print-status.ts';
-import type { Feature } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
-import { planHandOver, withoutVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -30,7 +24,6 @@ const TOKEN_BYTES_MAX = 4_096;
 /** Large enough for an email that contains an invitation. */
 const TOKEN_FILE_BYTES_MAX = 65_536;
 const POLL_MS = 300;
-const LEAVE_MS_MAX = 60_000;
 /** The agent gives up first, and says why. */
 const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
 
@@ -230,63 +223,4 @@ async function untilMember(
     }
     await systemClock.sleep(POLL_MS);
   }
-}
-
-export async function leaveMesh(
-  features: readonly Feature[],
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const client = localClient(invocation);
-  const before = await client.call('status', {}, { signal: context.signal });
-  const name = before.mesh?.name;
-  const votersLost = invocation.flag('votersLost');
-  const plan = votersLost ? null : planHandOver(before);
-  if (plan !== null)
-    await outlook(
-      client,
-      plan.successor === null
-        ? { kind: 'remove-voter', who: before.self.aid }
-        : { kind: 'add-voter', who: plan.successor.aid, witness: false },
-      context,
-    );
-  const dependants =
-    name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
-  const copies =
-    before.state === 'member' && !votersLost ? await onlyCopiesOn(client, before.self, context.signal) : [];
-  const movable = copies.flatMap(({ kind, folder, name = '' }) =>
-    kind === 'volume' && folder === undefined ? [name] : [],
-  );
-  if (!invocation.flag('dryRun'))
-    for (const service of movable)
-      for (const { moveVolumes } of features) await moveVolumes?.(invocation, service, context);
-  const isInMesh = before.state === 'member' || before.nodes.length > 1;
-  const acceptance = isInMesh ? await confirmDeparture(client, 'leave', before.self, invocation, context) : {};
-  if (invocation.flag('dryRun')) noteDependants(dependants, context);
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      ...movable.map((service) => `try to move ${service} with its volumes to a standby`),
-      ...(plan === null ? [] : [`transfer this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
-      name === undefined
-        ? 'do nothing: this node belongs to no mesh'
-        : `leave the mesh ${name} and delete its secrets from this machine`,
-    );
-  if (name === undefined && before.state === 'unjoined') {
-    context.output.line('nothing to do: this node belongs to no mesh.');
-    context.output.document('status', before);
-    return undefined;
-  }
-  const leave = (): Promise<StatusAnswer & { readonly unrecorded?: string }> =>
-    client.call('leave', { votersLost, ...acceptance }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
-  const status = await (votersLost ? leave() : withoutVote(client, context, leave));
-  context.output.line(`Left the mesh ${printable(name ?? '')}.`);
-  if (!votersLost && status.unrecorded !== undefined) context.output.note(`This node ${printable(status.unrecorded)}.`);
-  noteDependants(dependants, context);
-  if (votersLost)
-    context.output.note(
-      'Next, run `robonet init` on one remaining machine, and `robonet invite` there for each of the others. On those, run `robonet leave --voters-lost`, then `robonet join`.',
-    );
-  context.output.document('status', status);
-  return undefined;
 }

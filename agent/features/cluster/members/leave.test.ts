@@ -64,3 +64,19 @@ test('a node that is promoted while it leaves gives up its vote first', async ()
   expect(await learner.robonet(['leave'])).toMatchObject({ code: 0, err: 'Removing the vote of learner.\n' });
   await eventually(() => expect(founder.node.status().nodes).toHaveLength(1));
 });
+
+test('leave --yes keeps the node and its vote after a refused move, and --accept-loss goes on', async () => {
+  const mesh = await startAgents(['founder', 'attic']);
+  onTestFinished(() => mesh.stop());
+  const [founder] = mesh.agents;
+  const volume = { kind: 'volume', name: 'notes', text: 'it has not moved', blocks: true, movesTo: ['attic'] };
+  vi.spyOn(founder.platform('members').workloads, 'holdings').mockResolvedValue([volume]);
+  expect(await founder.robonet(['leave', '--yes'])).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/notes did not move[^]*--accept-loss/),
+  });
+  expect(founder.node.status()).toMatchObject({ state: 'member', mesh: { voters: 1 }, self: { voter: true } });
+  expect(await founder.client.call('operations.list', {})).toMatchObject([{ state: 'cancelled' }]);
+  expect(await founder.robonet(['leave', '--yes', '--accept-loss'])).toMatchObject({ code: 0 });
+  expect(founder.node.status().state).toBe('unjoined');
+});

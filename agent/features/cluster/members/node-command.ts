@@ -14,8 +14,6 @@ import {
 } from '#agent/cli/node-text.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
-import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -32,7 +30,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
-import { closeForGood } from './public/close-node.ts';
+import { closeForGood, forgetForGood } from './remove-command.ts';
 import { confirmDeparture } from './public/confirm-removal.ts';
 import { holdingLine, holdingsOn, wouldLeave } from './public/holdings.ts';
 import type { DiskWrites } from '#agent/features/cluster/hardware/contract.ts';
@@ -210,8 +208,7 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
       `permanently remove ${node.name} (${node.fingerprint}) from the mesh; its identity cannot rejoin`,
       ...wouldLeave(folders, node.name),
     );
-  if (node.voter && !node.self) await removeVote(client, node, context);
-  const forgotten = await approved(client, await client.call('forget', { node: node.aid, ...acceptance }), context);
+  const forgotten = await forgetForGood(client, node, acceptance, context);
   context.output.document('node', { ...forgotten, ...(folders.length > 0 && { leftBehind: folders }) });
   context.output.line(
     `${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`,

@@ -67,7 +67,7 @@ export const commands: readonly CommandGroup[] = [
             name: 'follow',
             summary: 'after a repair or a missed voter change, adopt the log of another node',
             description:
-              'Run this on each node; none follows a repair automatically. It fetches and verifies the log, shows what will change and asks for confirmation.',
+              "No node follows a repair automatically. It fetches and verifies the log, shows what will change and asks for confirmation. With an admin's key, on your own computer or on the node that you name, it applies to every online node that has another log.",
             arguments: [nodeArgument],
             options: [
               { flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' },

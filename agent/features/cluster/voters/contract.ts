@@ -6,6 +6,7 @@ import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
+import { consent, type Follower, type Rejoining } from './public/rejoin.ts';
 
 const plan = z
   .string()
@@ -56,6 +57,44 @@ export const contract = {
       input: z.strictObject({ node: nodeReference, plan }),
       output: z.custom<FollowPlan>(),
     },
+    'voters.plan-rejoin': {
+      summary: 'Ask each online node that has another log than this member what following it would change.',
+      role: 'admin',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<Rejoining>(),
+    },
+    'voters.rejoin': {
+      summary: 'Let those nodes follow. Each checks that an admin of its own log has signed its plan.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'unprotected',
+      safeguard: 'approval',
+      timeline: 'let nodes follow the log of another',
+      input: z.strictObject(consent.shape),
+      output: z.object({ failures: z.array(z.string()).readonly() }),
+    },
+  },
+  rpc: {
+    'voters.plan-here': {
+      summary: 'What following that member would change here; null if this node has its log.',
+      access: 'work',
+      risk: 'read',
+      touches: 'unprotected',
+      input: consent.pick({ leader: true }),
+      output: z.custom<Pick<Follower, 'plan' | 'challenge'>>().nullable(),
+    },
+    'voters.follow-here': {
+      summary: "Follow that member, with an admin's signature.",
+      access: 'work',
+      touches: 'unprotected',
+      input: consent,
+      output: z.null(),
+    },
+  },
+  events: {
+    NODE_REJOINED: 'an admin on another node let this node follow a repaired log',
   },
 } as const satisfies Contract;
 

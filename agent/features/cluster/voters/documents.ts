@@ -39,6 +39,7 @@ export const documents = {
     differences: z.array(text),
     hasQuorum: z.boolean().describe('the previous voters are still reachable'),
     done: z.boolean().describe('false with `--dry-run`'),
+    nodes: z.array(name).optional().describe('those that follow, unless it is this node'),
   }).describe('`voters follow`'),
   'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe(
     '`voters add`',
@@ -53,4 +54,9 @@ export const outputs = defineOutputs({
   'remove-voter': requested(namedIdentity),
   'repair-quorum': fieldsOf(documents['quorum-repair']),
   'follow-log': fieldsOf(documents['log-followed']),
+  'voters.plan-rejoin': z.strictObject({
+    leader: aid,
+    followers: z.array(z.strictObject({ aid, name, plan: fieldsOf(documents['log-followed']), challenge: text })),
+    failures: z.array(text),
+  }),
 });

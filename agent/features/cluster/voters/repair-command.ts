@@ -2,12 +2,14 @@
 import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
+import { planRejoin, rejoin } from './public/rejoin.ts';
 
 /** Allows time to query the members and fetch a whole log. */
 const ANSWER_MS = 5 * MINUTE;
@@ -78,9 +80,13 @@ function repairLines({
 
 export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
+  const client = clientFor(invocation);
+  const status = await client.call('status', {}, { signal });
+  const { aid: node, self } = findNode(status, invocation.argument(0) ?? '');
+  const isAwaited = self && status.mesh?.repairs.some(({ kind }) => kind === 'unfollowed') === true;
+  if (isAwaited || (await client.remote()) !== undefined) return letOthersFollow(invocation, context);
   const call = (plan: string | null): Promise<FollowPlan> =>
-    clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
+    client.call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
   const plan = await call(null);
   output.line(`plan ${plan.id}: replace this node's log with that of ${printable(plan.from)}`, ...followLines(plan));
   if (invocation.flag('dryRun')) {
@@ -90,6 +96,30 @@ export async function followLog(invocation: Invocation, context: VerbContext): P
   await confirmed('follow', plan.id, invocation, context);
   output.document('log-followed', await call(plan.id));
   output.line(`This node now follows the log of ${printable(plan.from)}.`);
+  return undefined;
+}
+
+async function letOthersFollow(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const rejoining = await planRejoin(client, invocation.argument(0) ?? '');
+  const { followers, failures } = rejoining;
+  for (const text of failures) output.complain(printable(`${text}.`));
+  for (const { name, plan } of followers)
+    output.line(
+      printable(`plan ${plan.id}: replace the log of ${name} with that of ${plan.from}`),
+      ...followLines(plan),
+    );
+  const [{ plan }] = followers;
+  const nodes = followers.map(({ name }) => name);
+  if (invocation.flag('dryRun')) {
+    output.document('log-followed', { ...plan, nodes });
+    return undefined;
+  }
+  await confirmed('follow', plan.id, invocation, context);
+  await rejoin(client, rejoining, await (await currentAdmin(client, context))?.unlock());
+  output.document('log-followed', { ...plan, done: true, nodes });
+  output.line(printable(`The log of ${plan.from} is now also that of ${nodes.join(', ')}.`));
   return undefined;
 }
 

@@ -5,11 +5,11 @@
 import type { VolumeState } from '#agent/features/deploy/volumes/contract.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isSuffixedName } from '#mesh/admission/names.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const DEADLINE = { timeoutMs: 5 * SECOND };
 

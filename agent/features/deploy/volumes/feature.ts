@@ -9,14 +9,15 @@ const SETS = 'trusted/sets/';
 
 export const volumes: Feature = {
   name: 'volumes',
-  requires: ['approvals', 'status', 'voters'],
+  requires: ['approvals', 'operations', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
-  moveVolumes: async (...args) => (await import('./move-to-standby.ts')).moveToStandby(...args),
+  moveVolumes: ({ api }, move, signal) => api.call('volumes.move', move, { signal }),
+  operationKinds: () => import('./takeover-steps.ts'),
   undoable: [
     {
       prefix: 'trusted/sets/',

@@ -1,4 +1,5 @@
 /** What volumes add to the mesh-wide list of problems, and to a drain. */
+import { followRemedy } from '#agent/features/cluster/status/public/follow-remedy.ts';
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
@@ -234,7 +235,7 @@ export class Problems {
       if (successor !== undefined && record.isPinned) {
         const name = nameOf(parts, successor);
         const text = `service ${service} does not run here, because ${name} reports that its volumes were taken over`;
-        const follow = remedy('repairs', `voters follow ${name}`, null, { role: 'local', node: self });
+        const follow = followRemedy(name, self);
         const summary = `not running, because ${name} has taken over`;
         return [
           { ...waitingFor(service, successor), text, summary, ...advise`If you repaired the quorum, run ${follow}.` },
@@ -477,6 +478,9 @@ function volumesOn(parts: Parts, node: string): readonly Holding[] {
           name,
           text: `the volumes of ${name} have not moved yet`,
           blocks: true,
+          movesTo: value.standbys
+            .filter((standby) => isOnline(parts, standby))
+            .map((standby) => nameOf(parts, standby)),
           next: `Run \`robonet volume show ${name}\`.`,
         },
       ];

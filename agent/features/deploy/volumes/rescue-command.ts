@@ -1,12 +1,14 @@
 /** `node take-over` and `volume recover`: the commands for a node that has died or was reinstalled. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { FoundVolumes } from './contract.ts';
+import { type FoundVolumes, takeover as takeoverResult } from './contract.ts';
+import { takeover } from './public/takeover.ts';
 import { planTakeover } from './public/takeover-plan.ts';
 
 export async function takeOverNode(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -25,7 +27,7 @@ export async function takeOverNode(invocation: Invocation, context: VerbContext)
     );
     if (!invocation.flag('yes')) await confirm(signal);
   }
-  const done = await plan.apply();
+  const done = takeoverResult.parse(await operate(client, takeover, plan.input, context));
   output.document('node-take-over', { ...done, isQuorumRepaired: repair !== undefined });
   if (steps.length === 0) output.line(printable(`There is nothing to take over from ${name}.`));
   for (const { service, to } of done.moved) output.line(printable(`${service} starts on ${to} in about 15 seconds.`));
@@ -33,7 +35,7 @@ export async function takeOverNode(invocation: Invocation, context: VerbContext)
   if (repair !== undefined)
     output.line(
       printable(
-        `${repair.heir} is the only voter. Run \`robonet voters follow ${repair.heir}\` on each other node when it is back.`,
+        `${repair.heir} is the only voter. Run \`robonet voters follow ${repair.heir}\` here or on each other node when it is back.`,
       ),
     );
   output.note(

@@ -1,5 +1,11 @@
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { scheduledRunSteps, singleRunSteps } from './backup-steps.ts';
+import { replacementSteps } from './replacement/steps.ts';
 import { restoreSteps } from './restore-steps.ts';
 
-export const operations: readonly OperationSteps[] = [scheduledRunSteps, singleRunSteps, restoreSteps];
+export const operations: readonly OperationSteps[] = [
+  scheduledRunSteps,
+  singleRunSteps,
+  restoreSteps,
+  replacementSteps,
+];

@@ -292,7 +292,7 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'retire',
         summary: 'drain a node, and remove it from the mesh',
-        description: 'Refused if the node has data that cannot move. If it is interrupted, run it again.',
+        description: 'Refused if the node has data that cannot move. Ctrl-C ends only the wait.',
         arguments: [nodeArgument],
         options: [{ flags: '-y, --yes', text: 'do not ask for confirmation' }, dryRunOption],
         examples: [['robonet node retire attic-pi', 'ends when it is safe to unplug']],

@@ -5,7 +5,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { approved, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/public/holdings.ts';
-import { lossesOfDeparture, onlyCopiesOn, type OnlyCopy } from '#agent/features/cluster/members/public/only-copies.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -18,6 +18,7 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
+import { refusalForData, retirement, retirementResult } from './public/retirement.ts';
 import { storedWords } from './drain-account.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/cluster/approvals/public/dependants.ts';
@@ -93,46 +94,48 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
   const name = printable(node.name);
   if (node.self) throw new Fault('RN-CLI-001', 'a node cannot retire itself', { next: 'Run this on another node.' });
   checkReachable(node);
-  requireNoData(
-    name,
-    (await holdingsOn(client, node, signal)).filter(({ folder }) => folder !== undefined),
-  );
+  const staying = (await holdingsOn(client, node, signal)).filter(({ folder }) => folder !== undefined);
+  const refusal = refusalForData(name, staying);
+  if (refusal !== undefined) throw refusal;
   const what = `move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`;
   if (invocation.flag('dryRun'))
     return dryRun(client, { kind: 'act', operation: 'drain', targets: [node.aid] }, context, what);
   output.note(`About to ${what}.`);
   if (!invocation.flag('yes')) await confirm(signal);
-  const { stage } = await client.call('drain-view', { node: node.aid }, { signal });
-  if (stage === 'in-service') await begin(client, node, context);
-  if ((await settled(client, node, context)).stage !== 'done')
-    throw new Fault('RN-MESH-023', `${name} went offline before it was drained`, {
-      next: 'Power it on, and run this again.',
-    });
-  // The drain has confirmed the copies of stored files exactly.
-  requireNoData(
-    name,
-    (await onlyCopiesOn(client, node, signal)).filter(({ kind }) => kind !== 'objects'),
-  );
   const dependants = await dependantsOf(client, { node: node.aid }, context);
-  const { acceptance } = await lossesOfDeparture(client, 'forget', node, signal);
-  const acceptLosses = (acceptance.acceptLosses ?? []).filter((id) => id.startsWith('objects:'));
-  const removal = { node: node.aid, ...(acceptLosses.length > 0 && { acceptLosses }) };
-  output.document('node', await approved(client, await client.call('forget', removal), context));
+  await retireAndReport(client, node, context);
+  output.document('node', { ...node, voter: false, leader: false });
   output.line(`${name} is no longer a member, and is safe to unplug. Its disks were not erased.`);
   noteDependants(dependants, context);
   return undefined;
 }
 
-function requireNoData(name: string, copies: readonly OnlyCopy[]): void {
-  const staying = copies.map(({ text }) => text);
-  if (staying.length === 0) return;
-  const step = copies.every(({ kind }) => kind === 'snapshot')
-    ? `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${copies.map((each) => each.name).join(' ')}\``
-    : 'Let another node take it with `robonet node prepare NODE`, or copy it';
-  throw new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${staying.join('; ')}`), {
-    effect: 'It is still a member.',
-    next: printable(`${step}. \`robonet node forget ${name}\` leaves it behind.`),
-  });
+/** Prints what remains on the node while the operation runs. */
+async function retireAndReport(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  const { aid, name } = node;
+  const ending = new AbortController();
+  const signal = AbortSignal.any([context.signal, ending.signal]);
+  const watching = watchRetirement(client, node, { ...context, signal });
+  // The operation accepts this only after the drain has confirmed the copies of stored files.
+  const acceptLosses = [`objects:store@${aid}`];
+  const running = operate(client, retirement, { node: aid, name }, { ...context, signal }, { acceptLosses });
+  const result = await Promise.race([running, watching.then(() => running)]).finally(() => ending.abort());
+  if (!retirementResult.parse(result).isRetired)
+    throw new Fault('RN-MESH-072', `${name} was returned to service during the drain`);
+}
+
+/** Throws if the node goes offline too early. The operation reports all other faults. */
+async function watchRetirement(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  let view: DrainView | undefined;
+  while (view === undefined && !context.signal.aborted) {
+    await systemClock.sleep(POLL_MS);
+    view = await settled(client, node, context).catch(() => undefined);
+  }
+  if (view?.stage === 'cut-short')
+    throw new Fault('RN-MESH-023', `${node.name} went offline before it was drained`, {
+      effect: 'It is still a member.',
+      next: 'Power it on, and the mesh goes on retiring it.',
+    });
 }
 
 function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {

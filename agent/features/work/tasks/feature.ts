@@ -4,11 +4,12 @@ import { commands } from './commands.ts';
 
 export const tasks: Feature = {
   name: 'tasks',
-  requires: ['approvals', 'images', 'members', 'objects', 'secrets', 'status'],
+  requires: ['approvals', 'images', 'members', 'objects', 'operations', 'secrets', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  operationKinds: () => import('./retirement-steps.ts'),
   service: () => import('./service.ts'),
   background: true,
   wireActivities: { 'task.start': 'by-handler' },

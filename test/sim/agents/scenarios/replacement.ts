@@ -2,14 +2,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientFor } from '#agent/cli/connection.ts';
-import { sessionSource } from '#agent/cli/session.ts';
-import { approvingCaller, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
-import { Invocation } from '#core/node/command-line/invocation.ts';
-import { Output } from '#core/node/command-line/output.ts';
-import { SOCKET_PATH } from '#agent/api/client.ts';
 import { restoreAction } from '#agent/features/interfaces/ui/panels/node-actions.ts';
 import { pasteAction } from '#agent/features/interfaces/ui/apps/changes.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
@@ -18,6 +12,7 @@ import { GlobalApp } from '../global-app.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
+import { press } from '../page.ts';
 import type { Scenario } from '../world.ts';
 import { printKey } from './restore-operation.ts';
 
@@ -40,7 +35,7 @@ async function askToJoin(world, machine) {
   await machine.inAgent(({ node }) => node.join({ mode: 'request', mesh: null, expect: null, peers }));
 }
 
-async function reflash(world, machine, whileOff = () => undefined) {
+export async function reflash(world, machine, whileOff = () => undefined) {
   world.faults.begin([machine]);
   world.faults.hasDestroyed = true;
   machine.powerCut();
@@ -68,7 +63,7 @@ async function appOnSecond(world, extras, hostPath?) {
   return { owner, app, machine };
 }
 
-async function assertServes(world, app, machine) {
+export async function assertServes(world, app, machine) {
   assert(await world.until(() => world.serves(app) && app.holder === machine, 60_000), 'the app has not returned');
   const { problems } = await world.machines[0].api('status.checked');
   assert.deepEqual(
@@ -100,31 +95,6 @@ async function assertContinues(world, app, machine, data, sets) {
   );
   const isQuiet = async () => (await a.api('status.checked')).problems.every(({ code }) => !code.startsWith('VOLUME_'));
   assert(await world.until(isQuiet, 30_000, 3_000), 'a volume is still reported');
-}
-
-/** Presses a button of an admin's page on the first node. */
-async function press(world, actionOf, values) {
-  const process = world.machines[0].spawn();
-  const pressed = process.run(async () => {
-    const env = { HOME: SHARED_FOLDER };
-    const api = clientFor(new Invocation([], { socket: SOCKET_PATH }, env));
-    const silent = { write: () => undefined };
-    const context = { env, signal: new AbortController().signal, output: new Output(silent, silent, {}, {}) };
-    const action = actionOf(api);
-    const fields = await action.form?.();
-    const { id: plan, steps } = await action.preview(values);
-    const { message } = await action.run({
-      api,
-      values,
-      plan,
-      progress: () => undefined,
-      sign: (request) => signIfAdmin(api, request, context),
-      callApproved: approvingCaller(api, context),
-      tokenFor: (node) => sessionSource(env)(async () => node),
-    });
-    return { fields, steps: steps.join(' '), message };
-  });
-  return pressed.finally(() => process.kill());
 }
 
 /** The app's data is back, and its password was only on the card. */

@@ -19,6 +19,8 @@ export const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
 type Client = ApiCaller<ClientOptions>;
 export type Result = Delivery & { readonly change: ChangeView | null };
 
+export const UNCHANGED: Result = { change: null, current: [], pending: [], conflicts: [] };
+
 /** Throws if the change is reverted. */
 export async function awaitChange(client: Client, planned: ChangeView, context: WorkContext): Promise<Result> {
   const { state, reverts, version } = await followRollout(client, planned, context);

@@ -7,7 +7,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ChangeInput } from './schemas.ts';
-import { awaitChange, type Result, TIMEOUT_MS } from './await-change.ts';
+import { awaitChange, type Result, TIMEOUT_MS, UNCHANGED } from './await-change.ts';
 import { diffLines } from './diff-lines.ts';
 
 export type Wanted = Omit<ChangeInput, 'by'>;
@@ -55,7 +55,7 @@ export async function previewChange(
 export async function submitChange(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<Result> {
   const client = clientFor(invocation);
   const { change: planned, request } = await propose(invocation, context, wanted);
-  if (planned === null) return { change: null, current: [], pending: [], conflicts: [] };
+  if (planned === null) return UNCHANGED;
   await approved(client, { request, value: null }, context);
   return awaitChange(client, planned, context);
 }

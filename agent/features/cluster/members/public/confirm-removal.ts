@@ -47,15 +47,18 @@ export async function confirmRemoval(
   if (needsAnswer) await confirm(context.signal);
 }
 
-/** For a command that ends a membership without moving data. */
+/** For a command that ends a membership. `spared` are the ids of the losses that it prevents by moving the data first. */
 export async function confirmDeparture(
   client: AgentClient,
   method: Departure,
   node: Pick<NodeView, 'aid' | 'name'>,
   invocation: Invocation,
   context: VerbContext,
+  spared: readonly string[] = [],
 ): Promise<Acceptance> {
-  const { losses, acceptance } = await lossesOfDeparture(client, method, node, context.signal);
+  const listed = await lossesOfDeparture(client, method, node, context.signal);
+  const losses = listed.losses.filter(({ id }) => !spared.includes(id));
+  const acceptance = spared.length === 0 ? listed.acceptance : { acceptLosses: losses.map(({ id }) => id) };
   const advice = `If the node still works, first run \`robonet node drain ${node.name}\`, and back up what cannot move.`;
   await confirmRemoval({ node: node.name, copies: losses, losses, deletes: false, advice }, invocation, context);
   return acceptance;

@@ -2,6 +2,7 @@
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { followRemedy } from '#agent/features/cluster/status/public/follow-remedy.ts';
 import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { RepairAdvice } from '#mesh/node/state/repair-views.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
@@ -61,7 +62,7 @@ function stateProblems(
     );
   const behind = status.mesh?.repairs.find(({ kind }) => kind === 'behind');
   if (behind !== undefined) {
-    const next = advise`Bring the former voters online. If you removed them: ${follow(behind.nodes[0] ?? '', status.self.name)}.`;
+    const next = advise`Bring the former voters online. If you removed them: ${followRemedy(behind.nodes[0] ?? '', status.self.name)}.`;
     problems.push(problem(LOG_BEHIND, 'critical', behind.text, next));
   }
   if (status.mesh?.upgradeRequired != null)
@@ -201,20 +202,21 @@ function quorumProblems(status: StatusView, absences: ReadonlyMap<string, Absenc
     problems.push(
       kind === 'stalled'
         ? { ...found, ...links, remedies: [repair] }
-        : { ...found, remedies: followers(each, status.self.name) },
+        : { ...found, ...followAdvice(each, status.self.name) },
     );
   }
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
   return [...problems, ...isolation(status, absences)];
 }
 
-function follow(leader: string, node: string): Remedy {
-  return remedy('repairs', `voters follow ${leader}`, null, { role: 'local', node });
-}
-
-function followers({ kind, nodes }: RepairAdvice, self: string): readonly Remedy[] {
-  if (kind === 'offered') return [follow(nodes[0] ?? '', self)];
-  return nodes.map((node) => ({ ...follow(self, node), effect: kind === 'forked' ? 'discards' : 'repairs' }));
+function followAdvice({ kind, nodes, next }: RepairAdvice, self: string): Advice {
+  const [first = ''] = nodes;
+  if (kind === 'offered')
+    return advise`If you ran the repair, run ${followRemedy(first, self)}. If not, the reporting node is compromised: ban it with \`robonet node bar\`.`;
+  const remedies = nodes.map((node) => followRemedy(self, node));
+  if (kind === 'forked') return { next, remedies: remedies.map((each) => ({ ...each, effect: 'discards' })) };
+  const others = nodes.length > 1 ? ', and the same for each of the others' : '';
+  return { ...advise`Run ${followRemedy(self, first)}${others}.`, remedies };
 }
 
 function hasAnswer(absences: ReadonlyMap<string, Absence>): boolean {

@@ -3,7 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
@@ -41,41 +41,6 @@ function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView):
   return (
     isEligible && liveness === 'up' && (role === 'member' || role === 'voter') && capabilities?.drain === undefined
   );
-}
-
-/** Hands over this node's vote, if it has one, and runs `leave`. The mesh can promote the node at any time before it has left. */
-export async function withoutVote<Result>(
-  client: AgentClient,
-  context: ClientContext,
-  leave: () => Promise<Result>,
-): Promise<Result> {
-  const status = await client.call('status', {}, { signal: context.signal });
-  await handOver(client, status, context);
-  try {
-    return await leave();
-  } catch (error) {
-    const wasPromoted = !status.self.voter && isFault(error, 'RN-MESH-027');
-    if (!wasPromoted) throw error;
-  }
-  // The status shows a promotion only once it is committed.
-  await until(client, 'this node is being promoted to voter', context, ({ self }) => self.voter);
-  await handOver(client, await client.call('status', {}, { signal: context.signal }), context);
-  return leave();
-}
-
-async function handOver(client: AgentClient, status: StatusView, context: ClientContext): Promise<void> {
-  const plan = planHandOver(status);
-  if (plan === null) return;
-  const { successor } = plan;
-  if (successor !== null) {
-    const name = printable(successor.name);
-    context.output.note(`Handing the only vote to ${name}. Waiting about 10 s for it to catch up with the log.`);
-    await approved(client, await client.call('add-voter', { node: successor.aid, witness: false }), context);
-    await until(client, `${name} has not become a voter`, context, ({ nodes }) =>
-      nodes.some(({ aid, voter }) => aid === successor.aid && voter),
-    );
-  }
-  await removeVote(client, status.self, context);
 }
 
 export function removeVote(client: AgentClient, node: NodeView, context: ClientContext): Promise<void> {

@@ -27,6 +27,13 @@ export function definitionWrite(name: string, spec: ServiceSpec): ExpectedWrite 
   };
 }
 
+/** Of `services.confirm-node`. */
+export const confirmationWrite = (node: string): ExpectedWrite => ({
+  key: `services/approved/confirmed/${node}`,
+  value: {},
+  except: ['secrets'],
+});
+
 /** Whether the write belongs to a definition in the same transaction. The caller checks that definition. */
 export function accompaniesDefinition(write: Write<unknown>, request: RequestedWrites): boolean {
   const written = (key: string): unknown =>

@@ -6,14 +6,15 @@ import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { RepairPlan } from '#mesh/node/state/repair-views.ts';
 import { refused } from './errors.ts';
+import { repairReason, type TakeoverInput } from './takeover.ts';
 
-type Takeover = OutputOf<Api['volumes.take-over-from']>;
+export type Takeover = OutputOf<Api['volumes.take-over-from']>;
 
 interface Plan extends Takeover {
   readonly name: string;
   readonly repair: RepairPlan | undefined;
   readonly steps: readonly string[];
-  readonly apply: () => Promise<Takeover>;
+  readonly input: TakeoverInput;
 }
 
 export async function planTakeover(
@@ -26,7 +27,6 @@ export async function planTakeover(
   const status = await api.call('status', {});
   const { aid: node, name } = findNode(status, lost);
   const plan = await api.call('volumes.take-over-from', { node, dryRun: true }, patient);
-  const reason = `take over from ${name}`;
   const onlyResumes = plan.moved.length === 0 && plan.resumed.length > 0;
   const needsRepair = (quorumMargin(status) ?? 0) < 0 && !onlyResumes;
   if (needsRepair && isRemote)
@@ -34,15 +34,13 @@ export async function planTakeover(
       'the mesh has no quorum, and only a node itself can repair that',
       `Log in to ${status.self.name}, and run this command there.`,
     );
-  const repair = needsRepair ? await api.call('repair-quorum', { reason, plan: null }, patient) : undefined;
+  const repair = needsRepair
+    ? await api.call('repair-quorum', { reason: repairReason(name), plan: null }, patient)
+    : undefined;
   const newest = repair?.survivors[0]?.name ?? repair?.heir;
   if (newest !== repair?.heir)
     throw refused(`${newest} has a newer log than this node`, `Run \`robonet node take-over ${name}\` on ${newest}.`);
-  const apply = async (): Promise<Takeover> => {
-    if (repair !== undefined) await api.call('repair-quorum', { reason, plan: repair.id }, patient);
-    return api.call('volumes.take-over-from', { node, dryRun: false }, patient);
-  };
-  return { ...plan, name, repair, steps: stepsOf(plan, repair), apply };
+  return { ...plan, name, repair, steps: stepsOf(plan, repair), input: { node, name, repair: repair?.id ?? null } };
 }
 
 function stepsOf({ moved, resumed }: Takeover, repair: RepairPlan | undefined): readonly string[] {

@@ -2,16 +2,18 @@
 import { createHash } from 'node:crypto';
 import { findNode } from '#agent/cli/find-node.ts';
 import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
-import { planOnNode, runFromPage } from '#agent/features/maintenance/backups/public/follow-restore.ts';
-import { planReplacement, replace } from '#agent/features/maintenance/backups/public/replacement.ts';
-import type { Performer } from '#agent/features/maintenance/backups/public/replacement-parts.ts';
-import { awaitVoteRemoval } from '#agent/features/cluster/voters/public/hand-over.ts';
+import { removal } from '#agent/features/cluster/members/public/removal.ts';
+import { planRejoin, rejoin } from '#agent/features/cluster/voters/public/rejoin.ts';
+import { takeover as takeoverResult } from '#agent/features/deploy/volumes/contract.ts';
+import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
+import { PARTLY_RESTORED, replacement } from '#agent/features/maintenance/backups/public/replacement.ts';
+import { planReplacement } from '#agent/features/maintenance/backups/public/replacement-plan.ts';
 import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Loss } from '#core/errors/loss.ts';
 
@@ -57,23 +59,48 @@ export function prepareAction(api: ApiCaller, node: string): Action {
 export function takeOverAction(api: ApiCaller, node: string): Action {
   const steps = planned(api, async (caller) => {
     const plan = await planTakeover(caller, node);
-    const { lost = [plan.name], heir } = plan.repair ?? {};
+    const { lost = [plan.name] } = plan.repair ?? {};
     return {
       steps: plan.steps.map((step) => `This will ${step}.`),
       warnings: [
         `Disconnect the power of ${lost.join(' and ')} first. A node that has only lost its network still runs its apps.`,
         ...plan.skipped.map(({ service, reason }) => `${service} stays down: ${reason}.`),
-        ...(heir === undefined
+        ...(plan.repair === undefined
           ? []
-          : [`Every other node then needs \`robonet voters follow ${heir}\`, or a new card.`]),
+          : ['Each other node must then rejoin. This page offers that once it is online.']),
       ],
-      async apply() {
-        const down = (await plan.apply()).skipped.map(({ service }) => ` ${service} stays down.`);
+      async apply({ operate }) {
+        const { skipped } = takeoverResult.parse(await operate(takeover, plan.input));
+        const down = skipped.map(({ service }) => ` ${service} stays down.`);
         return { message: `The mesh goes on without ${node}.${down.join('')}`, tone: down[0] ? 'warning' : 'good' };
       },
     };
   });
   return { label: `Go on without ${node}`, method: 'volumes.take-over-from', input: { node }, danger: true, ...steps };
+}
+
+/** It also takes along every other online node that lacks the log of `leader`. */
+export function rejoinAction(api: ApiCaller, leader: string, follower: string): Action {
+  const steps = planned(api, async (caller) => {
+    const rejoining = await planRejoin(caller, leader);
+    const { followers, failures } = rejoining;
+    return {
+      steps: followers.map(
+        ({ name, plan }) => `${name} gives up its own view of the mesh, and follows ${plan.voters.join(', ')}.`,
+      ),
+      warnings: [
+        `Go on only if you told ${leader} to go on without other nodes. Otherwise ${leader} may be compromised.`,
+        ...followers.flatMap(({ name, plan }) => plan.differences.map((text) => `On ${name}: ${text}.`)),
+        'Settings that were changed there meanwhile are lost. What an app wrote there is kept as a snapshot.',
+        ...failures.map((text) => `Left out: ${text}.`),
+      ],
+      async apply(context) {
+        await rejoin(context.api, rejoining, await context.signer());
+        return { message: `${followers.map(({ name }) => name).join(' and ')} rejoined.` };
+      },
+    };
+  });
+  return { label: `Let ${follower} rejoin`, method: 'voters.rejoin', input: { leader }, primary: true, ...steps };
 }
 
 export function forgetAction(api: ApiCaller, name: string): Action {
@@ -83,9 +110,8 @@ export function forgetAction(api: ApiCaller, name: string): Action {
     return {
       steps: [`Permanently remove ${node.name} (${node.fingerprint}) from the mesh. Its identity cannot rejoin.`],
       warnings: await lossesWith(caller, node, losses),
-      async apply(context) {
-        await removeVote(context, node);
-        await context.callApproved('forget', { node: node.aid, ...acceptance });
+      async apply({ operate }) {
+        await operate(removal, { node: node.aid, name: node.name }, acceptance);
         return { message: `${node.name} is no longer a member.` };
       },
     };
@@ -97,28 +123,23 @@ export function forgetAction(api: ApiCaller, name: string): Action {
 export function restoreAction(api: ApiCaller, restore: string): Action {
   const steps = planned(api, async (caller) => {
     const plan = await planReplacement(caller, restore);
-    const { board, losses } = plan;
+    const { input, losses } = plan;
+    const { board } = input;
     return {
       steps: plan.steps.map((step) => `This will ${step}.`),
       warnings: [
         ...(losses.length > 0 ? [`${describeOnlyCopies(board.name, losses)}.`] : []),
         'Go on only if you have re-flashed it yourself. Any device can claim to be that board.',
       ],
-      async apply(context) {
-        const performer: Performer = {
-          ...context,
-          signal: new AbortController().signal,
-          restoreSettings: () => context.callApproved('config.change', { restore }),
-          async restore(part) {
-            const request = { ...part, on: board.aid, replace: true };
-            const job = await planOnNode(context.api, { request, key: context.values['key']?.trim() || undefined });
-            const [failure] = (await runFromPage(context, job.node, job.id)).failed;
-            if (failure !== undefined) throw new Fault('RN-ACT-004', failure.error, { next: 'Restore it again.' });
-          },
-        };
-        const failures = await replace(performer, plan);
-        if (failures.length > 0) return { message: failures.join(' '), tone: 'warning' };
-        return { message: `${board.name} has its place back, and starts its apps.` };
+      async apply({ operate, values }) {
+        const options = { acceptLosses: losses.map(({ id }) => id), privateData: values['key']?.trim() || undefined };
+        try {
+          await operate(replacement, { ...input, by: 'the web page' }, options);
+          return { message: `${board.name} has its place back, and starts its apps.` };
+        } catch (error) {
+          if (!isFault(error, PARTLY_RESTORED)) throw error;
+          return { message: error.message, tone: 'warning' };
+        }
       },
     };
   });
@@ -138,10 +159,4 @@ async function lossesWith(
     ...(losses.length > 0 ? [`${describeOnlyCopies(name, losses)}. The mesh loses it.`] : []),
     ...dependants.map(({ what, ends }) => `${ends ? 'This stops' : 'You must still change this'}: ${what}.`),
   ];
-}
-
-async function removeVote({ api, callApproved, progress }: ActionContext, node: NodeView): Promise<void> {
-  if (!node.voter || node.self) return;
-  progress(`Removing the vote of ${node.name}…`);
-  await awaitVoteRemoval(api, node, new AbortController(), () => callApproved('remove-voter', { node: node.aid }));
 }

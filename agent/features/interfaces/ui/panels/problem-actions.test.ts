@@ -50,39 +50,42 @@ test.each([
 });
 
 test.each([
-  ['forget', { node: 'a' }, ['forget']],
-  ['config.change', { restore: 'new' }, ['close', 'config.change']],
-])('%s names the data that is lost, and refuses if the person has not read that', async (method, input, calls) => {
-  const losses = [];
-  const results = {
-    status: {
-      nodes: [
-        { aid: 'old', name: 'a', fingerprint: 'F' },
-        { aid: 'new', name: 'a', fingerprint: 'G', liveness: 'up', access: { admission: 'verified' } },
-      ].slice(0, calls.length),
-      requests: [],
-    },
-    'approvals.losses': { losses },
-    'approvals.all-dependants': [],
-    'config.change': { change: null },
-    'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
-    'backups.dependants': [],
-    'ingress.dependants': [],
-    'ingress.list': [],
-    'secrets.list': [],
-    'volumes.list': [],
-    'services.definitions': [],
-    'services.node-needs': { packages: false, secrets: [] },
-    'volumes.inventory': { volumes: [] },
-  };
-  const context = { api: { call: async (name) => results[name] }, callApproved: vi.fn(), progress: vi.fn() };
-  const [{ preview, run }] = buttonsOf(method, input, context.api);
-  const stale = await preview();
-  losses.push({ id: 'volume:wiki@old', text: 'the volumes of wiki' });
-  expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
-  const { id, warnings } = await preview();
-  expect(warnings).toContainEqual(expect.stringContaining('the volumes of wiki'));
-  await run({ ...context, plan: id });
-  expect(context.callApproved.mock.calls.map(([name]) => name)).toEqual(calls);
-  expect(context.callApproved.mock.calls[0][1].acceptLosses).toEqual(['volume:wiki@old']);
-});
+  ['forget', { node: 'a' }, 'members.remove', 1],
+  ['config.change', { restore: 'new' }, 'backups.replace-node', 2],
+])(
+  '%s names the data that is lost, and refuses if the person has not read that',
+  async (method, input, kind, nodes) => {
+    const losses = [];
+    const results = {
+      status: {
+        nodes: [
+          { aid: 'old', name: 'a', fingerprint: 'F' },
+          { aid: 'new', name: 'a', fingerprint: 'G', liveness: 'up', access: { admission: 'verified' } },
+        ].slice(0, nodes),
+        requests: [],
+      },
+      'approvals.losses': { losses },
+      'approvals.all-dependants': [],
+      'config.change': { change: null },
+      'config.reflashed': [{ aid: 'new', formerAid: 'old', former: { name: 'a' } }],
+      'backups.apps': [],
+      'backups.dependants': [],
+      'backups.list': [],
+      'ingress.dependants': [],
+      'ingress.list': [],
+      'secrets.list': [],
+      'volumes.list': [],
+      'services.definitions': [],
+      'volumes.inventory': { volumes: [] },
+    };
+    const context = { api: { call: async (name) => results[name] }, operate: vi.fn(), values: {} };
+    const [{ preview, run }] = buttonsOf(method, input, context.api);
+    const stale = await preview();
+    losses.push({ id: 'volume:wiki@old', text: 'the volumes of wiki' });
+    expect(await run({ ...context, plan: stale.id })).toMatchObject({ tone: 'warning' });
+    const { id, warnings } = await preview();
+    expect(warnings).toContainEqual(expect.stringContaining('the volumes of wiki'));
+    await run({ ...context, plan: id });
+    expect(context.operate.mock.calls).toMatchObject([[{ name: kind }, {}, { acceptLosses: ['volume:wiki@old'] }]]);
+  },
+);

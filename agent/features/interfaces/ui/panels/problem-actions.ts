@@ -9,7 +9,7 @@ import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
-import { forgetAction, prepareAction, restoreAction, takeOverAction } from './node-actions.ts';
+import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
 /** `names` are the text fields of the remedy's input. By default the button calls the remedy's method. */
@@ -304,9 +304,14 @@ function keepAction(name: string): Action {
 }
 
 /** The page may be served by any node, so a remedy for one node gets no button, unless any survivor can do it. */
-export function actionsFor(api: ApiCaller, { method, input, node, role, assumesOff }: Remedy): readonly Action[] {
+export function actionsFor(
+  api: ApiCaller,
+  { method, input, effect, node, role, assumesOff }: Remedy,
+): readonly Action[] {
   const repairsQuorum = role === 'local' && method === null && assumesOff.length > 0;
   if (repairsQuorum) return assumesOff.slice(0, 1).map((lost) => takeOverAction(api, lost));
+  const rejoins = method === 'follow-log' && effect === 'repairs' && node !== null;
+  if (rejoins) return [rejoinAction(api, String(input['node']), node)];
   const button = Object.entries(BUTTONS).find(([name]) => name === method)?.[1];
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],

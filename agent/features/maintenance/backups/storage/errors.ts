@@ -102,6 +102,14 @@ export const errors = defineErrors({
     retry: 'later',
     exit: EXIT.failed,
   },
+  'RN-BACKUP-019': {
+    title: 'a replaced node is only partly restored',
+    why: 'The message names each part that is not back, and its cause.',
+    effect: 'The node is a member, and has the other parts.',
+    next: 'Remove the causes, and restore the node again.',
+    retry: 'never',
+    exit: EXIT.partlyFailed,
+  },
   'RN-BACKUP-020': {
     title: 'a node cannot run restic',
     why: 'restic reads volumes and host paths on the node that has them. A scheduled backup installs it if apt works.',

@@ -1,0 +1,44 @@
+/** The steps that end another node's membership: first its vote, then the node. */
+import { isVoter, removeVoteStep } from '#agent/features/cluster/voters/public/vote-steps.ts';
+import type { Next } from '#agent/platform/contract/operation.ts';
+import type { StepContext } from '#agent/platform/feature.ts';
+import { lossRefusal } from '#agent/platform/policy/losses.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import { LOSES_ONLY_COPIES } from './errors.ts';
+import { lossesWithNode } from './node-losses.ts';
+import type { Removal } from './removal.ts';
+
+export type RemovalStep = 'remove-vote' | 'remove';
+
+type Context = Pick<StepContext, 'platform' | 'signal' | 'acceptLosses' | 'callApproved' | 'emit'>;
+
+/** Undefined once it is no member. */
+export function nextRemovalStep(
+  { node, name }: Removal,
+  status: Pick<StatusView, 'nodes'>,
+): Next<RemovalStep> | undefined {
+  if (!status.nodes.some(({ aid }) => aid === node)) return undefined;
+  if (isVoter(status, node)) return { kind: 'step', step: 'remove-vote', text: `removing the vote of ${name}` };
+  return { kind: 'step', step: 'remove', text: `removing ${name} from the mesh` };
+}
+
+export async function performRemoval(
+  step: RemovalStep,
+  { node, name, close }: Removal,
+  context: Context,
+): Promise<void> {
+  const { callApproved, emit } = context;
+  if (step === 'remove-vote') {
+    await requireAcceptedLosses(node, context);
+    emit({ kind: 'note', text: `Removing the vote of ${name}.` });
+    return removeVoteStep(context, node);
+  }
+  const given = { node, acceptLosses: [...context.acceptLosses] };
+  await (close === undefined ? callApproved('forget', given) : callApproved('close', { ...given, ...close }));
+}
+
+/** A vote must not move for a departure that would then be refused. */
+export async function requireAcceptedLosses(node: string, { platform, signal, acceptLosses }: Context): Promise<void> {
+  const refusal = lossRefusal(LOSES_ONLY_COPIES, { acceptLosses }, await lossesWithNode(platform, node, { signal }));
+  if (refusal !== undefined) throw refusal;
+}

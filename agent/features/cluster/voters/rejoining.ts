@@ -1,0 +1,79 @@
+/** Both ends of a rejoin. A follower believes only a signature of an admin in its own log, since the other log may name anybody (C-82). */
+import { randomBytes } from 'node:crypto';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { createNodeCrypto } from '#core/node/crypto.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { type Consent, type Follower, messageOf, type Rejoining } from './public/rejoin.ts';
+
+/** Allows time to fetch a whole log. */
+const DEADLINE = { timeoutMs: 5 * MINUTE };
+
+const newChallenge = (): string => randomBytes(16).toString('hex');
+
+export class Rejoins {
+  readonly #platform: Platform;
+  #challenge = newChallenge();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  async plan(reference: string): Promise<Rejoining> {
+    const { members, rpc } = this.#platform;
+    const leader = members.find(reference).aid;
+    const others = members.online().filter(({ aid }) => aid !== leader);
+    const followers: Follower[] = [];
+    const failures = await failuresOf(others, async ({ aid, name }) => {
+      const offer = await rpc.call(aid, 'voters.plan-here', { leader }, DEADLINE);
+      if (offer !== null) followers.push({ aid, name, ...offer });
+    });
+    return { leader, followers: followers.sort((a, b) => a.name.localeCompare(b.name)), failures };
+  }
+
+  async perform(signed: Consent): Promise<{ readonly failures: readonly string[] }> {
+    const { members, rpc } = this.#platform;
+    const nodes = signed.followers.map(({ aid }) => members.find(aid));
+    return { failures: await failuresOf(nodes, ({ aid }) => rpc.call(aid, 'voters.follow-here', signed, DEADLINE)) };
+  }
+
+  /** Null if this node has the leader's log. */
+  async planHere(leader: string): Promise<Pick<Follower, 'plan' | 'challenge'> | null> {
+    const { members, node } = this.#platform;
+    const { name } = members.find(leader);
+    const repairs = node.ownStatus().mesh?.repairs ?? [];
+    if (!repairs.some(({ kind, nodes }) => kind !== 'stalled' && nodes.includes(name))) return null;
+    return { plan: await node.follow(leader, null), challenge: this.#challenge };
+  }
+
+  async followHere(signed: Consent): Promise<null> {
+    const { members, node, authority } = this.#platform;
+    const self = members.self().aid;
+    const own = signed.followers.find(({ aid }) => aid === self);
+    const key = Buffer.from(signed.key, 'hex');
+    const admin = node.credentials.operator(signed.key);
+    if (!createNodeCrypto().verify(key, Buffer.from(signed.signature, 'base64url'), messageOf(signed)))
+      throw refusal('the request is not what was signed');
+    if (own?.challenge !== this.#challenge) throw refusal('the signature is not for its present plan');
+    if (admin?.role !== 'admin')
+      throw refusal('it knows only the admins from before it was cut off; sign as one of them');
+    if ((node.policy().admins ?? 1) > 1) throw refusal('its policy needs more than one admin');
+    this.#challenge = newChallenge();
+    const { from } = await node.follow(signed.leader, own.plan);
+    const by = { kind: 'operator', name: admin.name, node: self } as const;
+    authority.record(by, { code: 'NODE_REJOINED', text: `this node was told to follow the log of ${from}` });
+    return null;
+  }
+}
+
+const refusal = (text: string): Fault => new Fault('RN-MESH-131', text);
+
+async function failuresOf(nodes: readonly NodeView[], ask: (node: NodeView) => Promise<unknown>): Promise<string[]> {
+  const attempt = (node: NodeView): Promise<string[]> =>
+    ask(node).then(
+      () => [],
+      (error: unknown) => (isFault(error) ? [`${node.name}: ${error.message}`] : Promise.reject(error)),
+    );
+  return (await Promise.all(nodes.map(attempt))).flat();
+}

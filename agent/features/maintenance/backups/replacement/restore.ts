@@ -1,0 +1,45 @@
+/** Restores one part of a replaced node from a backup, as a child of the operation. */
+import { Fault } from '#core/errors/fault.ts';
+import { planOnNode, runRestore, summaryOf } from '../public/follow-restore.ts';
+import type { RestorePart } from '../public/replacement.ts';
+import { errors } from '../storage/errors.ts';
+import type { Context } from './parts.ts';
+
+type Job = Parameters<typeof summaryOf>[1];
+
+/** Throws if a part fails. */
+export async function restoreFromBackup(context: Context, wanted: Omit<RestorePart, 'on'>): Promise<void> {
+  const { input, platform, signal, approved, emit } = context;
+  const part = { ...wanted, on: input.board.aid };
+  const job = (await findRunning(context, part)) ?? (await plan(context, part));
+  const { failed } = await runRestore(platform.api, job, await summaryOf(platform.api, job), {
+    show: (kind, text) => emit({ kind, text }),
+    sign: (request) => approved(request, { method: 'backups.start-restore', input: job }),
+    signer: () => Promise.resolve(undefined),
+    session: () => Promise.resolve(undefined),
+    signal,
+  });
+  const [failure] = failed;
+  if (failure !== undefined) throw new Fault(errors['RN-BACKUP-010'], failure.error);
+}
+
+/** A restore outlasts the attempt that started it. */
+async function findRunning({ platform }: Context, part: RestorePart): Promise<Job | undefined> {
+  const fields = ['from', 'on', 'app', 'secret', 'volume'] as const;
+  const same = (await platform.api.call('backups.restores', {})).find(
+    ({ request, failure }) => failure === null && fields.every((field) => request[field] === part[field]),
+  );
+  return same && { node: same.node, id: same.id };
+}
+
+/** The operation's private data is the text of the recovery key. */
+async function plan({ platform, privateData, emit }: Context, part: RestorePart): Promise<Job> {
+  const key = typeof privateData === 'string' ? privateData : undefined;
+  try {
+    const { node, id } = await planOnNode(platform.api, { request: { ...part, replace: true }, key });
+    return { node, id };
+  } catch (error) {
+    emit({ kind: 'data', data: { unread: [part] } });
+    throw error;
+  }
+}

@@ -1,0 +1,159 @@
+/** The steps of a replacement: the identity first, and then each part. A part that fails does not stop the others. */
+import {
+  nextRemovalStep,
+  performRemoval,
+  type RemovalStep,
+} from '#agent/features/cluster/members/public/removal-steps.ts';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import type { Next } from '#agent/platform/contract/operation.ts';
+import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
+import { isTransient } from '#agent/platform/operations/rules.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import { type Board, removalOf, type Replacement, replacement } from '../public/replacement.ts';
+import { findBoard } from '../public/replacement-plan.ts';
+import { errors } from '../storage/errors.ts';
+import { endRecovery, returnApp, returnNodeSet } from './apps.ts';
+import { giveVote, lostSecrets, mountDisk, prepare, restoreSecret, restoreSettings, useOwnDisk } from './node.ts';
+import { BEGINNING, type Checkpoint, checkpoint, type Context, markDone } from './parts.ts';
+
+const CONFIRMATION = 'confirmation';
+const PREPARATION = 'its packages and secrets';
+/** After so many faults of the network, the other parts get their turn. */
+const RETRIES_MAX = 20;
+/** So that the checkpoint stays within its limit. */
+const FAILURES_CHARACTERS_MAX = 10_000;
+
+/** The method validates it. */
+type ScheduleInput = InputOf<Api['backups.schedule']>;
+
+/** `what` completes "Restoring", and identifies it in the checkpoint. */
+interface Part {
+  readonly what: string;
+  readonly run: (context: Context) => Promise<unknown>;
+}
+
+export interface Observed extends Checkpoint {
+  readonly status: Pick<StatusView, 'nodes' | 'requests'>;
+  /** As the other features see the board, which may be a moment behind `status`. */
+  readonly isOnline: boolean;
+  /** Those that the board needs, and no online node can read. */
+  readonly lostSecrets: readonly string[];
+}
+
+type Step = Part | RemovalStep | 'confirm' | 'report';
+
+function partsOf({ board, apps, sets, names, schedules }: Replacement, secrets: readonly string[]): readonly Part[] {
+  const part = (what: string, run: Part['run']): Part => ({ what, run });
+  return [
+    part('its name and labels', restoreSettings),
+    ...(board.wasVoter ? [part('its vote', giveVote)] : []),
+    part(PREPARATION, prepare),
+    ...(board.dataDisk === undefined ? [] : [part('its data disk', useOwnDisk)]),
+    ...schedules.map(({ path }) => part(`the disk of ${path}`, (context) => mountDisk(context, path))),
+    ...secrets.map((name) =>
+      part(`the passwords of ${appOfSecret(name) ?? name}`, (context) => restoreSecret(context, name)),
+    ),
+    ...apps.map((app) => part(app.name, (context) => returnApp(context, app))),
+    ...sets.map((set) => part(`the volumes ${set.name}`, (context) => returnNodeSet(context, set))),
+    ...names.map((each) => part(`the name ${each.name}`, ({ platform }) => platform.api.call('ingress.add', each))),
+    // A schedule runs at once, and should find the apps complete.
+    ...schedules.map((each) =>
+      part(`the backup to ${each.path}`, ({ callApproved }) =>
+        callApproved('backups.schedule', { ...(each as ScheduleInput), node: board.aid }),
+      ),
+    ),
+    part('what else its old folder has', endRecovery),
+  ];
+}
+
+export function nextStep(input: Replacement, observed: Observed): Next<Step> {
+  const { board } = input;
+  const { status, isOnline, done, failed } = observed;
+  const member = status.nodes.find(({ aid }) => aid === board.aid);
+  if (!isOnline || member?.access?.admission !== 'verified') {
+    const isPresent = isOnline || status.requests.some(({ aid }) => aid === board.aid);
+    if (isPresent && !done.includes(CONFIRMATION))
+      return { kind: 'step', step: 'confirm', text: 'confirming the new system' };
+    return { kind: 'wait', text: `the new system of ${board.name} to join` };
+  }
+  const removal = nextRemovalStep(removalOf(board), status);
+  if (removal !== undefined) return removal;
+  const due = partsOf(input, observed.lostSecrets).find(
+    ({ what }) => !done.includes(what) && !Object.hasOwn(failed, what),
+  );
+  if (due !== undefined) return { kind: 'step', step: due, text: `restoring ${due.what}` };
+  if (Object.keys(failed).length > 0) return { kind: 'step', step: 'report', text: 'listing what is not back' };
+  return { kind: 'done' };
+}
+
+async function perform(step: Step, context: Context): Promise<void> {
+  const { input, platform, callApproved } = context;
+  if (typeof step === 'object') return attempt(step, context);
+  if (step === 'report') return report(context);
+  await requireFormerOff(input.board, platform);
+  if (step !== 'confirm') return performRemoval(step, removalOf(input.board), context);
+  await callApproved('services.confirm-node', { node: input.board.fingerprint });
+  return markDone(context, CONFIRMATION);
+}
+
+/** The former node may have returned since the plan. */
+async function requireFormerOff(board: Board, { api }: Platform): Promise<void> {
+  if ((await findBoard(api, board)).formerAid !== board.formerAid)
+    throw new Fault('RN-MESH-027', 'the plan has changed');
+}
+
+async function attempt({ what, run }: Part, context: Context): Promise<void> {
+  const { emit, signal, save } = context;
+  const text = `Restoring ${what}…`;
+  if ((context.checkpoint?.retries ?? 0) === 0) emit({ kind: 'note', text });
+  // Copying volumes may take hours without another event.
+  const heartbeat = systemClock.every(MINUTE, () => emit({ kind: 'progress', text }));
+  try {
+    await run(context);
+    await markDone(context, what);
+  } catch (error) {
+    if (!isFault(error) || signal.aborted) throw error;
+    const saved = context.checkpoint ?? BEGINNING;
+    if (isTransient(error) && saved.retries < RETRIES_MAX) {
+      await save({ ...saved, retries: saved.retries + 1 });
+      throw error;
+    }
+    const hasRoom = JSON.stringify(saved).length < FAILURES_CHARACTERS_MAX;
+    const failure = { code: error.code, text: hasRoom ? `${error.message}. ${error.next}` : error.code };
+    await save({ ...saved, failed: { ...saved.failed, [what]: failure }, retries: 0 });
+  } finally {
+    clearInterval(heartbeat);
+  }
+}
+
+/** Stops the operation, so that `status` names what is not back. Resuming it tries those parts again. */
+async function report({ checkpoint: saved = BEGINNING, save, emit }: Context): Promise<never> {
+  const failures = Object.entries(saved.failed).map(([what, { code, text }]) => ({
+    code,
+    text: `Not restored: ${what}: ${text}`,
+  }));
+  emit({ kind: 'data', data: { failures } });
+  await save({ ...saved, failed: {} });
+  throw new Fault(errors['RN-BACKUP-019'], failures.map(({ text }) => text).join(' '));
+}
+
+export const replacementSteps: OperationSteps<Replacement, Observed, Step, Checkpoint> = {
+  kind: replacement,
+  checkpoint,
+  check: ({ board }, platform) => requireFormerOff(board, platform),
+  async observe(context) {
+    const { input, platform, checkpoint: saved = BEGINNING } = context;
+    const isPrepared = saved.done.includes(PREPARATION) || Object.hasOwn(saved.failed, PREPARATION);
+    const isOnline = platform.members
+      .online()
+      .some(({ aid, capabilities }) => aid === input.board.aid && capabilities !== null);
+    const secrets = isPrepared && isOnline ? await lostSecrets(context) : [];
+    return { ...saved, isOnline, lostSecrets: secrets, status: platform.node.status() };
+  },
+  nextStep,
+  perform,
+};

@@ -1,0 +1,83 @@
+/** The steps of `node retire`. */
+import * as z from 'zod';
+import { holdingsOfNode } from '#agent/features/cluster/members/public/node-losses.ts';
+import {
+  nextRemovalStep,
+  performRemoval,
+  type RemovalStep,
+} from '#agent/features/cluster/members/public/removal-steps.ts';
+import { settles } from '#agent/features/cluster/voters/public/vote-steps.ts';
+import type { Next } from '#agent/platform/contract/operation.ts';
+import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
+import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import type { DrainView } from './contract.ts';
+import { refusalForData, type Retirement, retirement } from './public/retirement.ts';
+
+/** How long a node may take to announce its drain, also after a restart. */
+const ANNOUNCE_MS = 10 * SECOND;
+
+/** A node in service looks the same before its drain, and after somebody has ended that. */
+const phase = z.enum(['draining', 'called-off']);
+type Phase = z.output<typeof phase>;
+
+export interface Observed {
+  readonly status: Pick<StatusView, 'nodes'>;
+  readonly phase: Phase | undefined;
+  readonly stage: DrainView['stage'];
+  /** Only once it is drained. */
+  readonly holdings: readonly Holding[];
+}
+
+type Step = RemovalStep | 'drain' | 'call-off';
+
+export function nextStep(input: Retirement, observed: Observed): Next<Step> {
+  const { node, name } = input;
+  const { status, stage, holdings } = observed;
+  const removal = nextRemovalStep(input, status);
+  if (removal === undefined) return { kind: 'done', result: { isRetired: true } };
+  if (observed.phase === 'called-off') return { kind: 'done', result: { isRetired: false } };
+  const isOnline = status.nodes.some(({ aid, liveness }) => aid === node && liveness === 'up');
+  if (!isOnline && stage !== 'done') return { kind: 'wait', text: `${name}, which is offline and not drained` };
+  if (observed.phase === undefined) return { kind: 'step', step: 'drain', text: `draining ${name}` };
+  if (stage === 'in-service')
+    return { kind: 'step', step: 'call-off', text: `checking whether ${name} is back in service` };
+  if (stage !== 'done') return { kind: 'wait', text: `the services, data and vote of ${name} to move` };
+  // The drain has confirmed the copies of stored files exactly.
+  const fault = refusalForData(
+    name,
+    holdings.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'objects'),
+  );
+  return fault === undefined ? removal : { kind: 'stop', fault };
+}
+
+async function perform(step: Step, context: StepContext<Retirement, Phase>): Promise<void> {
+  const { input, platform, callApproved, save } = context;
+  const { node } = input;
+  const isDraining = ({ nodes }: StatusView): boolean =>
+    nodes.some(({ aid, capabilities }) => aid === node && capabilities?.drain !== undefined);
+  if (step === 'drain') {
+    if (!isDraining(platform.node.status())) await callApproved('drain', { node, isOver: false });
+    if (await settles(context, isDraining, ANNOUNCE_MS)) await save('draining');
+  } else if (step === 'call-off') {
+    const isInService = !(await settles(context, isDraining, ANNOUNCE_MS));
+    if (isInService && platform.members.get(node)?.liveness === 'up') await save('called-off');
+  } else await performRemoval(step, input, context);
+}
+
+const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
+  kind: retirement,
+  checkpoint: phase,
+  async observe({ input: { node }, platform, signal, checkpoint }) {
+    const isMember = platform.members.get(node) !== undefined;
+    const stage = isMember ? (await platform.api.call('drain-view', { node }, { signal })).stage : 'in-service';
+    const holdings = stage === 'done' ? await holdingsOfNode(platform, node, { signal }) : [];
+    return { status: platform.node.status(), phase: checkpoint, stage, holdings };
+  },
+  nextStep,
+  perform,
+};
+
+export const operations: readonly OperationSteps[] = [steps];

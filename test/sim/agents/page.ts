@@ -1,0 +1,36 @@
+/** An admin's web page, without the browser. */
+import { SOCKET_PATH } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { sessionSource } from '#agent/cli/session.ts';
+import { approvingCaller, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { operate, signerOf } from '#agent/features/cluster/operations/public/command.ts';
+import { Invocation } from '#core/node/command-line/invocation.ts';
+import { Output } from '#core/node/command-line/output.ts';
+import { SHARED_FOLDER } from './os/files.ts';
+
+/** Presses a button of the page that the machine serves. */
+export async function press(world, actionOf, values, machine = world.machines[0]) {
+  const process = machine.spawn();
+  const pressed = process.run(async () => {
+    const env = { HOME: SHARED_FOLDER };
+    const api = clientFor(new Invocation([], { socket: SOCKET_PATH }, env));
+    const silent = { write: () => undefined };
+    const context = { env, signal: new AbortController().signal, output: new Output(silent, silent, {}, {}) };
+    const action = await actionOf(api);
+    const fields = await action.form?.();
+    const { id: plan, steps } = await action.preview(values);
+    const { message } = await action.run({
+      api,
+      values,
+      plan,
+      progress: () => undefined,
+      sign: (request) => signIfAdmin(api, request, context),
+      signer: () => signerOf(api, context),
+      operate: (kind, input, options) => operate(api, kind, input, context, options),
+      callApproved: approvingCaller(api, context),
+      tokenFor: (node) => sessionSource(env)(async () => node),
+    });
+    return { fields, steps: steps.join(' '), message };
+  });
+  return pressed.finally(() => process.kill());
+}

@@ -1,0 +1,181 @@
+/** Retiring, leaving, removing, replacing and taking over, each without its client and with a power cut after every step. */
+import assert from 'node:assert/strict';
+import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
+import { GlobalApp } from '../global-app.ts';
+import { interrupted } from '../interruption.ts';
+import { now, sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import { press } from '../page.ts';
+import type { Scenario } from '../world.ts';
+import { assertServes, reflash } from './replacement.ts';
+
+const namesOn = async (machine) => (await machine.api('status')).nodes.map(({ name }) => name).sort();
+
+/** Returns the steps after which the power was cut. */
+async function finishes(world, line, options) {
+  const { operation, cuts } = await interrupted(world, line, options);
+  assert.equal(operation.state, 'done', JSON.stringify(operation.error));
+  return cuts;
+}
+
+async function assertMovedWhole(world, machine) {
+  const [app] = world.apps;
+  assert(await world.until(() => world.serves(app) && app.holder !== machine, 60_000), 'the app does not serve');
+  assert(!(await namesOn(app.holder)).includes(machine.name));
+}
+
+async function retires(world, nodes, failsOver = false) {
+  const owner = await Owner.setUp(world, nodes, 1);
+  const machine = world.machines.at(-1);
+  await world.robonet(`volume move app1 --to ${machine.name}`);
+  const cuts = await finishes(world, `node retire ${machine.name} --yes`, { failsOver });
+  assert.deepEqual(cuts, [`draining ${machine.name}`, `removing ${machine.name} from the mesh`]);
+  owner.discard(machine);
+  await assertMovedWhole(world, machine);
+}
+
+async function leaves(world, nodes) {
+  const owner = await Owner.setUp(world, nodes, 1);
+  const [machine] = world.machines;
+  await world.must('volume move app1 --to a');
+  await sleep(5_000);
+  world.faults.begin(world.members);
+  const cuts = await finishes(world, 'leave', { on: machine });
+  assert.equal((await machine.api('status')).state, 'unjoined');
+  owner.discard(machine);
+  await assertMovedWhole(world, machine);
+  return cuts;
+}
+
+/** The node has a pinned app with a grant, a global app's volumes, a name and a schedule. */
+async function replaces(world, nodes, failsOver = false) {
+  const owner = await Owner.setUp(world, nodes, 0);
+  const [a, machine] = world.machines;
+  const app = world.addApp();
+  app.extras = 'x-robonet: {on: b}\n';
+  const sensor = new GlobalApp(world);
+  assert(await owner.deploy(app));
+  assert.equal((await sensor.deploy()).code, 0);
+  for (const line of ['node label b room=attic', 'name add printer --port 631 --on b']) await world.must(line);
+  await sleep(2_000);
+  const saved = sensor.dataOn(machine);
+  await world.must('backup run /srv/own --on b --every 1d --system-disk');
+  await sleep(10_000);
+  await world.must(`backup run ${BACKUP} --system-disk`);
+  const line = await reflash(world, machine);
+  sensor.restoring.add(machine);
+  app.rewinds.add({ notBefore: -Infinity, notAfter: now(), askedAt: now(), isConfirmed: false });
+  const cuts = await finishes(world, line, { on: a, failsOver, withinMs: 3_000_000 });
+  assert(cuts.includes('restoring the volumes sensor@b'), cuts.join());
+  await assertServes(world, app, machine);
+  assert(await world.until(() => sensor.dataOn(machine).startsWith(saved)));
+  assert(cuts.includes('restoring the backup to /srv/own'), cuts.join());
+  const { self } = await machine.api('status');
+  assert.deepEqual([self.name, self.voter, self.capabilities.labels], ['b', nodes > 2, { room: 'attic' }]);
+  assert.deepEqual((await a.api('ingress.list')).find(({ name }) => name === 'printer').target.on, [self.aid]);
+}
+
+/** `a` was the only voter, and has died with the app. */
+async function withDeadVoter(world) {
+  await Owner.setUp(world, 2, 1);
+  const [a, b] = world.machines;
+  await world.must('volume move app1 --to a');
+  await sleep(8_000);
+  world.faults.begin([a, b]);
+  world.faults.hasDestroyed = true;
+  a.powerCut();
+  await sleep(30_000);
+  return { a, b };
+}
+
+async function returns(world, a, b) {
+  assert(await world.until(() => world.serves(world.apps[0]) && world.apps[0].holder === b, 90_000));
+  a.powerOn();
+  const isOffered = async () => (await b.api('status')).mesh.repairs.length > 0;
+  assert(await world.until(isOffered, 60_000));
+  await sleep(10_000);
+}
+
+/** Presses the button that the page of that machine offers. */
+async function rejoinsFromPage(world, machine) {
+  const buttonOn = async (api) => {
+    const remedies = (await api.call('status.checked', {})).problems.flatMap(({ remedies = [] }) => remedies);
+    return remedies.flatMap((remedy) => actionsFor(api, remedy)).find(({ label }) => label === 'Let a rejoin');
+  };
+  assert.equal((await press(world, buttonOn, {}, machine)).message, 'a rejoined.');
+}
+
+async function assertRejoined(world, a, b) {
+  const hasCopy = async () => (await b.api('volumes.list', {}))[0].copies.some(({ ageMs }) => ageMs !== null);
+  assert(await world.until(hasCopy, 120_000, 2_000), 'a has not become a standby');
+  assert.deepEqual((await a.api('status')).mesh.repairs, []);
+  assert.equal(world.apps[0].holder, b);
+}
+
+export const scenarios: Record<string, Scenario> = {
+  'a retirement finishes with two nodes': (world) => retires(world, 2),
+  'a retirement finishes with three nodes (long)': (world) => retires(world, 3),
+  'a retirement finishes on another node (long)': (world) => retires(world, 4, true),
+
+  async 'a retirement ends when its node is returned to service (long)'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a] = world.machines;
+    const retiring = world.robonet('node retire a --yes', world.machines[1]);
+    assert(await world.until(async () => (await a.api('status')).self.capabilities.drain !== undefined, 30_000, 100));
+    await world.must('node drain a --undo', a);
+    assert.match((await retiring).err, /returned to service/);
+    assert.deepEqual(await namesOn(a), ['a', 'b']);
+  },
+
+  async 'the only voter finishes leaving'(world) {
+    assert.deepEqual(
+      (await leaves(world, 2)).filter((text) => text !== 'catching up with b'),
+      ['moving app1', 'giving b a vote', 'removing its vote', 'ending its membership'],
+    );
+  },
+  'one of three voters finishes leaving (long)': (world) => leaves(world, 3),
+
+  async 'the removal of a dead voter finishes (long)'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    owner.discard(world.machines[2]);
+    await sleep(20_000);
+    assert.equal((await finishes(world, 'node forget c', {})).length, 2);
+    assert.deepEqual(await namesOn(world.machines[0]), ['a', 'b']);
+  },
+
+  'a replacement finishes with two nodes (long)': (world) => replaces(world, 2),
+  'a replacement finishes with three nodes (long)': (world) => replaces(world, 3),
+
+  async "a takeover without a quorum finishes, and the board rejoins from the survivor's page"(world) {
+    const { a, b } = await withDeadVoter(world);
+    const cuts = await finishes(world, 'node take-over a --yes', { on: b });
+    assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
+    await returns(world, a, b);
+    await rejoinsFromPage(world, b);
+    await assertRejoined(world, a, b);
+  },
+
+  async 'a board rejoins from its own page (long)'(world) {
+    const { a, b } = await withDeadVoter(world);
+    await world.must('node take-over a --yes', b);
+    await returns(world, a, b);
+    await rejoinsFromPage(world, a);
+    await assertRejoined(world, a, b);
+  },
+
+  async 'a takeover with a quorum finishes (long)'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    const app = world.addApp();
+    app.extras = 'x-robonet: {failover: manual}\n';
+    assert(await owner.deploy(app));
+    await world.must('volume move app1 --to c');
+    await sleep(8_000);
+    world.faults.begin(world.members);
+    world.faults.hasDestroyed = true;
+    owner.discard(c);
+    await sleep(30_000);
+    await finishes(world, 'node take-over c --yes', { on: a });
+    assert(await world.until(() => world.serves(app), 90_000));
+  },
+};
