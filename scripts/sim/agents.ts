@@ -100,11 +100,14 @@ function report({ job, violation, history, virtualMs, trace, sizes }: Outcome): 
 }
 
 function sizesText(sizes: readonly Sizes[]): string {
-  const series = (value: (each: Sizes) => number): string => sizes.map(value).join(' / ');
+  const kibibytes = (bytes: number): number => Math.round(bytes / 1_024);
+  const series = (value: (each: Sizes) => number): string => sizes.map(value).join('/');
   return [
     `days ${series(({ day }) => day)}`,
-    `state ${series(({ stateBytes }) => Math.round(stateBytes / 1_024))} KiB`,
-    `images ${series(({ images }) => images)}`,
+    `state ${series(({ stateBytes }) => kibibytes(stateBytes))} KiB`,
+    `journals ${series(({ journalBytes }) => kibibytes(journalBytes))} KiB`,
+    `store ${series(({ storeBytes }) => kibibytes(storeBytes))} KiB`,
+    `images ${series(({ images }) => images)} of ${series(({ meshImages }) => meshImages)}`,
     `snapshots ${series(({ snapshots }) => snapshots)}`,
   ].join(', ');
 }

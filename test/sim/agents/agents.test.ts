@@ -1,4 +1,4 @@
-/** Whole agents in virtual time: the scripted scenarios, and about a minute of random seeds. */
+/** Whole agents in virtual time: the scripted scenarios, two weeks of a household, and about a minute of random seeds. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { Simulator } from './launch.ts';
 
@@ -20,6 +20,11 @@ describe.concurrent.each(SHARDS)('shard %i', (shard) => {
       const { violation, history } = await simulator.run(job);
       expect(violation, history.join('\n')).toBeUndefined();
     });
+});
+
+test('a household keeps its backups for two weeks, through each kind of incident', async () => {
+  const { violation, history } = await simulator.run({ seed: 1, days: 14 });
+  expect(violation, history.join('\n')).toBeUndefined();
 });
 
 test('a seed replays exactly in a process that has run others', async () => {

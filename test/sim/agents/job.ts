@@ -15,10 +15,15 @@ export interface Job {
 export interface Sizes {
   readonly day: number;
   readonly node: string;
-  /** Of the agent's state folder. */
+  /** Of the agent's state folder, without its journals and the space that it reserves. */
   readonly stateBytes: number;
-  /** In the container runtime. */
+  /** The files that grow until they are compacted or rotated. */
+  readonly journalBytes: number;
+  /** Of the replicated store, without the keys that have a lease. */
+  readonly storeBytes: number;
+  /** In the container runtime, and in the mesh. */
   readonly images: number;
+  readonly meshImages: number;
   /** Of all volumes. */
   readonly snapshots: number;
 }

@@ -5,6 +5,8 @@ import { FILE_CALLS } from './files.ts';
 import { sleep } from './time.ts';
 
 const SYNC_MS = 3;
+/** Node's default for a stream. */
+const READ_BYTES = 65_536;
 
 async function call(name: string, ...input: unknown[]) {
   if (name === 'fsync' || name === 'fdatasync') await sleep(SYNC_MS);
@@ -42,7 +44,11 @@ async function openHandle(...input: unknown[]) {
     truncate: (length) => call('ftruncate', fd, length),
     sync: () => call('fsync', fd),
     datasync: () => call('fdatasync', fd),
-    createReadStream: (options) => fs.createReadStream('', { ...options, ...streamOptions() }),
+    createReadStream: (options) => {
+      // A stream allocates this much for each read, and most files here are tiny.
+      const highWaterMark = Math.min(options?.highWaterMark ?? READ_BYTES, fs.fstatSync(fd).size + 1);
+      return fs.createReadStream('', { ...options, highWaterMark, ...streamOptions() });
+    },
     createWriteStream: (options) => fs.createWriteStream('', { ...options, ...streamOptions() }),
   };
 }

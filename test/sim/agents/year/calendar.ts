@@ -5,7 +5,8 @@ import { START_WALL, trueWall } from '../os/time.ts';
 const MIDNIGHT = START_WALL - (START_WALL % DAY);
 
 export const startOf = (day: number): number => MIDNIGHT + day * DAY;
-export const today = (): number => Math.floor((trueWall() - MIDNIGHT) / DAY);
+export const dayAt = (time: number): number => Math.floor((time - MIDNIGHT) / DAY);
+export const today = (): number => dayAt(trueWall());
 export const dateOf = (day: number): string => new Date(startOf(day)).toISOString().slice(0, 10);
 
 /** Both ends are included. */

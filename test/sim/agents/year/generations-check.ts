@@ -2,7 +2,7 @@
 import { type App, HEAD_FILE } from '../app.ts';
 import type { Owner } from '../owner.ts';
 import type { World } from '../world.ts';
-import { dateOf, type Period, promisedPeriods, startOf, today } from './calendar.ts';
+import { dateOf, dayAt, type Period, promisedPeriods, startOf, today } from './calendar.ts';
 
 const VOLUMES = ['files', 'database'];
 
@@ -30,20 +30,10 @@ export class GenerationsCheck {
     this.#dayOf(app).isPromised = true;
   }
 
-  /** Asks for the end of each period, as the owner would. */
   async check(): Promise<void> {
     for (const app of this.#world.apps) {
-      const periods = this.#periodsOf(app);
-      for (const [last, ending] of Map.groupBy(periods, (period) => period.last))
-        for (const volume of VOLUMES) {
-          const line = `backup get ${app.name}/${volume}/${HEAD_FILE} - --as-of ${endOf(last)}`;
-          const { code, out, err } = await this.#world.robonet(line);
-          const missed = ending.find((period) => code !== 0 || !this.#holds(app, period, Number(out)));
-          if (missed === undefined) continue;
-          const text = `on ${dateOf(today())}, ${app.name}/${volume} lacks ${missed.name}: write "${out}" ${err}`;
-          return this.#world.history.fail('generation-restores', text);
-        }
-      this.#world.history.note(`${app.name} has the data of ${periods.length} promised periods`);
+      for (const volume of VOLUMES) await this.#checkVolume(app, `${app.name}/${volume}`);
+      this.#world.history.note(`${app.name} has the data of ${this.#periodsOf(app).length} promised periods`);
     }
   }
 
@@ -51,9 +41,33 @@ export class GenerationsCheck {
   async restoreOldest(owner: Owner, app: App): Promise<void> {
     const world = this.#world;
     const [oldest] = this.#periodsOf(app).toSorted((a, b) => a.last - b.last);
-    await owner.rewind(app, `backup restore ${app.name} --as-of ${endOf(oldest!.last)} --yes`);
+    await owner.rewind(app, `backup restore ${app.name} --as-of ${textOf(endOf(oldest!.last))} --yes`);
     const isRestored = await world.until(() => world.serves(app) && this.#holds(app, oldest!, app.head!.id));
     if (!isRestored) world.history.fail('generation-restores', `${app.name} does not serve ${oldest!.name}`);
+  }
+
+  /** Asks for the end of each period, as the owner would, and then for the listed generations that this has not read. */
+  async #checkVolume(app: App, path: string): Promise<void> {
+    const world = this.#world;
+    const fail = (text: string): void => world.history.fail('generation-restores', `on ${dateOf(today())}, ${text}`);
+    const writeAt = async (time: number): Promise<number> => {
+      const { code, out, err } = await world.robonet(`backup get ${path}/${HEAD_FILE} - --as-of ${textOf(time)}`);
+      if (code !== 0) fail(`${path} does not restore as of ${textOf(time)}: ${err}`);
+      return Number(out);
+    };
+    const listed: number[] = JSON.parse(await world.must(`backup ls ${path} --dates --json`)).times;
+    const unread = new Set(listed);
+    for (const [last, periods] of Map.groupBy(this.#periodsOf(app), (period) => period.last)) {
+      const write = await writeAt(endOf(last));
+      const missed = periods.find((period) => !this.#holds(app, period, write));
+      if (missed !== undefined) return fail(`${path} lacks ${missed.name}, and has write ${write} instead`);
+      unread.delete(Math.max(...listed.filter((time) => time <= endOf(last))));
+    }
+    for (const time of unread) {
+      // A run that fails for the app lists its earlier copy.
+      const untilThen = { name: 'until then', first: 0, last: dayAt(time) };
+      if (!this.#holds(app, untilThen, await writeAt(time))) return fail(`${path} has later data at ${textOf(time)}`);
+    }
   }
 
   #periodsOf(app: App): Period[] {
@@ -76,4 +90,5 @@ export class GenerationsCheck {
   }
 }
 
-const endOf = (day: number): string => new Date(startOf(day + 1) - 1).toISOString();
+const endOf = (day: number): number => startOf(day + 1) - 1;
+const textOf = (time: number): string => new Date(time).toISOString();

@@ -7,13 +7,16 @@ import type { SimMachine } from '../machine.ts';
 import { sleep, trueWall } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { World } from '../world.ts';
-import { dateOf, startOf, today } from './calendar.ts';
+import { dateOf, dayAt, startOf, today } from './calendar.ts';
 import { GenerationsCheck } from './generations-check.ts';
 
 /** Outages and failures end then, so that the delayed backup does not drift towards midnight. */
 const MORNING_MS = 6 * HOUR;
 const LOOK_MS = 100;
 const RUN_MS_MAX = 5 * SECOND;
+/** A run ends within this time after it has recorded its result. */
+const CLOSING_MS = 250;
+const SCHEDULER_LOOK_MS = 30 * SECOND;
 const RECOVERY_MS = 3 * MINUTE;
 /** For the standbys to get a write. */
 const COPY_MS = 3 * SECOND;
@@ -56,10 +59,10 @@ export class Household {
     if (this.backupNode.isOn) await this.#awaitScheduledRun(before);
   }
 
-  /** Each update brings a new image. */
+  /** Each update brings a new image, which takes over the tag. */
   async update(app: App): Promise<void> {
-    app.image = `localhost/${app.name}:${app.newestRelease + 1}`;
-    await this.owner.pushImage(app.image, app.image);
+    app.image = `localhost/${app.name}:latest`;
+    await this.owner.pushImage(app.image, `${app.name} ${app.newestRelease + 1}`);
     await this.owner.deploy(app);
   }
 
@@ -76,7 +79,7 @@ export class Household {
     for (const machine of world.machines) machine.unreadableApps.add(app.name);
     for (let day = 0; day < days; day += 1) {
       await this.nextDay();
-      for (let count = 0; count < retries && today() === dayAfter(HOUR); count += 1) {
+      for (let count = 0; count < retries && hasHourLeft(); count += 1) {
         const before = await this.#lastRun();
         await world.skip(HOUR);
         this.#write();
@@ -157,7 +160,7 @@ export class Household {
   /** A schedule that has chosen a later time gets the rest of the day. */
   async #awaitScheduledRun(before: string): Promise<void> {
     while (!(await this.#hasRunSince(before))) {
-      if (today() !== dayAfter(HOUR)) return this.#world.history.fail('backup-runs', `none on ${dateOf(today())}`);
+      if (!hasHourLeft()) return this.#world.history.fail('backup-runs', `none on ${dateOf(today())}`);
       await this.#world.skip(HOUR);
     }
     this.#noteBackup();
@@ -179,8 +182,14 @@ export class Household {
     for (const app of this.#world.apps) if (app !== this.#failing) this.generations.promiseToday(app);
   }
 
-  #hasRunSince(before: string): Promise<boolean> {
-    return this.#world.until(async () => (await this.#lastRun()) !== before, RUN_MS_MAX, LOOK_MS);
+  async #hasRunSince(before: string): Promise<boolean> {
+    const hasRun = await this.#world.until(async () => (await this.#lastRun()) !== before, RUN_MS_MAX, LOOK_MS);
+    if (this.#failing === undefined) return hasRun;
+    // The delay of the retry counts from the scheduler's next look at the run.
+    await sleep(CLOSING_MS);
+    await this.#world.skip(SCHEDULER_LOOK_MS);
+    await sleep(CLOSING_MS);
+    return hasRun;
   }
 
   /** Changes with each run. */
@@ -211,4 +220,4 @@ export class Household {
   }
 }
 
-const dayAfter = (spanMs: number): number => Math.floor((trueWall() + spanMs - startOf(0)) / DAY);
+const hasHourLeft = (): boolean => dayAt(trueWall() + HOUR) === today();

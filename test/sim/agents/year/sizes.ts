@@ -6,34 +6,67 @@ import type { SimMachine } from '../machine.ts';
 import type { World } from '../world.ts';
 import { today } from './calendar.ts';
 
+const KIB = 1_024;
 const STATE_FOLDER = '/var/lib/robonet';
+/** They have a fixed size. */
+const RESERVED = /(?:^reserve|\/ballast|-shm)$/;
+const JOURNAL = /(?:journal|^events(?:\.1)?\.jsonl|-wal)$/;
+/** The largest ones are compacted at 4 MiB. */
+const JOURNAL_BYTES_MAX = 5 * KIB * KIB;
 /** By the first, every history of a month is full. The second is twice as late, so steady growth doubles a size. */
 export const COMPARED_DAYS = [200, 400];
 const GROWTH_MAX = 1.25;
-/** A size also depends on the last few days: logs are compacted in steps, and an app's holder changes. */
-const SLACK = { stateBytes: 512 * 1_024, images: 2, snapshots: 10 };
+/** A size also depends on the last few days, and on which node holds an app. */
+const ALLOWANCE = { stateBytes: 64 * KIB, storeBytes: 8 * KIB, images: 2, meshImages: 2, snapshots: 10 };
 
-function bytesByFolder({ root }: SimMachine): Map<string, number> {
-  const bytes = new Map<string, number>();
-  for (const path of readdirSync(join(root, STATE_FOLDER), { recursive: true, encoding: 'utf8' })) {
-    const found = statSync(join(root, STATE_FOLDER, path));
-    const folder = path.split('/').slice(0, 3).join('/');
-    if (found.isFile()) bytes.set(folder, (bytes.get(folder) ?? 0) + found.size);
-  }
-  return bytes;
+/** With the pages that are only in its write-ahead log so far. */
+function databaseBytes(path: string): number {
+  const { DatabaseSync } = process.getBuiltinModule('node:sqlite');
+  const database = new DatabaseSync(path, { readOnly: true });
+  const { bytes } = database
+    .prepare('SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size')
+    .get()!;
+  database.close();
+  return Number(bytes);
 }
 
-export function measure(world: World, machine: SimMachine): Sizes {
-  const folders = [...bytesByFolder(machine)].sort(([, a], [, b]) => b - a);
-  const largest = folders.slice(0, 14).map(([folder, bytes]) => `${folder} ${Math.round(bytes / 1_024)}`);
+/** The largest first. */
+function stateFilesOf({ root }: SimMachine): { path: string; bytes: number }[] {
+  const files = readdirSync(join(root, STATE_FOLDER), { recursive: true, encoding: 'utf8' }).flatMap((path) => {
+    const realPath = join(root, STATE_FOLDER, path);
+    const found = statSync(realPath);
+    if (!found.isFile() || RESERVED.test(path)) return [];
+    return [{ path, bytes: path.endsWith('.sqlite') ? databaseBytes(realPath) : found.size }];
+  });
+  return files.sort((a, b) => b.bytes - a.bytes || a.path.localeCompare(b.path));
+}
+
+export async function measure(world: World, machine: SimMachine): Promise<Sizes> {
+  const { history } = world;
+  const files = stateFilesOf(machine);
+  const { journals = [], others = [] } = Object.groupBy(files, ({ path }) =>
+    JOURNAL.test(path) ? 'journals' : 'others',
+  );
+  const totalOf = (some: typeof files): number => some.reduce((sum, { bytes }) => sum + bytes, 0);
   const stored = world.apps.flatMap(({ name }) => machine.disk.stored(name));
-  world.history.note(`the largest state of ${machine.name}, in KiB: ${largest.join(', ')}`);
-  world.history.detail(`the volumes of ${machine.name}: ${stored.map(({ name }) => name).join(' ')}`);
+  const all = await machine.inAgent(({ node }) => node.store.local.list('').entries);
+  // A lease runs on the mesh's time, which leaves out skips.
+  const entries = all!.filter(({ lease }) => lease === 0);
+  const byFeature = Map.groupBy(entries, ({ key }) => key.split('/').slice(0, 3).join('/').slice(0, 30));
+  const largest = files.slice(0, 20).map(({ path, bytes }) => `${path} ${Math.round(bytes / KIB)}`);
+  history.note(`the largest of ${files.length} files of ${machine.name}, in KiB: ${largest.join(', ')}`);
+  history.detail(`its keys: ${[...byFeature].map(([prefix, { length }]) => `${prefix} ${length}`).join(', ')}`);
+  history.detail(`its volumes: ${stored.map(({ name }) => name).join(' ')}`);
+  for (const { path, bytes } of journals.filter((each) => each.bytes > JOURNAL_BYTES_MAX))
+    history.fail('sizes-level-off', `${path} of ${machine.name} has ${bytes} bytes`);
   return {
     day: today(),
     node: machine.name,
-    stateBytes: folders.reduce((sum, [, bytes]) => sum + bytes, 0),
+    stateBytes: totalOf(others),
+    journalBytes: totalOf(journals),
+    storeBytes: entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0),
     images: machine.workloads.manager.images.size,
+    meshImages: (await machine.api('images.list')).length,
     snapshots: stored.filter(({ kind }) => kind === 'snapshot').length,
   };
 }
@@ -42,9 +75,9 @@ export function measure(world: World, machine: SimMachine): Sizes {
 export function checkLevel(world: World, sizes: readonly Sizes[]): void {
   const [earlier = [], later = []] = COMPARED_DAYS.map((day) => sizes.filter((each) => each.day === day));
   for (const each of later)
-    for (const [kind, slack] of Object.entries(SLACK)) {
+    for (const [kind, allowance] of Object.entries(ALLOWANCE)) {
       const before = Math.max(...earlier.map((other) => other[kind]));
-      if (each[kind] > before * GROWTH_MAX + slack)
+      if (each[kind] > before * GROWTH_MAX + allowance)
         world.history.fail('sizes-level-off', `${kind} of ${each.node} grew from at most ${before} to ${each[kind]}`);
     }
 }

@@ -12,6 +12,8 @@ const MEASURED_DAYS = [40, ...COMPARED_DAYS];
 const QUIET_DAYS = 2;
 const INCIDENTS_PER_YEAR = 16;
 const SETTLE_MS = 20 * SECOND;
+/** These notices follow from an outage, and are meant to stay until the owner acts. */
+const OWNER_STEPS = { MESH_BLACKOUT: 'alerts acknowledge blackout', SERVICES_UNEVEN: 'app spread' };
 
 interface Setting {
   readonly world: World;
@@ -45,8 +47,9 @@ const INCIDENTS: readonly ((setting: Setting) => Promise<void>)[] = [
   (setting) => outage(setting, [pick(setting.rng, setting.world.machines)], setting.rng.next() < 0.7),
 ];
 
-/** Nothing but the receiver of alerts is missing, and the owner has accepted that. */
 async function checkStatus(world: World): Promise<void> {
+  const { problems: standing } = await world.terminal()!.api('status.checked');
+  for (const { code } of standing) if (code in OWNER_STEPS) await world.must(OWNER_STEPS[code]);
   let text = '';
   const isClean = async (): Promise<boolean> => {
     const reports = await Promise.all(world.machines.map((machine) => machine.api('status.checked')));
@@ -62,7 +65,7 @@ async function checkStatus(world: World): Promise<void> {
 /** Adds to `sizes` as it goes, so that a failed run shows them too. */
 export async function playYear(world: World, seed: number, days: number, sizes: Sizes[]): Promise<void> {
   const rng = world.rng.fork('year');
-  const household = await Household.setUp(world, seed % 5 === 0 ? 1 : 3);
+  const household = await Household.setUp(world, seed % 2 === 0 ? 1 : 3);
   await world.must('status accept ALERT_RECEIVER_MISSING --yes');
   // A short run has each kind of incident too.
   const pauseDays = Math.min(365 / INCIDENTS_PER_YEAR, days / (4 * INCIDENTS.length));
@@ -82,7 +85,7 @@ export async function playYear(world: World, seed: number, days: number, sizes: 
       incidents += 1;
       incidentDay = today() + between(rng, 1, 1.6 * pauseDays);
     }
-    sizes.push(...world.machines.map((machine) => measure(world, machine)));
+    for (const machine of world.machines) sizes.push(await measure(world, machine));
     await checkStatus(world);
   }
   await household.generations.check();
