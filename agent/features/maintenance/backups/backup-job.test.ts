@@ -15,6 +15,7 @@ import { fetchFiles } from './browse.ts';
 import { DEFAULT_PERIODS } from './history.ts';
 import { historyProblems } from './history-report.ts';
 import { RESTIC } from './restic/port.ts';
+import { chooseObjects } from './restore-choice.ts';
 import { SavedState } from './saved-state.ts';
 import { LocalStorage } from './storage/local-storage.ts';
 
@@ -176,10 +177,12 @@ test('moved files, an emptied journal and a new exclusion are no loss', async ()
 test('a volume that a restore has left out is not passed off as current when its app begins anew', async () => {
   await run(0);
   source.lastRestore = { isFinished: true, missing: ['service notes'], more: 0 };
+  source.stored = 'second';
   await run(DAY, 'printf "a fresh start, and larger" >data/letter');
   await run(DAY, 'printf more >>data/letter');
   expect(source.known.lastGood).toMatchObject({ partialApps: ['notes'], losses: [{ cause: 'restore' }] });
   expect(await fetched('notes/data/letter', START)).toBe('precious');
+  await expect(chooseObjects(open(), undefined, { app: 'notes', asOf: START })).resolves.toBeDefined();
   source.lastRestore.missing = [];
   await run(DAY);
   expect(source.known.lastGood.partialApps).toEqual([]);

@@ -45,7 +45,11 @@ const place = z.strictObject({
 });
 export type Place = z.infer<typeof place>;
 
-const losses = z.array(loss).optional().describe('sudden losses of data, for which the backup holds a generation');
+const losses = z
+  .array(loss)
+  .readonly()
+  .optional()
+  .describe('sudden losses of data, for which the backup holds a generation');
 
 export const good = z.object({
   mountPoint: path,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import { DEFAULT_PERIODS, describePolicy, expired, promotionOf, stampOf } from './history.ts';
+import { DEFAULT_PERIODS, describePolicy, expired, keepForOlderVersions, promotionOf, stampOf } from './history.ts';
 
 const START = Date.UTC(2027, 0, 10, 3);
 const DAILY = { keep: 30, everyMs: DAY, periods: DEFAULT_PERIODS };
@@ -19,7 +19,13 @@ class Backup {
   /** Returns the generations that the run deletes. */
   run(time, how = DUE) {
     const run = stampOf(this.heads, this.policy, { time, ...how });
-    this.heads.push({ number: (this.heads.at(-1)?.number ?? 0) + 1, time, isFinished: true, run });
+    this.heads.push({
+      number: (this.heads.at(-1)?.number ?? 0) + 1,
+      time,
+      isFinished: true,
+      keep: keepForOlderVersions(this.policy),
+      run,
+    });
     const numbers = expired(this.heads, this.policy);
     const deleted = this.heads.filter(({ number }) => numbers.includes(number));
     this.heads = this.heads.filter((head) => !deleted.includes(head));
@@ -66,6 +72,13 @@ test('an explicit count keeps that many intervals, or that many runs without a s
   for (const minute of range(0, 5)) byHand.run(START + minute * MINUTE, MANUAL);
   for (const minute of range(5, 50)) byHand.run(START + minute * MINUTE, FAILED);
   expect(byHand.heads.map(({ number }) => number)).toEqual([4, 5, 50]);
+});
+
+test('a schedule whose count is lowered frees the space with its first run', () => {
+  const backup = new Backup(DAILY).runDaily(0, 3);
+  backup.policy = { keep: 1, everyMs: DAY };
+  backup.run(START + 2 * DAY + MINUTE);
+  expect(backup.heads.map(({ number }) => number)).toEqual([4]);
 });
 
 test('no failed or manual run deletes a scheduled generation, whatever its clock says', () => {

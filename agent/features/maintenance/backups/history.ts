@@ -46,6 +46,8 @@ export interface GenerationHead {
   readonly number: number;
   readonly time: Millis | null;
   readonly isFinished: boolean;
+  /** As in `keepForOlderVersions`. */
+  readonly keep: number;
   /** Undefined if version 0.4 or earlier wrote it. It then counts as `manual`. */
   readonly run?: RunStamp | undefined;
 }
@@ -93,6 +95,10 @@ const isRegular = ({ kind }: AgedGeneration): boolean => kind === 'scheduled' ||
 export function stampOf(oldestFirst: readonly GenerationHead[], policy: HistoryPolicy, run: Run): RunStamp {
   const finished = oldestFirst.filter(({ isFinished }) => isFinished);
   const before = finished.findLast((head) => head.run !== undefined)?.run?.elapsedMs ?? 0;
+  // The owner wants the space back now, so this run counts as an interval, however soon it follows.
+  const isShortened = keepForOlderVersions(policy) < (finished.at(-1)?.keep ?? 0);
+  if (isShortened && run.isDue && run.isComplete && policy.everyMs !== undefined)
+    return { kind: 'scheduled', elapsedMs: before + policy.everyMs };
   const step = credibleStep(finished.at(-1)?.time ?? run.time, run.time, policy);
   return { kind: kindOf(finished, policy, run), elapsedMs: before + step };
 }

@@ -3,7 +3,7 @@ import type { BackupFolder } from './backup-folder.ts';
 import type { Entry, Generation } from './generations.ts';
 import { expired, type HistoryPolicy } from './history.ts';
 
-export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'run' | 'volumes' | 'apps'>;
+export type Head = Pick<Generation, 'number' | 'time' | 'isFinished' | 'keep' | 'run' | 'volumes' | 'apps'>;
 
 /** Generations expire in any order, so it has the sets of all that need it. */
 interface ListedFile {
@@ -97,9 +97,9 @@ export class Inventory {
   }
 
   #note(generation: Generation): void {
-    const { number, time, isFinished, run, volumes, apps, entries, fallbacks } = generation;
+    const { number, time, isFinished, keep, run, volumes, apps, entries, fallbacks } = generation;
     this.newest = generation;
-    this.#heads.set(number, { number, time, isFinished, run, volumes, apps });
+    this.#heads.set(number, { number, time, isFinished, keep, run, volumes, apps });
     const bit = this.#bits.get(number) ?? 1n << BigInt(this.#bits.size);
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
     if (this.#bits.has(number)) for (const file of this.#files.values()) file.listedBy &= ~bit;

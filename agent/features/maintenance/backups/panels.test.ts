@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { DEFAULT_PERIODS } from './history.ts';
 import { panels } from './panels.ts';
 import { runWorker } from './start-worker.ts';
 
@@ -59,4 +60,35 @@ test('an app whose host path is left out counts as backed up in part', async () 
   const partial = { ...good, partialApps: ['notes'], omitted: ['/srv of notes'] };
   expect(await press('Back up now', () => record({ good: partial }))).toMatchObject({ tone: 'warning' });
   expect(await attic.client.call('backups.apps', {})).toMatchObject([{ name: 'notes', isPartial: true }]);
+});
+
+test('a sudden loss is one notification, however many runs record it', async () => {
+  const loss = { path: 'notes/data', cause: 'files', bytesBefore: 9, bytesAfter: 9, heldFrom: 0, isRoutine: false };
+  const losses = [{ ...loss, at: Date.now() }];
+  await record({ good: { ...good, losses } });
+  await record({ failure: { cause: 'the disk is full', next: '' } });
+  await record({ good: { ...good, losses } });
+  await eventually(async () => {
+    const alerts = JSON.stringify(await attic.client.call('alerts.list', { all: true }));
+    expect(alerts.match(/"summary":"notes\/data has lost most of its files/g)).toHaveLength(1);
+  });
+});
+
+test('a button adds weeks and months to a schedule, which version 0.4 then sees as keeping 1,000', async () => {
+  const button = async () => {
+    const [, targets] = await panels[0].load({ api: attic.client, formatDate: String });
+    return targets.rows[0].actions.find(({ label }) => label === 'Keep a year of backups');
+  };
+  const { method, input } = await button();
+  await attic.client.call(method, input);
+  await eventually(async () => expect(await button()).toBeUndefined());
+  const [{ schedule }] = await attic.client.call('backups.list', {});
+  expect(schedule).toMatchObject({ keep: 3, periods: DEFAULT_PERIODS, systemDisk: true, ended: null });
+  expect(attic.platform('backups').store.local.list('approved/schedules/').entries[0].value.keep).toBe(1_000);
+});
+
+test('a new schedule keeps weeks and months, unless it has a count', async () => {
+  const input = { node: 'attic', path: '/mnt/other', everyMs: DAY, dryRun: true };
+  expect(await attic.client.call('backups.set-up', input)).toMatchObject({ keep: 30, periods: DEFAULT_PERIODS });
+  expect((await attic.client.call('backups.set-up', { ...input, keep: 7 })).periods).toBeUndefined();
 });

@@ -9,8 +9,8 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { restoreObjects } from './object-restore.ts';
-import { chooseGeneration, type Chosen, type OpenBackup } from './open-backup.ts';
-import { chooseState, chooseVolumes, findNewer, findSuccessor } from './restore-choice.ts';
+import { type Chosen, type OpenBackup } from './open-backup.ts';
+import { chooseObjects, chooseState, chooseVolumes, findNewer, findSuccessor } from './restore-choice.ts';
 import { planInheritance, RECOVERY_ITEM } from './restore-keys.ts';
 import {
   type Attempt,
@@ -90,7 +90,7 @@ export async function prepare(setup: Setup): Promise<Restoration> {
     return { ...base, chosen };
   }
 
-  const chosen = await chooseGeneration(folder, number, request.asOf);
+  const chosen = await chooseObjects(folder, number, request);
   const asOf = attempt?.stateTime ?? (request.generation === undefined ? request.asOf : (chosen.generation.time ?? 0));
   const { app, secret } = request;
   // The confirmed summary has what its choice passed over. An attempt only looks that generation up by its date.

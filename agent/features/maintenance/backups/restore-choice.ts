@@ -33,7 +33,22 @@ export async function chooseState(
   return saved ?? newest;
 }
 
-/** The same for a volume or a service, among the generations of volumes. */
+/** The generation of the stored files. An app needs none, and its own generation may be held for longer than they are. */
+export async function chooseObjects(
+  folder: BackupFolder,
+  number: number | undefined,
+  { app, asOf }: RestoreRequest,
+): Promise<Chosen> {
+  try {
+    return await chooseGeneration(folder, number, asOf);
+  } catch (error) {
+    const isOfAppByTime = app !== undefined && asOf !== undefined && number === undefined;
+    if (!isOfAppByTime || (await chooseState(folder, app, asOf, [])) === undefined) throw error;
+    return chooseGeneration(folder, undefined);
+  }
+}
+
+/** The newest generation that has a volume or a service among the generations of volumes, or else the newest. */
 export async function chooseVolumes(
   backup: BackupFolder,
   wanted: string,

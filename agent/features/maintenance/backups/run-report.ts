@@ -62,7 +62,7 @@ export async function reportRun(
     state?.pruneFailure;
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
   const apps = state?.items.filter(({ kind }) => kind === SERVICE);
-  const losses = state && [...state.losses];
+  const losses = state?.losses;
   const good = {
     mountPoint,
     apps: apps?.map(({ name }) => name),

@@ -8,6 +8,7 @@ export const space = z.object({
   totalBytes: z.number().min(0),
   samples: z
     .array(z.object({ at: z.number(), freeBytes: z.number() }))
+    .readonly()
     .optional()
     .describe('of the last days, oldest first'),
 });
