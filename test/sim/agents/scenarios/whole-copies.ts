@@ -93,12 +93,13 @@ export const scenarios: Record<string, Scenario> = {
 
   async 'a former holder keeps the nested subvolume that a failover has lost'(world) {
     const { app, holder } = await quietApp(world, 3);
+    app.intervalMs = Infinity;
     holder.disk.writeNested(volumeOn(holder), 'made', new Map([['letter', 'precious']]));
     await sleep(4_000);
     await inject(world, 'power-cut', holder, 60_000);
-    assert.notEqual(app.holder, holder);
     const isKept = ({ name, volumes }) => name.endsWith('-unreplicated') && volumes.get('files').has('made/letter');
     assert(await world.until(() => holder.disk.stored('app1').some(isKept), 60_000));
+    assert.notEqual((await holder.api('volumes.list', {}))[0].loss, null);
   },
 
   async 'a single node leaves a failing disk with what it can read or has in its backup, and names the rest'(world) {
