@@ -203,6 +203,8 @@ export const scenarios: Record<string, Scenario> = {
     });
     assert(await world.until(() => !isBad(photoOn(holder)), 90_000));
 
+    // The reading that follows a repair must not be what finds it.
+    await sleep(70_000);
     for (const machine of world.members.filter((each) => each !== standby)) rot(machine.disk.medium, 'on all');
     void inject(world, 'power-cut', standby, 600_000);
     const [damage] = await awaitProblems(world, 'VOLUME_DAMAGED');
