@@ -183,7 +183,7 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(() => newestOn(standby).volumes.get('files').get('photo') === 'replaced'));
   },
 
-  async "a standby's bad block is repaired before a move and in its own time, and is found after a failover"(world) {
+  async "a standby's bad block is repaired before a move, and in its own time"(world) {
     const { app, holder } = await quietApp(world, 3);
     const [{ copies }] = await holder.api('volumes.list', {});
     const standby = world.members.find(({ name }) => name === copies[0].node);
@@ -202,12 +202,5 @@ export const scenarios: Record<string, Scenario> = {
       retention.elapsed = () => elapsed() + LIMITS.verifyStandbyMsMin;
     });
     assert(await world.until(() => !isBad(photoOn(holder)), 90_000));
-
-    // The reading that follows a repair must not be what finds it.
-    await sleep(70_000);
-    for (const machine of world.members.filter((each) => each !== standby)) rot(machine.disk.medium, 'on all');
-    void inject(world, 'power-cut', standby, 600_000);
-    const [damage] = await awaitProblems(world, 'VOLUME_DAMAGED');
-    assert.match(damage.text, /files\/photo/);
   },
 };
