@@ -110,7 +110,7 @@ async function runTrials(
 
 async function judgeAll(guards: readonly Guard[], all: readonly Guard[], flags: Flags): Promise<Map<string, Verdict>> {
   const files = projectFiles(root);
-  using sandbox = new Sandbox(root, files, all, availableParallelism());
+  using sandbox = new Sandbox(root, files, all, availableParallelism() + 1);
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => {
       sandbox[Symbol.dispose]();

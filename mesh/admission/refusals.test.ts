@@ -1,14 +1,18 @@
 import { describe, expect, test } from 'vitest';
+import { encodeFields } from '#mesh/hcth/fields.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
-import { aidOf, TestMesh, WALL } from '#test/kit/meshes.ts';
+import { aidOf, meshOf, TestMesh, WALL } from '#test/kit/meshes.ts';
 import { applyDecision } from './apply-entry.ts';
+import { verifyGenesis } from './genesis.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { decideClosing } from './membership-changes.ts';
+import { meshNameFault } from './names.ts';
 import { judgePresentedRecord } from './presented-record.ts';
 import { encodeRepair, REPAIR_KIND } from './repair-record.ts';
 import { VoterLog } from './voter-log.ts';
+import { verifyMembership } from './welcome.ts';
 
 const [ada, bob, eve] = ['ada', 'bob', 'eve'].map(aidOf);
 const log = new TestLedger(['ada'], 2);
@@ -48,6 +52,8 @@ const promotion = (more) => ({ kind: 'promote', record: log.recordOf('bob', { wa
 const keysOfBob = { kind: 'voter', aid: bob, events: identityOf('bob').established.events };
 
 const suspended = withMember(bob, { suspended: { other: eve, tokenId: bytesFor('token', 8), since: WALL } });
+const revocation = { kind: 'token-revoke', tokenId: token(0).tokenId, by: ada };
+const closed = { ...registry, admission: 'closed' };
 const quarantined = withMember(bob, { role: 'quarantine' });
 const full = { ...registry, removed: new Map(Array.from({ length: LIMITS.identitiesMax }, (_, at) => [`${at}`, {}])) };
 const invited = Array.from({ length: LIMITS.tokensOpenMax }).reduce(
@@ -57,6 +63,12 @@ const invited = Array.from({ length: LIMITS.tokensOpenMax }).reduce(
 
 test.each([
   ['verifies a suspended member', { kind: 'verify', aid: bob, by: ada }, suspended, 'also used the invitation'],
+  ['verifies on behalf of a stranger', { kind: 'verify', aid: bob, by: eve }, quarantined, 'is not verified itself'],
+  ['repeats an invitation', token(0), invited, 'exists already'],
+  ['revokes an invitation twice', revocation, apply(revocation, invited).registry, 'already revoked'],
+  ['invites to a closed mesh', token(0), closed, 'the mesh is closed'],
+  ['admits to a closed mesh', { kind: 'admit', record: log.recordOf('eve') }, closed, 'the mesh is closed'],
+  ["shows another's keys", { ...keysOfBob, events: identityOf('eve').established.events }, registry, 'not its own'],
   ['opens too many invitations', token('more'), invited, 'invitations are open'],
   ['calls a later member a founder', founderRecord('bob'), withMember(bob, { record: null }), 'is not a founder'],
   ["replaces a founder's record", founderRecord('ada'), apply(founderRecord('ada')).registry, 'has its record'],
@@ -70,6 +82,28 @@ test.each([
   const applied = apply(change, before);
   expect(applied.effect).toMatchObject({ kind: 'void', why: expect.stringContaining(why) });
   expect(applied.registry).toBe(before);
+});
+
+test.each([
+  ['is too large', new Uint8Array(LIMITS.genesisBytesMax + 1), 'exceeds the limit'],
+  ['lacks its signatures', encodeFields({ b: new Uint8Array(1) }), 'the genesis does not decode: '],
+])('a genesis that %s is refused', (_, bytes, why) => {
+  expect(verifyGenesis(crypto, bytes)).toEqual({ kind: 'bad', why: expect.stringContaining(why) });
+});
+
+test('a mesh is not founded with an invalid name', () => {
+  const name = 'a'.repeat(1_000);
+  expect(() => meshOf(['ada'], { name })).toThrow(new Error(meshNameFault(name)));
+});
+
+test('a welcome to another mesh than the one that was looked for is refused', () => {
+  const expected = { self: identityOf('bob').established, meshId: null, pins: [], host: null };
+  const verdictFor = (meshTag) =>
+    verifyMembership(crypto, registry.mesh.bytes, log.recordOf('bob'), { ...expected, meshTag });
+  expect([registry.mesh.tag, bytesFor('', 8)].map(verdictFor)).toMatchObject([
+    { kind: 'welcome' },
+    { code: 'MESH_MISMATCH' },
+  ]);
 });
 
 test('a closed identity cannot be its own successor', () => {

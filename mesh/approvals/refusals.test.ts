@@ -3,13 +3,14 @@ import { hex } from '#core/bytes/bytes.ts';
 import { ApprovalLog, decisionOf, electorateOf, requestOf, restartOf } from '#test/kit/electorates.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { aidOf, WALL } from '#test/kit/meshes.ts';
-import { vetoFault } from './apply.ts';
+import { APPROVAL_ENTRIES, vetoFault } from './apply.ts';
 import { ADMIN_QUORUM } from './catalogue.ts';
 import { decodeEndorsement, encodeEndorsement, signEndorsement } from './endorsement.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { changeOperators, encodeOperator } from './operators.ts';
 import { writeQuorumArgs } from './quorum-args.ts';
 import { nextRolloutStep } from './rollout-step.ts';
+import { blockerOf } from './rollout.ts';
 
 const THREE = ['ada', 'bob', 'cy'];
 const operator = (name, keyName = name) => ({ name, role: 'admin', key: bytesFor(keyName, 32) });
@@ -46,6 +47,36 @@ test('an endorsement only confirms or cancels', () => {
     decodeEndorsement(encodeEndorsement(signEndorsement(crypto, identityOf('ada').signKey, action, bytesFor('', 32))));
   expect(signed('confirm')).toMatchObject({ action: 'confirm' });
   expect(signed('ignore')).toBeUndefined();
+});
+
+test("an admin's second signature does not count as another admin's", () => {
+  const log = new ApprovalLog(electorateOf(THREE, [], { version: 2 }));
+  const { signKey } = identityOf('kim');
+  const entry = requestOf('ada', restartOf('bob'));
+  log.approvals = {
+    ...log.approvals,
+    operators: new Map([[hex(signKey.publicKey), { ...operator('kim'), key: signKey.publicKey }]]),
+  };
+  log.ask(entry);
+  const confirm = () =>
+    log.append(
+      APPROVAL_ENTRIES.endorsement,
+      encodeEndorsement(signEndorsement(crypto, signKey, 'confirm', entry.request.digest)),
+    );
+  expect([confirm(), confirm()]).toEqual([['confirmed'], [expect.stringContaining('already has this signature')]]);
+});
+
+test.each([
+  ['reboot', 'bob', 'quorum'],
+  ['reboot', 'guest', undefined],
+  ['agent-restart', 'bob', undefined],
+])('with a voter offline, the %s of %s waits for: %s', (operation, target, kind) => {
+  const log = new ApprovalLog(electorateOf(THREE, ['guest'], { version: 2 }));
+  const entry = requestOf('ada', { ...restartOf(target), operation });
+  log.ask(entry);
+  log.commit(entry, [decisionOf('ada', entry, true, true), decisionOf('bob', entry, true, true)]);
+  const isUp = (aid) => hex(aid) !== hex(aidOf('cy'));
+  expect(blockerOf(log.approvals, log.electorate, log.state(entry), isUp)?.kind).toBe(kind);
 });
 
 test.each([

@@ -3,11 +3,13 @@ import { encodeRepair, REPAIR_KIND } from '#mesh/admission/repair-record.ts';
 import { packEntry, sealEntry } from '#mesh/consensus/entry-codec.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { encodeProposals, encodeSnapshot, packSnapshot } from '#mesh/consensus/snapshot/snapshot.ts';
+import { aidText } from '#mesh/hcth/identity-text.ts';
 import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
 import { aidOf } from '#test/kit/meshes.ts';
 import { auditLog } from './audit.ts';
 import { encodeLedger, foundedBy } from './ledger-state.ts';
+import { repaired } from './repaired.ts';
 
 /** `bob` is a member, `cy` an observer, and `eve` has a record but was never admitted. */
 function logWith(edit = (_log) => {}) {
@@ -63,10 +65,23 @@ test.each([
   ['bytes that are no entry', [...plain.records, bytesFor('', 40)], 4, 'does not decode'],
   ['an unknown entry', logWith((log) => log.append('later', new Uint8Array(0))).records, 4, 'upgrade required'],
   ['a repair by an observer', repairedBy('cy'), 4, 'cy is observer and cannot vote'],
-  ['a repair by a stranger', repairedBy('eve'), 4, 'is not a member'],
+  ['a repair by a stranger', repairedBy('eve'), 4, 'the repairing node is not a member'],
   ['a snapshot without the genesis', snapshotKeeping(admission), 1, 'a snapshot that has kept it'],
   ['a snapshot with a damaged genesis', snapshotKeeping(resealed({ body: bytesFor('', 40) })), 1, 'genesis'],
   ['a snapshot that was not committed', snapshotKeeping(genesis), 1, 'the snapshot is invalid'],
 ])('the audit finds %s', (_, records, index, why) => {
   expect(auditLog(crypto, records)).toEqual({ kind: 'broken', index, why: expect.stringContaining(why) });
+});
+
+test('a repair under keys that the ledger does not know changes nothing', () => {
+  const heir = identityOf('bob').established;
+  const body = encodeRepair({ heir, membership: plain.recordOf('bob'), voters: [], lost: [], reason: '' });
+  const { registry } = plain.ledger;
+  const text = aidText(heir.aid);
+  const members = new Map(registry.members).set(text, {
+    ...registry.members.get(text),
+    establishment: bytesFor('', 32),
+  });
+  const before = { ...plain.ledger, registry: { ...registry, members } };
+  expect(repaired(crypto, before, { index: 4, body, at: 0 })).toEqual(expect.stringContaining('has other keys'));
 });

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { encodeMutation } from './codec.ts';
+import { LeaseTimers } from './lease-timers.ts';
 import { STORE_LIMITS as LIMITS } from './limits.ts';
+import { decodeStoreMessage, encodeStoreMessage } from './messages.ts';
 import { StoreState } from './state.ts';
 import { STORE_ERRORS } from './types.ts';
 
@@ -32,4 +34,18 @@ test('the store refuses a lease beyond its limit', () => {
   const grant = encodeMutation({ kind: 'grant', ttlMs: 60_000 });
   expect(many(LIMITS.leasesMax, () => state.apply(grant, APPROVED)).at(-1)).toMatchObject({ succeeded: true });
   expect(state.apply(grant, APPROVED)).toMatchObject({ code: STORE_ERRORS.quota });
+});
+
+test('a lease is renewed only by its holder, and not once it has expired', () => {
+  const state = new StoreState();
+  const { revision: id } = state.apply(encodeMutation({ kind: 'grant', ttlMs: 60_000 }), APPROVED);
+  const timers = new LeaseTimers(state, 1);
+  expect([timers.renew(id, 'bob', 0), timers.renew(id, 'ada', 0)]).toEqual([false, true]);
+  expect(timers.takeDue(60_000, 1_000)).toEqual([id]);
+  expect(timers.renew(id, 'ada', 60_000)).toBe(false);
+});
+
+test('the refusal of a write reaches its sender', () => {
+  const message = { kind: 'write-refused', nonce: 1, forbidden: true, reason: 'only voters' };
+  expect(decodeStoreMessage(encodeStoreMessage(message))).toEqual(message);
 });

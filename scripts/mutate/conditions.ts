@@ -99,7 +99,8 @@ function childrenOf(node: Node): Node[] {
 
 function declaredName(node: Node): string | undefined {
   if (node.type === 'FunctionDeclaration') return node.id?.name;
-  return node.type === 'MethodDefinition' && 'name' in node.key ? node.key.name : undefined;
+  if (node.type !== 'MethodDefinition') return undefined;
+  return node.key.type === 'Identifier' || node.key.type === 'PrivateIdentifier' ? node.key.name : undefined;
 }
 
 function isErrorHandler(node: Node): boolean {
@@ -115,5 +116,5 @@ function operandsOf(test: Expression, operator: '&&' | '||'): Expression[] {
 
 /** Whether `later` uses the value `name`, so that it would not compile without the null check. */
 function isUsed(name: string | undefined, later: string): boolean {
-  return name !== undefined && new RegExp(`(?<![\\w#]|[^.]\\.)${RegExp.escape(name)}(?![\\w?])`).test(later);
+  return name !== undefined && new RegExp(`(?<![\\w#]|[^.]\\.)${name.replaceAll('.', '\\.')}(?![\\w?])`).test(later);
 }

@@ -7,6 +7,9 @@ import type { TestResult, Trial } from './protocol.ts';
 
 /** When a source file gains a guard, so many of the test files that fired most of its other guards are recorded again. */
 const NEIGHBOURS = 3;
+/** A test that hangs without its guard proves nothing, so it gets only a multiple of its recorded time. */
+const TIMEOUT_FACTOR = 5;
+const TIMEOUT_MS_MIN = 10_000;
 
 interface Recording {
   /** Of the test file's text. */
@@ -68,8 +71,10 @@ export class Firings {
       // Any test may depend on what a hook did.
       const firesInHook = firing.some(({ name }) => name === '');
       const running = results.filter((result) => firesInHook || result.name === '' || firing.includes(result));
-      const cost = file === this.#cache.noticedBy[id] ? -1 : running.reduce((sum, { ms }) => sum + ms, 0);
-      return [{ cost, trial: { file, removed: id, tests: running.map(({ name }) => name) } }];
+      const totalMs = running.reduce((sum, { ms }) => sum + ms, 0);
+      const timeoutMs = TIMEOUT_MS_MIN + TIMEOUT_FACTOR * totalMs;
+      const trial = { file, removed: id, tests: running.map(({ name }) => name), timeoutMs };
+      return [{ cost: file === this.#cache.noticedBy[id] ? -1 : totalMs, trial }];
     });
     return candidates.toSorted((a, b) => a.cost - b.cost).map(({ trial }) => trial);
   }

@@ -7,6 +7,8 @@ export interface Trial {
   readonly removed?: string;
   /** The full names of the tests to run; all without it. */
   readonly tests?: readonly string[];
+  /** Of each test and hook; the project's without it. */
+  readonly timeoutMs?: number;
 }
 
 export interface TestResult {

@@ -1,7 +1,7 @@
 /** Runs before each test file in the sandbox: removes the trial's guard, selects its tests, and notes which guards each test fires. */
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { afterEach, beforeAll, beforeEach, expect, type RunnerTask } from 'vitest';
+import { afterEach, beforeAll, beforeEach, expect, type RunnerTask, vi } from 'vitest';
 import { isRealFailure, type Trial, TRIALS_FILE } from './protocol.ts';
 
 declare module 'vitest' {
@@ -15,6 +15,9 @@ const trial = trials[relative('.', expect.getState().testPath ?? '')];
 const firedOutsideTests: string[] = [];
 let fired = firedOutsideTests;
 let isNoticed = false;
+
+vi.resetConfig();
+if (trial?.timeoutMs !== undefined) vi.setConfig({ testTimeout: trial.timeoutMs, hookTimeout: trial.timeoutMs });
 
 Object.assign(globalThis, {
   robonetGuard(id: string): boolean {

@@ -7,7 +7,7 @@ export const SCOPES = ['light', 'near', 'all'] as const;
 export type Scope = (typeof SCOPES)[number];
 
 const UNIT_OR_SIMULATOR = /^(?:(?:core|mesh|agent|test\/sim)\/.*|test\/[^/]+)(?<!\.long)\.test\.ts$/;
-const STARTS_AGENTS_OR_PROGRAMS = /kit\/agents|sim\/agents\/(?!fakes)|node:child_process/;
+const STARTS_AGENTS_OR_PROGRAMS = /kit\/(?:agents|small-world)|test\/sim\/|node:child_process/;
 /** A feature, a part of the platform, or a folder of the mesh. */
 const COMPONENT = /^(?:agent\/features\/[^/]+|agent\/(?:platform|lib)|agent|mesh)\/[^/]+\//;
 
@@ -22,7 +22,7 @@ const ALSO_TESTED_BY: Readonly<Record<string, RegExp>> = {
   'mesh/store/': /^test\/sim\/store\//,
 };
 
-/** `light` and `near` are the tests of the components that `sources` belong to, without and with those that start agents or programs. */
+/** `light` and `near` are the tests of the components that `sources` belong to, without and with those that start agents, simulated nodes or programs. */
 export function testFilesFor(
   root: string,
   files: readonly string[],
@@ -36,5 +36,7 @@ export function testFilesFor(
     components.some((component) => file.startsWith(component) || ALSO_TESTED_BY[component]?.test(file) === true),
   );
   if (scope === 'near') return near;
-  return near.filter((file) => !STARTS_AGENTS_OR_PROGRAMS.test(readFileSync(join(root, file), 'utf8')));
+  return near.filter(
+    (file) => !file.startsWith('test/sim/') && !STARTS_AGENTS_OR_PROGRAMS.test(readFileSync(join(root, file), 'utf8')),
+  );
 }

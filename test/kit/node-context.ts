@@ -8,7 +8,8 @@ import { stub } from './stub.ts';
 
 export function peerOf(name: string, more: object = {}) {
   const { established, signKey } = identityOf(name);
-  return { aid: established.aid, text: aidText(established.aid), established, signKey, session: null, ...more };
+  const boot = { incarnation: 1, nonce: bytesFor(name, 16) };
+  return { aid: established.aid, text: aidText(established.aid), boot, established, signKey, session: null, ...more };
 }
 
 const self = peerOf('ada');
@@ -30,6 +31,7 @@ export function nodeWith(ledger: Ledger | null, { log = {}, mesh: meshFields = {
       electorate: electorateOf(ledger),
       isVoter,
       member: (text: string) => ledger.registry.members.get(text),
+      removal: (text: string) => ledger.registry.removed.get(text),
       find: (who: string) => findMember(ledger.registry, who),
       log: stub({ decides: true, proposes: true, leader: null, commitIndex: 1, config: { voters }, isVoter, ...log }),
       ...meshFields,

@@ -1,7 +1,7 @@
 /** Collaborators for tests of refusals. Code that wrongly goes on then shows what it would have done, instead of crashing. */
 
 /** Has `fields`. Every other member, at any depth, is a function that only appends its dotted name to `calls`. */
-export function stub(fields: object = {}, calls: string[] = [], name = ''): any {
+export function stub(fields: object = {}, calls: string[] = [], name = '') {
   return new Proxy(() => undefined, {
     get(_, key) {
       if (key in fields) return fields[key];

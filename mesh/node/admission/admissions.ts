@@ -189,12 +189,7 @@ export class Admissions {
       machine: context.machine,
       capabilities: known?.capabilities ?? new Uint8Array(0),
     };
-    const standing = this.lobby.enter(request, this.#node.now);
-    if (standing.kind === 'full')
-      return {
-        ...rejection('LOBBY_FULL', 'too many machines are already waiting'),
-        retryAfterMs: standing.retryAfterMs,
-      };
+    this.lobby.enter(request, this.#node.now);
     context.lobby = 'host';
     // Keep only an identity's newest connection, because the earlier one may be dead.
     const former = this.lobbySessions.get(peer.text);

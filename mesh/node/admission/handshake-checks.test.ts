@@ -15,7 +15,15 @@ log.admit('bob');
 const ACCEPTED = { kind: 'accept' };
 const refusal = (code, why = '') => ({ kind: 'refuse', code, why: expect.stringContaining(why) });
 
-function setUp({ ledger = log.ledger, session: sessionFields, context: contextFields, joining, known, node: fields }) {
+function setUp({
+  ledger = log.ledger,
+  session: sessionFields,
+  context: contextFields,
+  joining,
+  known,
+  node: fields,
+  mayAdmit = true,
+}) {
   const session = { mode: 0, peer: null, peerVersion: 2, remote: { host: '10.0.0.2', port: 1 }, ...sessionFields };
   const context = { session, local: { host: '10.0.0.1' }, relayed: null, target: null, ...contextFields };
   const peers = new Map(known === undefined ? [] : [[bob.text, { ...bob, trust: {}, ...known }]]);
@@ -23,7 +31,10 @@ function setUp({ ledger = log.ledger, session: sessionFields, context: contextFi
     node: { contextOf: () => context, peers, gate: { spend: () => true }, ...fields },
   });
   const history = stub({ resume: () => ACCEPTED });
-  const checks = new HandshakeChecks(node, deps({ history, joining: stub({ joiner: null, ...joining }) }));
+  const checks = new HandshakeChecks(
+    node,
+    deps({ history, admission: stub({ mayAdmit }), joining: stub({ joiner: null, ...joining }) }),
+  );
   return { checks, session, said };
 }
 
@@ -57,6 +68,32 @@ describe('a member that connects', () => {
   });
 });
 
+test.each([
+  ['for another mesh', { mode: 0, meshTag: bytesFor('', 8) }, true, refusal('MESH_MISMATCH')],
+  ['with an invitation at a node without a vote', { mode: 1 }, false, refusal('QUORUM_UNREACHABLE', 'only a voter')],
+  ['with an unknown invitation', { mode: 1 }, true, refusal('TOKEN_BAD')],
+])('a hello %s is refused', (_, hello, mayAdmit, expected) => {
+  const { checks, session } = setUp({ mayAdmit });
+  expect(checks.onHello(session, { meshTag: log.ledger.registry.mesh.tag, ...hello })).toMatchObject(expected);
+});
+
+test('a removed identity is refused, also as an applicant', () => {
+  const after = new TestLedger(['ada'], 2);
+  after.admit('bob');
+  after.decide({ kind: 'remove', aid: bob.aid, how: 'forget', by: ada.aid });
+  const { checks, session } = setUp({ ledger: after.ledger, session: { mode: 2 } });
+  expect(checks.onInitiator(session, bob, { record: null })).toMatchObject(refusal('IDENTITY_BARRED'));
+});
+
+test.each([
+  ['has dialled it already', { initiator: true, state: 'opening' }, 'already connected to it'],
+  ['has accepted its call', { initiator: false, state: 'open' }, 'both ends dialled at once'],
+])('a node does not go on dialling a member if it %s', (_, fields, why) => {
+  const contexts = new Map([[1, { session: stub({ peer: bob, ...fields }) }]]);
+  const { checks, session } = setUp({ session: { initiator: true }, node: { contexts } });
+  expect(checks.onResponder(session, bob, { record: null })).toMatchObject(refusal('DUP_CONN', why));
+});
+
 test('a handshake that is reflected or replayed is refused', () => {
   const { checks, session } = setUp({});
   const [own, seen, fresh] = ['own', 'seen', 'fresh'].map((label) => bytesFor(label, 32));
@@ -84,6 +121,12 @@ describe('a joining node', () => {
     const { checks, session } = setUp({ ledger: null, joining: { joiner: { intent } } });
     expect(checks.onResponder(session, bob, {}).kind).toBe('go');
     expect(checks.onResponder(session, eve, {})).toMatchObject(refusal('IDENTITY_BAD'));
+  });
+
+  test('presents an invitation to one voter at a time', () => {
+    const contexts = new Map([[1, { session: { initiator: true, state: 'opening' }, ourBlock: {} }]]);
+    const { checks, session } = setUp({ ledger: null, session: { mode: 1 }, node: { contexts } });
+    expect(checks.onResponder(session, bob, {})).toMatchObject(refusal('DUP_CONN', 'another voter is deciding'));
   });
 
   test('ends the handshake if it does not believe the welcome', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { encodeRmp } from '#core/msgpack/encode.ts';
 import { ADMISSION_LIMITS as LIMITS } from '#mesh/admission/limits.ts';
 import { encodeRequestEntry } from '#mesh/approvals/request.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
@@ -8,7 +9,10 @@ import { TestLedger } from '#test/kit/ledgers.ts';
 import { nodeWith, peerOf } from '#test/kit/node-context.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Admissions } from './admissions.ts';
+import { ConflictResolver } from './conflict-resolver.ts';
 import { Departures } from './departures.ts';
+import { Founding } from './founding.ts';
+import { InvitationSecrets } from './invitation-secrets.ts';
 
 const [ada, bob, dee, eve] = ['ada', 'bob', 'dee', 'eve'].map((name) => peerOf(name));
 const ban = (aid) => ({ kind: 'bar', aid, cause: 'owner', evidence: null, binding: null, reason: '', by: ada.aid });
@@ -28,6 +32,7 @@ const SUSPENDED = ledgerOf(['ada'], 2, (log) => {
   log.admit('bob');
   log.decide({ kind: 'suspend', aid: bob.aid, other: eve.aid, tokenId: bytesFor('token', 8) });
 });
+const UNVERIFIED = ledgerOf(['ada'], 2, (log) => log.admit('bob', { way: { kind: 'approval', by: eve.aid } }));
 const TWO_BANNED = ledgerOf(['ada'], 2, (log) => {
   log.decide({ ...ban(dee.aid), certificate: null });
   log.admit('eve', { name: 'dee' });
@@ -53,6 +58,7 @@ describe('a voter', () => {
     ['a forwarded invitation of a voter', PAIR, invite({ role: 'voter' }, FORWARDED), 'only a voter can invite'],
     ['a replacement without the other voters', PAIR, approve(waiting, 'dee'), 'needs the approval of other voters'],
     ['a forwarded replacement', SOLE, approve(waiting, 'dee', FORWARDED), 'must be done on ada'],
+    ['a verification by a stranger', UNVERIFIED, ['verify', 1, 'bob', eve.aid], 'is not verified itself'],
     ['its own replacement', SOLE, approve(waiting, 'ada'), 'this is the local node'],
     ['a member as a replacement', SUSPENDED, approve(fingerprintOf(bob.aid), 'dee'), 'bob is already a member'],
   ])('refuses %s', (_, ledger, [command, ...input], why) => {
@@ -84,6 +90,21 @@ describe('a voter', () => {
     admissions.lobby.enter(lobbyRequest(eve.aid, 'pi'), node.now);
     admissions.approve(1, waiting, 'dee', ada.aid, mesh);
     expect(said).toEqual(['refused: no quorum']);
+  });
+
+  test('reports an invitation that was not committed, instead of its token', () => {
+    const { node, mesh, said, deps } = nodeWith(SOLE);
+    const proposals = { commit: (_change, done) => done({ code: 'RN-MESH-037', text: 'no quorum' }) };
+    new Admissions(node, deps({ proposals })).invite(...invite({}).slice(1), mesh);
+    expect(said).toEqual(['refused: no quorum']);
+  });
+
+  test.each([true, false])('keeps its lobby only while it votes: %s', (votes) => {
+    const { node, deps } = nodeWith(SOLE, { log: { isVoter: () => votes } });
+    const admissions = new Admissions(node, deps({ connections: { strangers: { tick: () => [] } } }));
+    admissions.lobby.enter(lobbyRequest(eve.aid, 'pi'), node.now);
+    admissions.tick();
+    expect(admissions.requests()).toHaveLength(votes ? 1 : 0);
   });
 
   test.each([
@@ -132,5 +153,65 @@ describe('departures', () => {
     sent.pop()(session, dee, 1, encodeRequestEntry(entry));
     expect(sent).toEqual([code]);
     expect(actions()).toEqual(code === undefined ? ['requests.take'] : []);
+  });
+});
+
+test('a member of a mesh founds no other', () => {
+  const { node, said, deps, actions } = nodeWith(SOLE, {
+    mesh: { mesh: SOLE.registry.mesh },
+    node: { facts: { name: 'ada' } },
+  });
+  new Founding(node, deps()).found(1, { name: '', admission: 'approve', trustProfile: 'home' });
+  expect([said, actions()]).toEqual([['refused: this node belongs to the mesh "home"'], []]);
+});
+
+test.each([
+  ['without naming the copy', null, 'is on two machines'],
+  ['against the machine that runs the command', '10.0.0.1', 'this machine would be the copy'],
+])('an identity conflict is not resolved %s', (_, copy, why) => {
+  const { node, mesh, said, deps, actions } = nodeWith(SOLE);
+  const holders = ['10.0.0.1', '10.0.0.2'].map((address) => ({ address, macs: [], meaning: ada.boot }));
+  const resolver = new ConflictResolver(
+    node,
+    deps({ conflicts: { conflictOf: () => ({ holders }) }, copies: { weAre: () => 'copy' } }),
+  );
+  resolver.settle(1, 'ada', copy, mesh);
+  expect([said, actions()]).toEqual([[expect.stringContaining(why)], []]);
+});
+
+describe('the secret of an invitation', () => {
+  const psk = bytesFor('secret', 32);
+  const withToken = { ...PAIR, registry: { ...PAIR.registry, tokens: new Set(['id']) } };
+
+  function secretsOf(self, peers = []) {
+    const { node, deps } = nodeWith(withToken, {
+      node: { self, peers: new Map(peers.map((peer) => [peer.text, peer])) },
+    });
+    const on = {};
+    const gossip = { handleFirstHand: (_topic, receive) => Object.assign(on, { receive }) };
+    const replica = stub({ changed: { on: (change) => Object.assign(on, { change }) } });
+    return { secrets: new InvitationSecrets(node, deps({ gossip, replica, conflicts: { view: () => null } })), on };
+  }
+
+  test.each([
+    ['a voter and a voter', ada, bob, true],
+    ['a voter and a member', ada, dee, false],
+    ['a member and a voter', dee, bob, false],
+  ])('passes only between voters: %s', (_, self, other, passes) => {
+    const sent = [];
+    const peer = { ...other, trust: { standing: 'clear' }, session: { send: (message) => sent.push(message) } };
+    secretsOf(self, [peer]).secrets.keep('id', psk);
+    const { secrets, on } = secretsOf(self);
+    on.receive(peer, encodeRmp([['id', psk]]));
+    expect([sent.length > 0, secrets.of('id') !== undefined]).toEqual([passes, passes]);
+  });
+
+  test('is kept until the invitation is revoked', () => {
+    const { secrets, on } = secretsOf(ada);
+    secrets.keep('id', psk);
+    on.change({ kind: 'invited', token: { text: 'id' } });
+    expect(secrets.of('id')).toBe(psk);
+    on.change({ kind: 'token-revoked', token: { text: 'id' } });
+    expect(secrets.of('id')).toBeUndefined();
   });
 });

@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
+import { packDecision } from '#mesh/approvals/decision.ts';
 import { encodeEndorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { encodeRequestEntry, makeRequest } from '#mesh/approvals/request.ts';
 import { orderOf } from '#mesh/ledger/governed.ts';
 import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
-import { restartOf } from '#test/kit/electorates.ts';
+import { decisionOf, restartOf } from '#test/kit/electorates.ts';
 import { bytesFor, crypto } from '#test/kit/identities.ts';
 import { TestLedger } from '#test/kit/ledgers.ts';
 import { nodeWith, peerOf } from '#test/kit/node-context.ts';
@@ -16,7 +17,7 @@ import { ConvictionBans } from './conviction-bans.ts';
 import { Endorsements } from './endorsements.ts';
 import { LeaderWatch } from './leader-watch.ts';
 
-const [ada, bob, dee] = ['ada', 'bob', 'dee'].map((name) => peerOf(name));
+const [ada, bob, cy, dee] = ['ada', 'bob', 'cy', 'dee'].map((name) => peerOf(name));
 const presence = { livenessOf: () => 'up' };
 
 /** Three voters, and the member `dee`. */
@@ -51,6 +52,13 @@ describe('a request', () => {
     expect(actions()).toEqual([]);
   });
 
+  test.each([false, true])('is not proposed while too few voters are online, nor previewed: %s', (isDryRun) => {
+    const { node, said, deps, actions } = nodeWith(QUIET);
+    const requests = new ApprovalRequests(node, deps({ presence: { livenessOf: () => 'down' } }));
+    requests.dryRun(isDryRun ? 1 : 0, () => requests.order(1, restartOf('dee'), null));
+    expect([said, actions()]).toEqual([[expect.stringContaining('needs 2 of 3 voters')], []]);
+  });
+
   test('for a change without effect is not proposed', () => {
     const { node, said, deps, actions } = nodeWith(QUIET);
     new ApprovalRequests(node, deps({ presence })).decide(1, {
@@ -71,7 +79,7 @@ describe('a request', () => {
   ])('that has ended as %s is reported so', (phase, expected) => {
     const { node, mesh, said, deps } = nodeWith(QUIET);
     const on = {};
-    const signal = (name) => ({ on: (listener) => (on[name] = listener) });
+    const signal = (name) => ({ on: (listener) => Object.assign(on, { [name]: listener }) });
     const replica = { approvalsChanged: signal('changed'), idle: signal('idle') };
     new ApprovalRequests(node, deps({ presence, replica })).order(1, restartOf('dee'), null);
     const state = { phase, request: { id: node.entropy(16) } };
@@ -108,6 +116,59 @@ describe("a user's answer", () => {
   test('cannot take back a denial', () => {
     const answers = [false, true].map((approves) => [restart, approves]);
     expect(answersTo(ASKED, answers)).toEqual(['done', expect.stringContaining('was denied here already')]);
+  });
+});
+
+describe('a voter', () => {
+  /** `sent` has the voters whose decisions it has passed on. */
+  function approverOf(ledger, { self = ada, restriction = null } = {}) {
+    const sent = [];
+    const session = { send: ({ origin }) => sent.push(hex(origin)) };
+    const peers = new Map([bob, cy].map((peer) => [peer.text, { ...peer, session, restriction }]));
+    const { node, said, deps } = nodeWith(ledger, { node: { self, peers }, log: { decides: false } });
+    const on = {};
+    const gossip = { handle: (_topic, receive) => Object.assign(on, { receive }) };
+    const replica = { approvalsChanged: { on: (change) => Object.assign(on, { change }) } };
+    const access = { levelOf: () => 2, rightsOf: () => ({ work: true }) };
+    void new Approver(node, deps({ presence, gossip, replica, access, conflicts: { view: () => null } }), stub());
+    return { on, sent, said };
+  }
+
+  test.each([
+    [null, true],
+    ['quarantine', false],
+  ])('passes on the decision of a voter whose restriction is %s: %s', (restriction, isPassedOn) => {
+    const { on, sent } = approverOf(ASKED, { restriction });
+    on.receive(bob, packDecision(decisionOf('bob', restartState)));
+    expect(sent.includes(hex(bob.aid))).toBe(isPassedOn);
+  });
+
+  test('has no say in a request against itself', () => {
+    const state = ASKED.approvals.requests.get(againstAda);
+    const { on, sent, said } = approverOf(withRequests([[againstAda, state]]));
+    on.change([{ kind: 'requested', state }]);
+    expect([sent, said]).toEqual([[], ['COMMAND_REQUESTED']]);
+  });
+
+  test("waits for an admin's signature before it asks a person", () => {
+    const state = ASKED.approvals.requests.get(againstAda);
+    const alone = withRequests([[againstAda, state]]);
+    const ledger = { ...alone, approvals: { ...alone.approvals, operators: new Map([['key', { role: 'admin' }]]) } };
+    const eventsIn = (each) => {
+      const { on, said } = approverOf(each, { self: cy });
+      on.change([{ kind: 'requested', state }]);
+      return said;
+    };
+    expect([eventsIn(alone), eventsIn(ledger)]).toEqual([
+      ['COMMAND_REQUESTED', 'APPROVAL_WANTED'],
+      ['COMMAND_REQUESTED'],
+    ]);
+  });
+
+  test('that is alone reports its commands only by their effects', () => {
+    const { on, said } = approverOf(new TestLedger(['ada'], 2).ledger);
+    on.change([{ kind: 'requested', state: restartState }]);
+    expect(said).toEqual([]);
   });
 });
 

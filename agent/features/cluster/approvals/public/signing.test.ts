@@ -1,0 +1,42 @@
+import { PassThrough } from 'node:stream';
+import { expect, test, vi } from 'vitest';
+import { hex } from '#core/bytes/bytes.ts';
+import { encodeRequestEntry } from '#mesh/approvals/request.ts';
+import { MESH_ID, requestOf, restartOf } from '#test/kit/electorates.ts';
+import { confirm } from './run-operation.ts';
+import { sign } from './signing.ts';
+
+const entry = requestOf('ada', restartOf('bob'));
+const asked = { request: hex(entry.request.id), meshId: hex(MESH_ID), isIntended: true };
+
+test.each([
+  ['the request that was asked for', {}, undefined],
+  ['another request', { request: '00' }, 'a different request'],
+  ['a request of another mesh', { meshId: '00' }, 'another mesh'],
+  ['another order', { isIntended: false }, 'not what you asked for'],
+])("an admin's key signs only what was meant, if the agent returns %s", async (_, change, message) => {
+  const { request, meshId, isIntended } = { ...asked, ...change };
+  const client = {
+    call: async () => ({ entry: Buffer.from(encodeRequestEntry(entry)).toString('base64url') }),
+    remote: async () => ({ meshId }),
+  };
+  const signer = { publicKey: new Uint8Array(32), sign: vi.fn(async () => new Uint8Array(64)) };
+  const failure = await sign(client, { unlock: async () => signer }, 'confirm', request, () => isIntended).catch(
+    String,
+  );
+  expect(failure).toEqual(message && expect.stringContaining(message));
+  expect(signer.sign).toHaveBeenCalledTimes(message === undefined ? 1 : 0);
+});
+
+test.each([
+  [true, 'y\n', true],
+  [true, '\n', false],
+  [false, 'y\n', false],
+])('a command is confirmed only by a yes at a terminal: %s, %j', async (isTTY, answer, isConfirmed) => {
+  using _stdin = vi
+    .spyOn(process, 'stdin', 'get')
+    .mockReturnValue(Object.assign(new PassThrough().end(answer), { isTTY }));
+  using _question = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  const [{ status }] = await Promise.allSettled([confirm(new AbortController().signal)]);
+  expect(status).toBe(isConfirmed ? 'fulfilled' : 'rejected');
+});

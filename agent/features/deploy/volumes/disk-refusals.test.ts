@@ -1,0 +1,199 @@
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test, vi } from 'vitest';
+import { stub } from '#test/kit/stub.ts';
+import { linuxLogs } from './disk/linux-logs.ts';
+import { LocalVolumes } from './local-volumes.ts';
+import { Pool } from './pool.ts';
+import { archiveOf, extractEntry } from './public/archive.ts';
+import { Reclaimer } from './reclaimer.ts';
+import { Recovery } from './recovery.ts';
+import { relocationOf } from './relocation.ts';
+
+const root = realpathSync(mkdtempSync(join(tmpdir(), 'robonet-volumes-')));
+afterAll(() => rmSync(root, { recursive: true }));
+
+function folderAt(...names) {
+  mkdirSync(join(root, ...names), { recursive: true });
+  return join(root, ...names);
+}
+
+const ID = '0123456789ab';
+const RECORD = { id: ID, epoch: 1, holder: 'a', standbys: [], waitMs: 0, volumes: { data: 'local' } };
+const nodes = ['a', 'b', 'off'].map((aid) => ({ aid, name: aid }));
+const members = { self: () => nodes[0], list: () => nodes, online: () => nodes.slice(0, 2) };
+
+describe('the pool', () => {
+  function poolWith(calls) {
+    const disk = stub({ hasFolder: () => false, missingSupport: () => null, measure: async () => ({}), ...calls });
+    const platform = stub({
+      machine: { use: () => disk },
+      state: { file: () => stub({ isInUse: true, readJson: () => ({}) }) },
+      dataDisk: { folder: () => '/disk' },
+    });
+    return new Pool(platform);
+  }
+
+  test.each([
+    ['from an incomplete copy', { hasFolder: () => true, mountState: () => 'rw' }, 'holds volumes is missing'],
+    ['without btrfs', { missingSupport: () => 'no btrfs', mountState: () => 'rw' }, 'no btrfs'],
+    ['once it has turned read-only', { mountState: () => 'ro' }, 'is full or has failed'],
+  ])('does not open %s', async (_, calls, message) => {
+    await expect(poolWith(calls).open()).rejects.toThrow(message);
+  });
+
+  test('keeps its folder while it cannot be unmounted', async () => {
+    const unmount = vi.fn(async () => undefined);
+    const change = vi.fn();
+    const pool = poolWith({ unmount, mountState: () => (unmount.mock.calls.length < 1_000 ? 'rw' : undefined) });
+    await expect(pool.changeFolder(change)).rejects.toThrow('is using the volumes');
+    expect(change).not.toHaveBeenCalled();
+  });
+
+  test('does not move while a standby keeps receiving', async () => {
+    const copy = vi.fn(async () => undefined);
+    const platform = stub({
+      workloads: { services: { hasSystemd: () => true } },
+      clock: { sleep: async () => undefined },
+    });
+    const receiving = { set: { disk: { run: () => new Promise(() => {}) } } };
+    const relocation = relocationOf({ platform, pool: stub() }, { all: () => [receiving] });
+    await expect(relocation.whileStopped(copy, vi.fn())).rejects.toThrow('is receiving a large copy');
+    expect(copy).not.toHaveBeenCalled();
+  });
+});
+
+test.each([
+  ['is crowded', true, true, 1],
+  ['has room', false, true, 0],
+  ['has room after a trim', true, false, 0],
+])('snapshots are deleted for their space only if the pool %s', async (_, isCrowded, staysCrowded, deletions) => {
+  const space = { isCrowded, freeBytes: 0, reserveBytes: 1e8 };
+  const pool = { space, disk: stub({ mountState: () => 'rw' }), measure: async () => ({ isCrowded: staysCrowded }) };
+  const copy = { isLoaded: true, snapshots: ['1-1-0', '1-2-0', '1-3-0'], drop: vi.fn() };
+  const set = { copy, record: {}, disk: { run: (work) => work() }, keptOnFullDisk: () => [] };
+  const platform = stub({ members, clock: { mono: () => 0, wall: () => 0 } });
+  const sizes = stub({ differenceIn: () => async () => 1e9 });
+  await new Reclaimer({ platform, pool }, stub({ all: () => [{ set }] }), sizes).makeRoom();
+  expect(copy.drop).toHaveBeenCalledTimes(deletions);
+});
+
+describe('a node', () => {
+  function localVolumes({ local, stored, pool: poolFields, found = [], removed = [] }) {
+    const calls = [];
+    const writing = { transact: async () => ({ succeeded: calls.push('write') > 0 }) };
+    const platform = stub({
+      members,
+      store: stub({ at: () => ({ local: { list: () => ({ entries: removed }) } }), ...writing }),
+      workloads: { services: { hasSystemd: () => true } },
+    });
+    const disk = stub({ findData: async () => found, load: async () => [] }, calls, 'disk');
+    const pool = stub({ isMoving: false, isUsed: true, exists: false, folder: () => '/pool', disk, ...poolFields });
+    const sets = {
+      ...{ ...writing, put: writing.transact, get: async () => stored && { value: stored, revision: 1 } },
+      local: { get: () => local && { value: local }, list: () => ({ entries: [] }) },
+    };
+    return { volumes: new LocalVolumes({ platform, pool, sets }), calls };
+  }
+
+  test.each([
+    ['nothing is in the way', {}, ['write']],
+    ['it knows a holder', { local: { ...RECORD, holder: 'b' } }, []],
+    ['the quorum knows a holder', { stored: { ...RECORD, holder: 'b' } }, []],
+  ])('creates the record of a service only if it has none: %s', async (_, situation, expected) => {
+    const { volumes, calls } = localVolumes(situation);
+    await volumes.create('db');
+    expect(calls).toEqual(expected);
+  });
+
+  test.each([
+    ['during a move to another disk', { pool: { isMoving: true } }, 'moving to another disk'],
+    ['beside data that the mesh does not know', { found: ['/pool/db.1'] }, 'this mesh does not know'],
+  ])('creates no empty volumes %s', async (_, situation, message) => {
+    const { volumes, calls } = localVolumes(situation);
+    await expect(volumes.create('db')).rejects.toThrow(message);
+    expect(calls).toEqual([]);
+  });
+
+  test('deletes the folder of removed volumes once, and none for an id that is a path', async () => {
+    const value = { service: 'db', holder: 'a', volumes: ['data'] };
+    const { volumes, calls } = localVolumes({ removed: [ID, '1/../..'].map((key) => ({ key, value })) });
+    await volumes.deleteRemoved();
+    await volumes.deleteRemoved();
+    expect(calls).toEqual(['disk.deleteFolder']);
+  });
+});
+
+describe('the recovery of volumes from an earlier installation', () => {
+  const folder = join(folderAt('disk', 'robonet', 'old', 'volumes', 'data', 'local'), '..');
+
+  function recover(named, fields, path = join(root, 'disk')) {
+    const record = { ...RECORD, ...fields };
+    const platform = stub({
+      members,
+      state: { file: () => stub({ readJson: () => ({}) }) },
+      dataDisk: stub({ status: () => ({ path }), move: null }),
+      store: { local: new Map() },
+      workloads: { services: { hasSystemd: () => true } },
+    });
+    const disk = stub({ listEarlier: async () => [`${folder}/local/db.${ID}/data`], hasVolume: async () => false });
+    const sets = { list: vi.fn(), local: new Map([['db', { value: record }]]) };
+    const parts = { platform, sets, pool: { disk, folder: () => '/pool' } };
+    const sides = { holder: record.holder === 'a' ? {} : undefined, set: { id: ID, record, parts, copy: {} } };
+    return new Recovery(parts, { find: () => sides }).recover(named, true);
+  }
+
+  test.each([
+    ['the only copy of lost volumes', undefined, {}, null],
+    ['volumes that a standby has', undefined, { standbys: ['b'] }, expect.stringContaining('a holds volumes')],
+    ['volumes on another node', undefined, { holder: 'b' }, expect.stringContaining('b holds volumes')],
+    ['named volumes on this node', 'db', { standbys: ['b'] }, null],
+  ])('replaces nothing that may be newer unasked: %s', async (_, named, record, skipped) => {
+    expect(await recover(named, record)).toMatchObject([{ service: 'db', skipped }]);
+  });
+
+  test.each([
+    ['an offline holder', undefined, { holder: 'off' }, 'and is offline'],
+    ['another holder', 'db', { holder: 'b' }, 'the volumes of db are on b'],
+    ['a service that is not there', 'wiki', {}, 'has no volumes of wiki'],
+  ])('is refused for %s', async (_, named, record, message) => {
+    await expect(recover(named, record)).rejects.toThrow(message);
+  });
+});
+
+describe("a standby's log", () => {
+  const { readLog, writeLog } = linuxLogs();
+
+  test('is empty only if it does not exist, and not if it cannot be read', async () => {
+    expect(await readLog(join(root, 'absent'))).toHaveLength(0);
+    await expect(readLog(root)).rejects.toMatchObject({ code: 'EISDIR' });
+  });
+
+  test('is not continued behind records that it has lost', async () => {
+    const path = join(root, 'log');
+    await writeLog(path, 0, Buffer.from('one'));
+    await expect(writeLog(path, 6, Buffer.from('three'))).rejects.toThrow('has lost records');
+    expect(readFileSync(path, 'utf8')).toBe('one');
+  });
+});
+
+describe('an archive', () => {
+  test('of a folder that cannot be read fails', async () => {
+    await expect(Array.fromAsync(archiveOf(join(root, 'absent')))).rejects.toThrow('could not read all of');
+  });
+
+  test('that tar cannot unpack gives no file', async () => {
+    await expect(extractEntry([Buffer.alloc(1_024, 'x')], folderAt('broken'), 'file')).rejects.toThrow(
+      'could not unpack',
+    );
+  });
+
+  test('gives no file behind a link', async () => {
+    writeFileSync(join(folderAt('outside'), 'file'), '');
+    symlinkSync(join(root, 'outside'), join(folderAt('source'), 'link'));
+    await expect(extractEntry(archiveOf(join(root, 'source')), folderAt('target'), 'link/file')).rejects.toThrow(
+      'a link',
+    );
+  });
+});

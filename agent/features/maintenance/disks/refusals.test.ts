@@ -1,0 +1,142 @@
+import { tmpdir } from 'node:os';
+import { describe, expect, test, vi } from 'vitest';
+import { stub } from '#test/kit/stub.ts';
+import { Mounts } from './mounts.ts';
+import { Mover } from './mover.ts';
+import { checkBeforeErasing } from './plan.ts';
+import { describeUse } from './public/use-disk.ts';
+import { start } from './service.ts';
+import { cleanUp, copyAndSwitch } from './switch.ts';
+
+const UUID = '01234567-0123-0123-0123-0123456789ab';
+const GIB = 2 ** 30;
+const diskWith = (content = {}, device = '/dev/sdb') => ({
+  ...{ device, id: 'seen', name: 'SSD', bytes: 10 * GIB },
+  contents: [{ device: `${device}1`, type: 'ext4', uuid: UUID, label: null, bytes: GIB, mountedAt: null, ...content }],
+});
+const MOVE = {
+  id: '1',
+  kind: 'copy',
+  from: { root: '/old', path: '/old' },
+  to: { id: 'new', path: tmpdir() },
+  bytes: 1,
+  freeBytes: 1,
+};
+
+/** `calls` has what is done to disks and to the stored move. */
+function platformWith({ dataDisk = {}, volumes = {}, port = {}, disks = [] } = {}) {
+  const calls = [];
+  const loops = {};
+  const relocation = stub({ heldServices: () => [], whileStopped: (copy, commit) => copy().then(commit), ...volumes });
+  const objects = stub({ beginMove: () => stub({ finish: (work) => work() }) });
+  const reads = { describe: async () => disks, size: async () => 0, mayMoveImages: () => false };
+  const place = { choice: null, move: null, isPresent: () => true, folder: () => '/old/x', folderOn: () => '/new/x' };
+  const platform = stub({
+    stateDirectory: tmpdir(),
+    use: async (name) => (name === 'volumes' ? { relocation: () => relocation } : objects),
+    api: { call: async () => ({ problem: null, path: null }) },
+    machine: { use: () => stub({ ...reads, ...port }, calls) },
+    dataDisk: stub({ ...place, status: () => ({}), ...dataDisk }, calls),
+    state: { file: () => stub({ readJson: () => ({}) }) },
+    members: { self: () => ({ name: 'attic' }) },
+    clock: { mono: () => 0 },
+    workloads: stub({ imageStorage: stub({ hold: (work) => work() }) }),
+    loop: (name, _options, round) => stub(Object.assign(loops, { [name]: round })),
+  });
+  return { platform, calls, loops };
+}
+
+test.each([
+  ['the system disk', { mountedAt: '/' }, {}, {}, 'holds the system'],
+  ['the data disk', {}, { uuid: UUID }, {}, 'holds the data of attic'],
+  ['a mounted disk', { mountedAt: '/media/photos' }, {}, {}, 'is mounted'],
+  ['a disk that was swapped since the question', {}, {}, { erase: 'other' }, 'is not what was confirmed'],
+  ['a disk during a move', {}, { move: { failure: null } }, {}, 'already moving'],
+  ['a disk while the data disk is missing', {}, { problem: 'it is missing' }, {}, 'it is missing'],
+])('%s is not erased', (_, content, state, request, message) => {
+  const report = {
+    node: 'attic',
+    problem: null,
+    move: null,
+    uuid: null,
+    path: null,
+    disks: [diskWith(content)],
+    ...state,
+  };
+  expect(() => describeUse(report, { disk: '/dev/sdb', erase: 'seen', replace: false, ...request })).toThrow(message);
+});
+
+test.each([
+  ['volumes are missing', { volumes: { missingFolder: () => '/gone' } }, 'the volumes in /gone are missing'],
+  ['the data would not fit', { port: { size: async () => 10 * GIB } }, 'has room for'],
+])('no disk is erased if %s', async (_, situation, message) => {
+  await expect(checkBeforeErasing(platformWith(situation).platform, diskWith(), false)).rejects.toThrow(message);
+});
+
+describe('a disk is not mounted', () => {
+  const clones = [diskWith(), diskWith({}, '/dev/sdc')];
+  const choice = { id: 'old', path: '/mnt/data', device: { uuid: UUID, name: 'SSD' } };
+
+  test.each([
+    ['beside its clone', clones, undefined, 'is a clone'],
+    ['if it did not keep its new file system', [diskWith({ type: null })], 'seen', 'did not keep'],
+  ])('%s', async (_, disks, erase, message) => {
+    const { platform, calls } = platformWith({ disks });
+    await expect(start(platform).operations['disks.mount']({ disk: '/dev/sdb', erase })).rejects.toThrow(message);
+    expect(calls).not.toContain('mount');
+  });
+
+  test('at boot beside its clone, which is reported', async () => {
+    const { platform, calls, loops } = platformWith({ disks: clones, dataDisk: { choice } });
+    start(platform);
+    await expect(loops['mounting the data disk']()).rejects.toThrow('a clone of it are both plugged in');
+    expect(calls).toEqual([]);
+  });
+});
+
+describe('a move', () => {
+  test.each([
+    ['nothing is missing', {}, undefined],
+    ['the new disk is unmounted', { dataDisk: { isPresent: () => false } }, 'the new disk was unmounted'],
+    ['the old disk is unmounted', { dataDisk: { folder: () => undefined } }, 'the old disk was unmounted'],
+    [
+      "the volumes' disk is unmounted",
+      { volumes: { missingFolder: () => '/gone' } },
+      'the disk of the volumes was unmounted',
+    ],
+  ])('switches only with both disks: %s', async (_, situation, message) => {
+    const { platform, calls } = platformWith(situation);
+    const failure = await copyAndSwitch(platform, MOVE, stub(), new AbortController().signal, vi.fn()).catch(
+      (error) => error,
+    );
+    expect([failure?.message, calls.includes('saveMove')]).toEqual([message, message === undefined]);
+  });
+
+  test.each([
+    ['both disks are there', [], ['remove', 'endMove']],
+    ['the new disk is unmounted', [MOVE.to], []],
+    ['the old disk is unmounted', [MOVE.from], ['endMove']],
+  ])('deletes the former folders only with both disks: %s', async (_, absent, expected) => {
+    const { platform, calls } = platformWith({ dataDisk: { isPresent: (disk) => !absent.includes(disk) } });
+    await cleanUp(platform, { ...MOVE, vacated: ['/old/volumes'] }).catch(() => undefined);
+    expect(calls).toEqual(expected);
+  });
+
+  test('is neither replaced while it runs nor cancelled after its switch', async () => {
+    const { platform, calls } = platformWith({ dataDisk: { move: { ...MOVE, vacated: [] } } });
+    const mover = new Mover(platform, new Mounts(platform));
+    await expect(mover.begin({ path: null, replace: false })).rejects.toThrow('already moving');
+    await expect(mover.cancel()).rejects.toThrow('no move is left to cancel');
+    expect(calls).toEqual([]);
+  });
+
+  test.each([
+    ['failed', [{ ...MOVE, to: 'SSD', step: 'copying', copiedBytes: 0, failure: 'no space' }], 'no space'],
+    ['was cancelled', [], 'the move was cancelled'],
+  ])('that %s is not reported as done', async (_, progress, message) => {
+    const { platform } = platformWith({ dataDisk: { move: MOVE } });
+    using _begin = vi.spyOn(Mover.prototype, 'begin').mockResolvedValue();
+    using _progress = vi.spyOn(Mover.prototype, 'progress').mockImplementation(() => progress.shift() ?? null);
+    await expect(Array.fromAsync(start(platform).provides.move({}))).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,20 @@
+import { Readable } from 'node:stream';
+import { expect, test, vi } from 'vitest';
+import { SECRET_BYTES_MAX } from './limits.ts';
+import { readValue } from './read-value.ts';
+
+const { signal } = new AbortController();
+
+test.each([
+  ['an empty line', Buffer.from('\n'), 'the value is empty'],
+  ['a null byte', Buffer.from('a\0b'), 'the value is not text'],
+  ['bytes that are no UTF-8', Buffer.from([0x61, 0xff]), 'the value is not text'],
+  ['too much', Buffer.alloc(SECRET_BYTES_MAX + 1, 'a'), 'the value is too long'],
+])('a secret is not read from %s', async (_, bytes, message) => {
+  using _stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([bytes]));
+  await expect(readValue(undefined, signal)).rejects.toThrow(message);
+});
+
+test('a secret is not read from a file that is missing', async () => {
+  await expect(readValue('/absent/secret', signal)).rejects.toThrow('/absent/secret: ');
+});

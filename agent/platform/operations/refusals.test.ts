@@ -1,0 +1,85 @@
+import { describe, expect, test } from 'vitest';
+import * as z from 'zod';
+import { stub } from '#test/kit/stub.ts';
+import { Control } from './control.ts';
+import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import { Mandates } from './mandates.ts';
+
+const KIND = { name: 'test.run', input: z.string(), title: () => 'the test', locks: () => ['disk'], needsAdmin: false };
+const KIM = { kind: 'operator', name: 'kim', node: 'a', role: 'admin', key: 'key' };
+const members = { self: () => ({ aid: 'a', name: 'attic' }) };
+const other = (state, locks) => ({ id: 'other', progress: { state, locks, title: 'another' } });
+
+describe('an operation', () => {
+  function controlWith({ kind, others = [], isAdmin = true }) {
+    const calls = [];
+    const write = (name) => async () => calls.push(name);
+    const records = stub({
+      list: () => others,
+      get: () => others[0],
+      create: write('create'),
+      update: write('update'),
+    });
+    const mandates = stub({ declared: async () => ({ steps: { kind: { ...KIND, ...kind } } }) });
+    const platform = stub({ members, authority: { actsAsAdmin: () => isAdmin } });
+    return { control: new Control({ platform, records, mandates }, stub()), calls };
+  }
+
+  test('starts', async () => {
+    const { control, calls } = controlWith({ others: [other('running', ['network'])] });
+    await control.start({ kind: KIND.name, input: '', acceptLosses: [] }, KIM);
+    expect(calls).toEqual(['create']);
+  });
+
+  test.each([
+    ['with a long input', { input: 'a'.repeat(LIMITS.inputCharactersMax) }, {}, 'has at most'],
+    ['on another node than its own', {}, { kind: { runsOn: () => 'b' } }, 'must start on its own node'],
+    ['with a signature if it is local', { signature: { id: '1' } }, { kind: { isLocal: true } }, 'takes no signature'],
+    ['without the admin that it needs', {}, { kind: { needsAdmin: true }, isAdmin: false }, 'needs an admin'],
+    ['beside one with its lock', {}, { others: [other('running', ['disk'])] }, 'another is under way'],
+    [
+      'beyond the limit',
+      {},
+      { others: Array.from({ length: LIMITS.openMax }, () => other('running', [])) },
+      'the limit',
+    ],
+  ])('does not start %s', async (_, start, situation, message) => {
+    const { control, calls } = controlWith(situation);
+    await expect(control.start({ kind: KIND.name, input: '', acceptLosses: [], ...start }, KIM)).rejects.toThrow(
+      message,
+    );
+    expect(calls).toEqual([]);
+  });
+
+  test.each(['done', 'cancelled'])('that is %s is not resumed', async (state) => {
+    const { control, calls } = controlWith({ others: [other(state, [])] });
+    await expect(control.resume('other')).rejects.toThrow('another has ended');
+    expect(calls).toEqual([]);
+  });
+});
+
+describe('an unsigned operation', () => {
+  function mandateOf({ by = KIM, revocation, isAdmin = true }) {
+    const operations = [{ kind: { ...KIND, needsAdmin: true } }];
+    const features = [{ name: 'test', operationKinds: async () => ({ operations }) }];
+    const authority = { revocationOf: () => revocation, actsAsAdmin: () => isAdmin };
+    const intent = { kind: KIND.name, input: '""', acceptLosses: [] };
+    return new Mandates({ features, members, authority }, stub()).of({
+      id: '1',
+      intent,
+      own: { intent, by, index: 1 },
+    });
+  }
+
+  test('acts as its author', async () => {
+    expect((await mandateOf({})).principal).toBe(KIM);
+  });
+
+  test.each([
+    ['its author is revoked', { revocation: 'kim is no longer an operator' }, 'no longer an operator'],
+    ['its author is no admin any more', { isAdmin: false }, 'no longer an admin'],
+    ['its parent has ended', { by: { ...KIM, operation: { id: '0' } } }, 'no longer runs'],
+  ])('does not act once %s', async (_, situation, message) => {
+    await expect(mandateOf(situation)).rejects.toThrow(message);
+  });
+});
