@@ -56,7 +56,9 @@ export class Control {
     if (kind.isLocal !== true) await records.sync();
     const id = signature?.id ?? newId();
     const signer = signature === undefined ? undefined : mandates.signerOf(intent, records.ticket(id));
-    const by = signer === undefined || signer.key === caller.key ? caller : { ...signer, proof: undefined };
+    // Another caller may pass a signature on, and it has no session token of the signer.
+    const isBySigner = signer === undefined || signer.key === caller.key;
+    const by = isBySigner ? caller : { ...signer, proof: undefined, operation: undefined };
     const isEntitled = signer !== undefined || by.kind === 'agent' || platform.authority.actsAsAdmin(by);
     if (kind.needsAdmin && !isEntitled)
       throw new Fault('RN-MESH-131', `${kind.title(input)} needs an admin; ${describePrincipal(by)} is none`, {

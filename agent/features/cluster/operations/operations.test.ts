@@ -314,6 +314,13 @@ test('a failed step is one problem, whose command continues the operation', asyn
   expect(problemsOn(c)).toEqual([]);
 });
 
+test('a signature that a caller without a key passes on starts an operation like any other', async () => {
+  scripts.set('relayed', [() => Promise.reject(new Fault('RN-CLI-001', 'no'))]);
+  const { id } = await startOperation(b.client, kind, { name: 'relayed' }, {}, kim.signer);
+  expect(await reaches(id, 'stopped', c)).toMatchObject({ author: 'kim' });
+  expect(problemsOn(c).map(({ code }) => code)).toEqual(['OPERATION_STOPPED']);
+});
+
 test('a newer operation cancels the stopped one that it replaces', async () => {
   const old = await begin('older', [() => Promise.reject(new Fault('RN-CLI-001', 'no'))], { lock: 'app wiki' });
   await reaches(old.id, 'stopped');

@@ -10,7 +10,7 @@ import { Mandates } from '#agent/platform/operations/mandates.ts';
 import { Records } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Runner } from '#agent/platform/operations/runner.ts';
-import type { OperationView } from '#agent/platform/operations/view.ts';
+import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
@@ -46,7 +46,11 @@ export function start(platform: Platform): Service<'operations'> {
       platform.loop('continuing operations', { ...loop, wakeOn }, () => runner.review());
       platform.loop("approving operations' steps", { ...loop, wakeOn: [onStoreChange] }, () => approveSteps(parts));
     },
-    problems: () => records.list().flatMap((operation) => problemsOf(platform, operation)),
+    problems: () =>
+      records
+        .list()
+        .filter(({ progress }) => isOpen(progress))
+        .flatMap((operation) => problemsOf(platform, operation)),
     provides: {
       start: ({ acceptLosses = [], ...rest }, by) => startHere(parts, { ...rest, acceptLosses }, by),
       list,
