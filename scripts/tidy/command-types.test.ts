@@ -10,16 +10,18 @@ const problemsOf = (...chain) =>
     new Map(chain.map((path, index) => [path, index + 1 < chain.length ? `import '#${chain[index + 1]}';` : ''])),
   ).problems;
 
-test.each(['service.ts', 'panels.ts', 'worker.ts'])('finds the types behind a helper of %s', (root) => {
+test.each(['feature.ts', 'worker.ts'])('finds the types behind a helper of %s', (root) => {
   expect(problemsOf(`${FEATURE}/${root}`, `${FEATURE}/helper.ts`, VERB)).toEqual([
     expect.stringContaining(`${root} → ${FEATURE}/helper.ts → ${VERB}`),
   ]);
 });
 
 test('finds an agent that runs a command', () => {
-  expect(problemsOf(`${FEATURE}/service.ts`, `${FEATURE}/clock-command.ts`, VERB)).toHaveLength(1);
+  expect(
+    problemsOf(`${FEATURE}/feature.ts`, `${FEATURE}/service.ts`, `${FEATURE}/clock-command.ts`, VERB),
+  ).toHaveLength(1);
 });
 
 test('accepts a command and its helper', () => {
-  expect(problemsOf(`${FEATURE}/clock-command.ts`, `${FEATURE}/helper.ts`, VERB)).toEqual([]);
+  expect(problemsOf(`${FEATURE}/feature.ts`, `${FEATURE}/commands.ts`, `${FEATURE}/helper.ts`, VERB)).toEqual([]);
 });

@@ -175,6 +175,9 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
       output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
     output.line(printable(`scheduled a backup ${what}`));
   }
+  context.signal.addEventListener('abort', () =>
+    output.note('The backup goes on. `robonet operations` lists it, and can cancel it.'),
+  );
   const follow = (): Promise<Destination | undefined> => {
     const deadline = systemClock.mono() + FOLLOW_MS;
     return nextResult(client, place, before, context.signal, () => systemClock.mono() >= deadline);

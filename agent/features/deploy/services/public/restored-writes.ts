@@ -36,11 +36,12 @@ export const confirmationWrite = (node: string): ExpectedWrite => ({
 
 /** Whether the write belongs to a definition in the same transaction. The caller checks that definition. */
 export function accompaniesDefinition(write: Write<unknown>, request: RequestedWrites): boolean {
+  if (write.kind !== 'put' && write.kind !== 'delete') return false;
   const written = (key: string): unknown =>
     request.writes.flatMap((each) => (each.kind === 'put' && each.key === key ? [each.value] : []))[0];
   const [, name = '', version] = APPROVAL.exec(write.key) ?? RECORD.exec(write.key) ?? [];
   const spec = definition.safeParse(written(definitionKey(name))).data?.spec;
-  if (spec === undefined || (write.kind !== 'put' && write.kind !== 'delete')) return false;
+  if (spec === undefined) return false;
   if (version === undefined || write.kind === 'delete') return true;
 
   // The version from before `app down` returns if the restored one fails.

@@ -16,6 +16,11 @@ const RECONNECT_MS = 2 * MINUTE;
 /** The restore is gone, a request was not the planned one, or the browser that signs has left. */
 const FINAL_ERRORS = ['RN-BACKUP-011', 'RN-MESH-134', 'RN-UI-002'];
 
+const GOES_ON = {
+  effect: 'The restore goes on while its node runs.',
+  next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
+};
+
 export interface Follower {
   readonly show: (kind: 'line' | 'note' | 'progress', text: string) => void;
   readonly sign: (request: string, origin: SentCall | undefined) => Promise<unknown>;
@@ -99,11 +104,9 @@ export async function runRestore(
       const now = systemClock.mono();
       if (failedSince === undefined || now - startedAt > MINUTE) failedSince = now;
       const { exit, message } = error;
+      if (signal.aborted) show('note', `${GOES_ON.effect} ${GOES_ON.next}`);
       if (signal.aborted || exit === EXIT.notPermitted || now - failedSince > RECONNECT_MS)
-        throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, {
-          effect: 'The restore goes on while its node runs.',
-          next: 'Follow it with `robonet backup restore --resume`, or end it with --cancel.',
-        });
+        throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, GOES_ON);
       show('progress', `waiting: ${message}`);
       await systemClock.sleep(SECOND / 2);
     }

@@ -35,7 +35,7 @@ export function coversRequest(signed: readonly SignedWrite[], request: Requested
     write.kind === 'put' &&
     signed.some(({ key, digest, except }) => matches(key, write.key) && digestOf(write.value, except) === digest);
   // A later put would replace the value that was checked.
-  const puts = writes.filter(({ kind }) => kind === 'put').map(({ key }) => key);
+  const puts = writes.flatMap((write) => (write.kind === 'put' ? [write.key] : []));
   const expires = writes.some(
     (write) => write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined),
   );
