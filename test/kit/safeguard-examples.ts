@@ -215,6 +215,6 @@ export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
 
 /** The methods without an example, by the reason. */
 export const NOT_TRIED: Readonly<Record<string, string>> = {
-  "its input is an admin's signature, which a member cannot make": 'approvals.endorse',
+  "its input is an admin's signature, which a member cannot make": 'approvals.endorse voters.rejoin',
   'it needs a cloned node; the log accepts it only with a person, as it does a ban': 'settle',
 };

@@ -163,6 +163,16 @@ export const scenarios: Record<string, Scenario> = {
     await assertRejoined(world, a, b);
   },
 
+  async "a board rejoins by a command on the survivor, with an admin's key (long)"(world) {
+    const { a, b } = await withDeadVoter(world);
+    await world.must('node take-over a --yes', b);
+    await returns(world, a, b);
+    const { id, nodes } = JSON.parse(await world.must('voters follow b --dry-run --json', b));
+    assert.deepEqual(nodes, ['a']);
+    await world.must(`voters follow b --confirm ${id}`, b);
+    await assertRejoined(world, a, b);
+  },
+
   async 'a takeover with a quorum finishes (long)'(world) {
     const owner = await Owner.setUp(world, 3, 0);
     const [a, , c] = world.machines;

@@ -22,11 +22,12 @@ export const consent = z.object({
       }),
     )
     .min(1)
-    .max(100),
+    .max(100)
+    .readonly(),
   key: z.string().regex(/^[0-9a-f]{64}$/),
   signature: z.string().max(100).describe('in base64url'),
 });
-export type Consent = z.output<typeof consent>;
+export type Consent = Readonly<z.output<typeof consent>>;
 
 export interface Follower {
   readonly aid: string;
