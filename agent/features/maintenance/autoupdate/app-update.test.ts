@@ -29,6 +29,7 @@ function setUp({
   const platform = { api: { call }, members, clock: { agreedWall: () => NOW, wall: () => NOW, sleep: vi.fn() } };
   const stored = new Map();
   const apps = {
+    as: () => apps,
     get: (key) => stored.get(key),
     put: (key, value) => stored.set(key, { key, value }),
     delete: (key) => stored.delete(key),

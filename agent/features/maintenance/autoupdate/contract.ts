@@ -75,7 +75,7 @@ export const contract = {
       role: 'admin',
       risk: 'high',
       touches: 'unprotected',
-      safeguard: 'approval',
+      safeguard: 'undo',
       timeline: 'schedule the updates of {name}',
       input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.optional(), ...scheduling }),
       output: scheduled,
@@ -85,7 +85,7 @@ export const contract = {
       role: 'admin',
       risk: 'high',
       touches: 'unprotected',
-      safeguard: 'approval',
+      safeguard: 'undo',
       timeline: 'schedule the updates of nodes',
       input: z.strictObject({
         on: z.array(nodeReference).max(100).optional(),

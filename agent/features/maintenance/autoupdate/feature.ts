@@ -11,6 +11,7 @@ export const autoupdate: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   operationKinds: () => import('./operations.ts'),
+  undoable: [{ prefix: 'trusted/apps/', what: 'update schedules' }],
   service: () => import('./service.ts'),
   background: ({ store }, wake) => {
     const check = (): void => {

@@ -1,6 +1,7 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
@@ -27,7 +28,7 @@ export class Schedules {
     this.#records = records;
   }
 
-  async ofApp(input: ParsedInputOf<Api['autoupdate.schedule-app']>): Promise<Scheduled> {
+  async ofApp(input: ParsedInputOf<Api['autoupdate.schedule-app']>, by: Principal): Promise<Scheduled> {
     const { api, members } = this.#platform;
     const { name, isOff, reason, dryRun } = input;
     const workflow = APP_PREFIX + name;
@@ -49,7 +50,7 @@ export class Schedules {
       { name: workflow, description, triggers: [{ cron, timezone }], steps: { update } },
       dryRun,
     );
-    if (!dryRun) await this.#records.apps.put(name, { ...before, cron, timezone, minAgeMs });
+    if (!dryRun) await this.#records.apps.as(by).put(name, { ...before, cron, timezone, minAgeMs });
     const { request, warnings } = await delegate();
     if (!dryRun) await this.#cancelOfflineRuns(workflow);
     const self = members.self();

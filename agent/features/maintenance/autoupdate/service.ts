@@ -17,7 +17,8 @@ export function start(platform: Platform): Service<'autoupdate'> {
     provides: own,
     api: {
       'autoupdate.list': () => new Schedules(platform, records).list(),
-      'autoupdate.schedule-app': (input, { principal }) => new Schedules(platform.as(principal), records).ofApp(input),
+      'autoupdate.schedule-app': (input, { principal }) =>
+        new Schedules(platform.as(principal), records).ofApp(input, principal),
       'autoupdate.schedule-nodes': (input, { principal }) =>
         new Schedules(platform.as(principal), records).ofNodes(input),
       'autoupdate.run-app': (input, { principal, signal }) => updateApp(platform.as(principal), records, input, signal),
