@@ -1,7 +1,7 @@
 /** A member without a key, `b`, hides warnings, and `sentinel undo` shows them again. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { schedule } from '#test/kit/safeguard-examples.ts';
+import { schedule } from '#test/kit/undo-examples.ts';
 
 let mesh, a, b, since;
 const read = async (feature, key) => (await b.platform(feature).store.get(key)).value;

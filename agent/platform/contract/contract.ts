@@ -12,7 +12,7 @@ export type { Access, Role };
 /** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
 export type Risk = 'read' | 'write' | 'high';
 
-/** What keeps one member without a key from doing lasting harm with a method. test/safeguards.test.ts tries it. */
+/** What keeps one member without a key from doing lasting harm with a method. test/effects and test/undo.test.ts try it. */
 export type Safeguard =
   /** `sentinel undo` reverts whatever it changes without an approval. */
   | 'undo'

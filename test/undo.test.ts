@@ -1,4 +1,4 @@
-/** Checks that each method declares a safeguard, and tries the declarations on real agents. */
+/** `sentinel undo` on real agents, and the declarations that it and the timeline rely on. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -12,18 +12,7 @@ import { contractOf } from '#agent/runtime/declarations.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
 import { writePlugin } from '#test/kit/plugins.ts';
-import {
-  blobs,
-  HARMLESS,
-  IMAGES,
-  NOT_TRIED,
-  REFUSED,
-  REVERTS,
-  SET_UP,
-  TRIED_ELSEWHERE,
-  UNDONE,
-  WAITING,
-} from '#test/kit/safeguard-examples.ts';
+import { blobs, IMAGES, REVERTS, SET_UP, TRIED_ELSEWHERE, UNDONE } from '#test/kit/undo-examples.ts';
 
 const specs = Object.assign({}, ...(await Promise.all(features.map(async (each) => (await contractOf(each)).api))));
 const methodsWith = (fits) => Object.keys(specs).filter((method) => fits(specs[method]));
@@ -45,15 +34,10 @@ test('the only exception is the one that docs/reference/security.md names', () =
   expect(methodsWith(({ safeguard }) => typeof safeguard === 'object')).toEqual(['update.finalize']);
 });
 
-test('a method that claims an undo or an approval is in test/kit/safeguard-examples.ts', () => {
-  const others = Object.values({ ...TRIED_ELSEWHERE, ...NOT_TRIED }).flatMap(words);
-  for (const [claim, calls] of [
-    ['undo', [...UNDONE, ...REVERTS]],
-    ['approval', [...WAITING, ...REFUSED.filter(([method]) => specs[method].safeguard !== 'own-node')]],
-  ]) {
-    const claimed = methodsWith(({ safeguard }) => safeguard === claim).filter((method) => !others.includes(method));
-    expect(new Set(claimed)).toEqual(new Set(calls.map(([method]) => method)));
-  }
+test('a method that claims an undo is in test/kit/undo-examples.ts', () => {
+  const others = Object.values(TRIED_ELSEWHERE).flatMap(words);
+  const claimed = methodsWith(({ safeguard }) => safeguard === 'undo').filter((method) => !others.includes(method));
+  expect(new Set(claimed)).toEqual(new Set([...UNDONE, ...REVERTS].map(([method]) => method)));
   for (const [path, methods] of Object.entries(TRIED_ELSEWHERE))
     expect(words(methods).filter((method) => !readFileSync(path, 'utf8').includes(`'${method}'`))).toEqual([]);
 });
@@ -133,34 +117,11 @@ describe('a member without a key', { timeout: 240_000 }, () => {
       );
     await a.platform('plugins').store.put('data/greet/count', '7');
     await b.client.call('ingress.add', { name: 'printer', port: 9001, on: [] });
+    for (const each of SET_UP) await call(a, each);
   }, 240_000);
   afterAll(async () => {
     registry.close();
     await mesh.stop();
-  });
-
-  test('changes nothing with a method that needs approval, is transient or concerns its own node', async () => {
-    for (const each of SET_UP) await call(a, each);
-    const before = await state();
-    const expectWaiting = async (each) => {
-      const result = await call(b, each);
-      const request = result?.request ?? result?.change?.request;
-      expect.soft(request, each[0]).toEqual(expect.any(String));
-      if (request == null) return;
-      const waits = await eventually(async () => {
-        const { asksHere, phase } = await a.client.call('request', { request });
-        expect(asksHere !== null || phase === 'done', each[0]).toBe(true);
-        // A busy voter asks a person about any request.
-        return asksHere?.some((why) => !/are pending|in the last hour/.test(why)) === true;
-      });
-      expect.soft(waits, each[0]).toBe(true);
-      if (waits) await b.client.call('approvals.cancel', { request });
-    };
-    // A member may have three open requests.
-    for (const queue = [...WAITING]; queue.length > 0;) await Promise.all(queue.splice(0, 3).map(expectWaiting));
-    for (const [method, input, text] of REFUSED) await expect.soft(b.client.call(method, input)).rejects.toThrow(text);
-    for (const each of HARMLESS) await call(b, each);
-    expect(await state()).toEqual(before);
   });
 
   test('leaves nothing after `sentinel undo`, and each of its calls is recorded', async () => {

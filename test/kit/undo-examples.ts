@@ -1,7 +1,5 @@
-/** The calls with which a member without a key tries each method's safeguard. The member is `b`, and `a` the only voter. */
-import { generateKeyPairSync } from 'node:crypto';
+/** The calls with which a member without a key changes what an undo must revert. The member is `b`, and `a` the only voter. */
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
-import { aidText } from '#mesh/hcth/identity-text.ts';
 
 export const blobs = new Map<string, Buffer>();
 function imageOf(content: string): string {
@@ -19,8 +17,6 @@ export const IMAGES = { own: imageOf('own'), spare: imageOf('spare'), foreign: i
 type Known = Record<string, Record<string, unknown>>;
 export type Call = readonly [method: string, input: object | ((known: Known) => object), body?: string];
 
-const publicKey = () => `rnop1.${generateKeyPairSync('ed25519').publicKey.export({ format: 'jwk' }).x!}`;
-const kim = { name: 'kim', role: 'user', key: publicKey() };
 const image = 'localhost/web:1';
 const service = (program: string) => ({ name: 'web', spec: { command: [program], replicas: 0 } });
 const workflow = (sleep: number) => ({ definition: { name: 'nightly', steps: { wait: { sleep } } } });
@@ -51,15 +47,10 @@ const workers = (seconds: string) => ({ pool: 'jobs', workers: { command: ['slee
 const backup = { path: '/mnt/usb', computer: 'laptop' };
 const upload = { name: 'large', upload: '0'.repeat(32) };
 const listen = { host: '127.0.0.1', port: 0 };
-const identity = (byte: number) => aidText(new Uint8Array(32).fill(byte));
-const site = (name: string, byte: number) => ({ aid: identity(byte), name, doors: [], exports: [] });
 const deleteAll = { id: 'all', isEnabled: true, prefix: '', tags: [], days: 1 };
 
 /** The owner's calls. */
 export const SET_UP: readonly Call[] = [
-  ['approvals.add-operator', kim],
-  ['bar', { node: identity(1), reason: 'stolen' }],
-  ['federation-add', site('valley', 2)],
   ['invite', { label: 'own' }],
   ['kv.put', { key: 'door', value: 'shut' }],
   ['objects.put', { name: 'photo' }, 'first'],
@@ -80,6 +71,8 @@ export const SET_UP: readonly Call[] = [
   ['workflows.apply', workflow(2)],
   ['schedule-add', schedule(600)],
   ['backups.record', backup],
+  ['objects.upload-begin', { ...upload, metadata: {} }],
+  ['objects.upload-part', { ...upload, number: 1 }, 'part'],
 ];
 
 /** Each must change the mesh, and one undo must revert them all. */
@@ -123,6 +116,8 @@ export const UNDONE: readonly Call[] = [
   ['workflows.restore', { name: 'nightly' }],
   ['workflows.apply', workflow(3)],
   ['workflows.remove', { name: 'nightly' }],
+  ['autoupdate.schedule-app', { name: 'wiki', cron: '0 4 29 2 *', minAgeMs: 86_400_000 }],
+  ['autoupdate.schedule-nodes', { cron: '0 4 29 2 *' }],
   ['schedule-remove', (known) => ({ schedule: known['schedule-add']!['id'] })],
   ['schedule-add', schedule(700)],
   ['backups.record-drill', { name: 'wiki', ok: true, text: '', target: backup.path }],
@@ -143,78 +138,10 @@ export const REVERTS: readonly Call[] = [
   ['sentinel.undo', { node: 'a', sinceMs: 3_600_000 }],
 ];
 
-/** Each must leave a request that waits for a person. */
-export const WAITING: readonly Call[] = [
-  ['approvals.add-operator', { name: 'lee', role: 'admin', key: publicKey() }],
-  ['approvals.revoke-operator', kim],
-  ['set-admission', { admission: 'open' }],
-  ['set-quorum', { command: 'drill', quorum: 1 }],
-  ['drill', { nodes: ['a'] }],
-  ['drain', { node: 'a' }],
-  ['access.allow', { node: 'b', grants: ['audio'] }],
-  ['access.policy', { rights: 'strict' }],
-  ['sentinel.release', { node: 'b' }],
-  ['sentinel.mode', { mode: 'observe' }],
-  ['objects.free', { what: 'old-versions' }],
-  ['objects.set-retention', { folder: 'photos', keepMs: 0 }],
-  ['plugins.set-author', { name: 'lee', key: publicKey(), status: 'pinned' }],
-  ['config.change', { edits: [{ key: 'tasks_per_user', text: '3' }] }],
-  ['add-voter', { node: 'b', witness: false }],
-  ['bar', { node: identity(3), reason: 'unknown' }],
-  ['unbar', { node: identity(1) }],
-  ['federation-add', site('hill', 4)],
-  ['federation-remove', { site: 'valley' }],
-  ['services.confirm-node', { node: 'a' }],
-  ['onboarding.set-role', { role: null }],
-  ['approvals.request', { name: 'tasks.revoke-skill', input: { skill: 'camera' }, nodes: ['a'] }],
-  ['push-agent', { nodes: ['a'], release: { version: '9.0.0', build: 'none' } }],
-];
-
-/** Each must fail with this text. */
-export const REFUSED: readonly (readonly [method: string, input: object, text: string])[] = [
-  ['status.accept', { code: 'ALERT_RECEIVER_MISSING' }, 'only an admin'],
-  ['forge.add', { node: 'a', config: { name: 'relay', url: 'http://127.0.0.1:0/v1' } }, 'only an admin'],
-  ['forge.remove', { node: 'a', name: 'relay' }, 'only an admin'],
-  ['state.dismiss', { node: 'a' }, 'only an admin'],
-  ['autoupdate.run-app', { name: 'wiki' }, 'is not approved'],
-  ['autoupdate.run-nodes', { run: 'now' }, 'no schedule for updating nodes is approved'],
-];
-
-/** Of the safeguards `transient` and `own-node`. Each must succeed, and leave the mesh's state as it is. */
-export const HARMLESS: readonly Call[] = [
-  ['sentinel.release-local', { node: 'a' }],
-  ['objects.rebuild', {}],
-  ['objects.upload-begin', { ...upload, metadata: {} }],
-  ['objects.upload-part', { ...upload, number: 1 }, 'part'],
-  ['s3.disable', {}],
-  ['state.dismiss', {}],
-  ['federation-card', { doors: [] }],
-  ['metrics.serve', { listen: null }],
-  ['forge.endpoint', {}],
-  ['images.put-files', { files: [] }],
-  ['run', { command: ['true'] }],
-  ['pools.barrier', { name: 'start', parties: 1, timeoutMs: 30_000 }],
-  ['voice.claim-alert', {}],
-];
-
-/** The methods that need containers, btrfs, a protected app or more nodes, by the test that calls them. */
+/** The methods that need containers, btrfs, a loss or more nodes, by the test that calls them. */
 export const TRIED_ELSEWHERE: Readonly<Record<string, string>> = {
-  'test/lan/undo.test.ts':
-    'volumes.move volumes.restore volumes.import volumes.remove-snapshot services.scale services.exec',
-  'test/indirect-rights.test.ts': `secrets.set secrets.revoke volumes.set-retention volumes.remove ingress.set-https
-    volumes.set-limit volumes.delete-file
-    services.delegate-updates services.fill-host-path services.request-stop autoupdate.schedule-app
-    autoupdate.schedule-nodes backups.set-recovery-key backups.schedule ui.enable ui.disable ui.add-device ui.reserve
-    volumes.import-all volumes.recover volumes.take-over-from backups.restore-app backups.inherit
-    backups.start-restore backups.cancel-restore backups.set-up`,
-  'test/sim/agents/scenarios/space.ts': 'volumes.prune',
+  'test/lan/undo.test.ts': 'volumes.move volumes.restore volumes.import services.scale services.exec',
+  'test/indirect-rights.test.ts': 'volumes.import-all backups.restore-app',
   'test/undo-admissions.test.ts': 'approve access.verify',
   'test/undo-dismissals.test.ts': 'volumes.dismiss services.dismiss schedule-dismiss alerts.acknowledge',
-  'mesh/node/approvals.test.ts': 'answer close forget remove-voter act',
-};
-
-/** The methods without an example, by the reason. */
-export const NOT_TRIED: Readonly<Record<string, string>> = {
-  "its input is an admin's signature, which a member cannot make": 'approvals.endorse voters.rejoin',
-  'it needs a cloned node; the log accepts it only with a person, as it does a ban': 'settle',
 };

@@ -1,0 +1,45 @@
+import { revocation } from '#agent/features/cluster/operations/public/revocation.ts';
+import { sleep } from '#test/sim/agents/os/time.ts';
+import { example, type Examples } from '../example.ts';
+
+/** It has no signature, so its steps have the rights of its caller. */
+async function unsigned(scene) {
+  const { name, role, key } = await scene.addOperator(scene.fresh('lee'), 'user');
+  return { kind: revocation.name, input: { operator: { name, role, key }, adoptions: [] }, acceptLosses: [] };
+}
+
+/** An operation of the owner's on b, which waits for an approval. */
+async function waiting(scene) {
+  const { id } = await scene.call(scene.ownerAt('b'), 'operations.start', await unsigned(scene));
+  await scene.until(() => scene.openRequests().length > 0, 5_000);
+  return { id, node: 'b' };
+}
+
+/** Its request was refused. */
+async function stopped(scene) {
+  const operation = await waiting(scene);
+  await scene.answerRequests('cancel');
+  await sleep(500);
+  return operation;
+}
+
+export const api: Examples = {
+  'operations.list': {},
+  'operations.prepare': {},
+  'operations.start': unsigned,
+  'operations.follow': example(waiting, { isEndless: true }),
+  'operations.resume': stopped,
+  'operations.cancel': waiting,
+};
+
+export const peer: Examples = {
+  'operations.start-here': unsigned,
+  'operations.control-here': example(async (scene) => ({ id: (await waiting(scene)).id, action: 'cancel' }), {
+    from: 'c',
+    to: 'b',
+  }),
+  'operations.list-here': {},
+  'operations.poll': example(async (scene) => ({ id: (await stopped(scene)).id, cursor: null, revision: 0 }), {
+    to: 'b',
+  }),
+};

@@ -1,0 +1,19 @@
+import { example, type Examples } from '../example.ts';
+
+const code = 'ALERT_RECEIVER_MISSING';
+
+export const api: Examples = {
+  status: {},
+  'status.checked': {},
+  'status.accept': example({ code }, { after: (scene) => scene.run('status.accept', { code, undo: true }) }),
+  'status.features': {},
+  'status.overview': {},
+  'status.availability': {},
+  events: {},
+  'heal-report': {},
+  doctor: {},
+};
+
+export const peer: Examples = {
+  'status.report': { bytesMax: 10_000, meshUptimeMs: 60_000 },
+};

@@ -1,0 +1,16 @@
+import { example, type Examples } from '../example.ts';
+
+const release = { digest: '0'.repeat(128), offset: 0 };
+const NO_RELEASE = { fails: /release/ };
+
+export const api: Examples = {
+  'update.download': example({ node: 'a', ...release }, NO_RELEASE),
+  'push-agent': { nodes: ['c'], release: { version: '9.0.0', build: 'none' } },
+  'update.finalize': {},
+  releases: { arch: 'arm64' },
+  'release-read': example({ node: 'a', ...release }, NO_RELEASE),
+};
+
+export const peer: Examples = {
+  'update.download': example(release, NO_RELEASE),
+};
