@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { features } from '#agent/features.ts';
-import { VolumeLink } from '#agent/features/deploy/services/volume-link.ts';
+import { VolumeLink } from '#agent/features/deploy/services/data/volume-link.ts';
 import { changeSetting, settingOf } from '#agent/features/storage/s3/public/bucket-settings.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { constants, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DISK_USE } from '#agent/features/deploy/services/disk-use.ts';
+import { DISK_USE } from '#agent/features/deploy/services/disk-guard/disk-use.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
 import { linuxMachine } from '#agent/platform/machine/machine.ts';
 import { volumeDiskCases } from './volume-disk.ts';

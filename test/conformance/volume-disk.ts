@@ -1,6 +1,6 @@
 /** What the `volumeDisk` port and its fake must both do. The cases share one pool, and run in this order. */
 import assert from 'node:assert/strict';
-import type { DiskUse } from '#agent/features/deploy/services/disk-use.ts';
+import type { DiskUse } from '#agent/features/deploy/services/disk-guard/disk-use.ts';
 import { EARLIER_POOL, POOL, stagingOf, type VolumeDisk } from '#agent/features/deploy/volumes/disk/calls.ts';
 import { archiveOf, bytesOf, filesOf } from '#test/sim/agents/fakes/volume-archives.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { HOST_PATHS } from '#agent/features/deploy/services/host-paths.ts';
-import { VOLUME_EDITOR } from '#agent/features/deploy/services/volume-editor.ts';
+import { HOST_PATHS } from '#agent/features/deploy/services/data/host-paths.ts';
+import { VOLUME_EDITOR } from '#agent/features/deploy/services/data/volume-editor.ts';
 import type { Machine } from '#agent/platform/machine/machine.ts';
 import { MEMORY_WATCH } from '#agent/platform/workloads/memory-watch.ts';
 import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';

@@ -1,4 +1,4 @@
-import { Update } from '#agent/features/deploy/services/update.ts';
+import { Update } from '#agent/features/deploy/services/replicas/update.ts';
 
 /** For a replica that has no earlier version and no volumes. */
 export function idleUpdate(): Update {

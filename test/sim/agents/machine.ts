@@ -31,7 +31,7 @@ import { meshClock } from './mesh-clock.ts';
 import { now, skippedMs, sleep, Timer } from './os/time.ts';
 import { AppProgram } from './program.ts';
 import { quickCrypto } from './quick-crypto.ts';
-import { DISK_USE } from '#agent/features/deploy/services/disk-use.ts';
+import { DISK_USE } from '#agent/features/deploy/services/disk-guard/disk-use.ts';
 import { fakeDiskUse } from './fakes/disk-use.ts';
 
 const FOLDERS = { stateDirectory: '/var/lib/robonet', runDirectory: '/run/robonet' };

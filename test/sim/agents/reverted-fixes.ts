@@ -90,7 +90,7 @@ export const REVERTED_FIXES: readonly RevertedFix[] = [
     fix: 'a bad update after `app down` is undone',
     seeds: [485],
     suits: (plan) => beginsWith(plan, ['stop']),
-    changes: [change('services/removed-version.ts', 'if (!wasHealthy ||', 'if (true ||')],
+    changes: [change('services/deployment/removed-version.ts', 'if (!wasHealthy ||', 'if (true ||')],
   },
   {
     commit: '4b0757cd',
@@ -103,6 +103,8 @@ export const REVERTED_FIXES: readonly RevertedFix[] = [
     commit: 'cefb92ab',
     fix: 'a missing disk does not count against a version',
     seeds: [],
-    changes: [change('services/replica.ts', 'health.block(messageOf(error));', 'health.fail(messageOf(error));')],
+    changes: [
+      change('services/replicas/replica.ts', 'health.block(messageOf(error));', 'health.fail(messageOf(error));'),
+    ],
   },
 ];

@@ -1,7 +1,7 @@
 /** `robonet app list`, `logs`, `exec`, `run` and `down`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { stateWord, versionWord } from '#agent/features/deploy/services/public/state-words.ts';
 import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';

@@ -1,6 +1,6 @@
 /** What the app commands print with `--json`. */
 import * as z from 'zod';
-import { nodeLogLine, serviceView, spreadMove, versionView } from '#agent/features/deploy/services/contract.ts';
+import { nodeLogLine, serviceView, spreadMove, versionView } from '#agent/features/deploy/services/public/schemas.ts';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 
 const section = z.record(z.string(), z.record(z.string(), z.unknown()));

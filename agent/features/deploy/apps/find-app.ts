@@ -1,5 +1,5 @@
 import type { AgentClient } from '#agent/api/client.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

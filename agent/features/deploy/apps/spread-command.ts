@@ -1,7 +1,7 @@
 /** `robonet app spread`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
-import type { SpreadMove } from '#agent/features/deploy/services/contract.ts';
+import type { SpreadMove } from '#agent/features/deploy/services/public/schemas.ts';
 import { spreading, spreadingOf } from '#agent/features/deploy/services/public/operations.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

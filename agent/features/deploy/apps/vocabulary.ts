@@ -1,5 +1,5 @@
 /** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { byState, stateWord, stoppedServices } from '#agent/features/deploy/services/public/state-words.ts';
 import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';

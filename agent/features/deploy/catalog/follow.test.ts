@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
-import { Permissions } from '#agent/features/deploy/services/permissions.ts';
-import { Records } from '#agent/features/deploy/services/records.ts';
+import { Permissions } from '#agent/features/deploy/services/cluster/permissions.ts';
+import { Records } from '#agent/features/deploy/services/records/records.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, featuresWith, startAgents } from '#test/kit/agents.ts';
 import { hideFromAgents } from '#test/kit/builtins.ts';

@@ -4,11 +4,11 @@ import { dataPathsOf } from './public/host-data.ts';
 import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
-import { packHostPath, resolveHostPath } from './backup-host-paths.ts';
-import { planService } from './backup-restore.ts';
-import { blobId, parseBlobId, savedService, type SavedService } from './saved-service.ts';
-import { Records } from './records.ts';
-import { isLost, loadSource, wholeSource } from './stored-source.ts';
+import { packHostPath, resolveHostPath } from './backups/host-paths.ts';
+import { planService } from './backups/restore.ts';
+import { blobId, parseBlobId, savedService, type SavedService } from './records/saved-service.ts';
+import { Records } from './records/records.ts';
+import { isLost, loadSource, wholeSource } from './records/stored-source.ts';
 
 async function itemOf(
   platform: Platform,

@@ -4,7 +4,6 @@ import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
 import { deploymentPlan, deploymentView, deployRequest, versionPrefix } from './public/deployment.ts';
 import { fileProblems, sourceView } from './public/source.ts';
 import { digestSchema, containerName, containerSpec, imagePin } from '#agent/platform/workloads/container-spec.ts';
-import { CONTAINER_STATES } from '#agent/platform/workloads/containers.ts';
 import type { PlannedMove } from './public/operations.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
@@ -14,162 +13,21 @@ import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './public/limits.ts';
 import { type ServiceSpec, serviceName, text, serviceSpec } from './public/spec.ts';
-import { WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
-
-const replicaStatus = z.object({
-  version: z.string(),
-  runningVersion: z
-    .string()
-    .optional()
-    .describe('the earlier version, while it still runs because `version` has not started'),
-  state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
-  restarts: z.int(),
-  detail: z.string().nullable().describe('why it is not healthy'),
-  exitCode: z.int().optional().describe('if it is failing because its command exited'),
-  failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
-  failedToStart: z.boolean().optional().describe('it failed before a process ran, so its log does not have the cause'),
-  isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
-  isLeftRunning: z.boolean().optional().describe('it keeps failing its checks, but a restart could harm it'),
-  isServing: z.boolean().optional().describe('it is not healthy, but the containers behind its name work'),
-  closedPort: z.string().optional().describe('it is healthy, but nothing listens behind its name'),
-  page: z
-    .object({ port: z.int().min(1).max(65_535), isTls: z.boolean(), rejectsForwardedFor: z.boolean() })
-    .optional()
-    .describe('the port of its node that responds with its web page'),
-  isUpdating: z.boolean().optional().describe('its clients are held until an update is committed or undone'),
-  isRejected: z.boolean().optional().describe('this version has failed before any client reached it'),
-  isInterrupted: z.boolean().optional().describe('it was rejected without being at fault, as after a power cut'),
-  wait: z
-    .object({
-      reason: z.enum(Object.keys(WAIT_LIMITS_MS) as WaitReason[]).catch('busy'),
-      remainingMs: z.int().describe('negative once it is overdue'),
-    })
-    .optional()
-    .describe('what it waits for; `detail` has the words'),
-  restartsTogether: z.boolean().optional().describe('release 0.2 started it, so a change restarts all its containers'),
-  isStable: z.boolean().optional().describe('it has been up for a minute'),
-  healthyMs: z.int().optional().describe('how long its agent has seen it healthy without interruption'),
-  isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
-  earlyFailures: z
-    .int()
-    .optional()
-    .describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),
-  recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
-  cpuPercent: z.number().optional().describe('100 is one core'),
-  memoryBytes: z.number().optional(),
-  containers: z
-    .array(z.object({ name: z.string(), state: z.enum(CONTAINER_STATES) }))
-    .readonly()
-    .optional(),
-});
-export type ReplicaStatus = z.infer<typeof replicaStatus>;
-
-const nodeReport = z.object({
-  refusal: z.string().nullable(),
-  supportsVolumes: z.boolean().optional(),
-  specFormat: z.int().optional().describe('of the definitions that it reads; absent up to release 0.2'),
-  lacksImagesOf: z.array(serviceName).optional().describe('services that could move to it, but not start there yet'),
-  replicas: z.array(replicaStatus.extend({ name: serviceName })),
-});
-export type NodeReport = z.infer<typeof nodeReport>;
-
-export const dataFolder = z.object({ name: serviceName, path: z.string().max(500) });
-export type DataFolder = z.infer<typeof dataFolder>;
-
-export const serviceView = z.strictObject({
-  name: serviceName,
-  spec: serviceSpec,
-  previous: serviceSpec.nullable().describe('what `--rollback` returns to'),
-  revision: z.int(),
-  version: z
-    .string()
-    .describe('digest of everything in `spec` but `replicas`, `publish`, and how it is updated and fails over'),
-  links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
-  state: z
-    .enum(['healthy', 'starting', 'updating', 'degraded'])
-    .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
-  replicas: z.array(
-    replicaStatus.extend({
-      node: z.string(),
-      aid: z.string(),
-      isMonitored: z.boolean().optional().describe('of a global service: its stage of an update has not ended'),
-      failedVersion: z.string().optional().describe('of a global service: the last update that failed on this node'),
-      images: z
-        .record(z.string(), z.string())
-        .optional()
-        .describe('by container, if it runs another version than `spec`'),
-    }),
-  ),
-  unplaced: z.string().nullable().describe('why some replicas have no node'),
-  stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
-  author: z.string().nullable().optional().describe('whose rights it runs with'),
-  updatedBy: z.string().optional().describe('the node that may update its images unattended'),
-  isProtected: z.boolean().optional().describe("its changes and data need an admin's key or an approval"),
-  leftBehind: z
-    .array(z.object({ node: z.string(), path: z.string() }))
-    .optional()
-    .describe('folders with data on nodes where it no longer runs'),
-});
-export type ServiceView = z.infer<typeof serviceView>;
-
-const applied = z.object({
-  change: z.enum(['created', 'updated', 'unchanged']),
-  /** One line for each changed field, such as "replicas: 1 -> 3". */
-  diff: z.array(z.string()),
-  version: z.string(),
-  needsApproval: z.boolean(),
-  /** Pass it to `approved()`. The service changes when the request is approved. */
-  request: z.string().nullable(),
-});
-export type Applied = z.infer<typeof applied>;
-
-export const versionView = z.object({
-  version: z.string(),
-  at: z.number().nullable().describe('when it was last deployed'),
-  author: z.string().nullable(),
-  state: z.enum(['current', 'replaced', 'failed', 'unproven']).describe('`unproven`: not known to have been healthy'),
-  wasInterrupted: z.boolean().optional().describe('it failed without being at fault, as in a power cut'),
-  images: z.array(z.object({ container: z.string(), image: z.string(), digest: z.string().nullable() })),
-  snapshot: z.object({ id: z.string(), at: z.number() }).nullable().describe('the data as this version last left it'),
-});
-export type VersionView = z.infer<typeof versionView>;
-
-export const spreadMove = z.object({
-  name: serviceName,
-  from: z.string(),
-  to: z.string(),
-  fromId: z.string(),
-  toId: z.string(),
-  needsCopy: z.boolean().describe('its volumes are first copied whole'),
-  state: z.enum(['planned', 'moving', 'moved']),
-});
-export type SpreadMove = z.infer<typeof spreadMove>;
-
-export const changeAction = z.enum(['created', 'updated', 'scaled', 'stopped', 'restored', 'undone']);
-export type ChangeAction = z.infer<typeof changeAction>;
-export const historyEntry = z.object({
-  name: serviceName,
-  at: z.number().nullable().describe('null for a definition that an older agent stored'),
-  action: changeAction,
-  author: z.string().nullable(),
-  spec: serviceSpec.nullable().describe('null after a stop'),
-  version: z.string().nullable(),
-  outcome: z.enum(['healthy', 'failed']).nullable().describe('null if unknown'),
-});
-export type HistoryEntry = z.infer<typeof historyEntry>;
-
-const logLine = z.object({
-  at: z.number(),
-  text: z.string(),
-  version: z.string().optional(),
-  container: z.string().optional(),
-});
-export type LogLine = z.infer<typeof logLine>;
-export const nodeLogLine = logLine.extend({
-  node: z.string(),
-  isError: z.boolean().describe("`text` says why this node's log cannot be read"),
-});
-export type NodeLogLine = z.infer<typeof nodeLogLine>;
+import {
+  nodeReport,
+  dataFolder,
+  serviceView,
+  applied,
+  versionView,
+  spreadMove,
+  historyEntry,
+  logLine,
+  nodeLogLine,
+  execOutput,
+  nodeNeeds,
+  folderListing,
+  fileComparison,
+} from './public/schemas.ts';
 
 const named = z.strictObject({ name: serviceName });
 const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
@@ -193,47 +51,13 @@ const execOptions = {
     .describe('the input is then as for `terminal.open`'),
 };
 const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly();
-const execOutput = z.union([
-  z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }),
-  z.object({ code: z.int() }),
-]);
-export type ExecOutput = z.infer<typeof execOutput>;
 const logQuery = {
   name: serviceName,
   container: containerName.optional(),
   lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
 };
 
-export const nodeNeeds = z.object({
-  node: z.string(),
-  name: z.string(),
-  packages: z.boolean().describe('it lacks Podman, btrfs-progs or restic'),
-  secrets: z.array(z.object({ name: z.string(), from: z.string().nullable().describe('an online reader') })),
-});
-export type NodeNeeds = z.infer<typeof nodeNeeds>;
-
 const deploymentQuery = { name: serviceName, id: z.string().max(100).optional().describe('default: the latest') };
-const folderListing = z.object({
-  hashes: z.array(z.tuple([text, z.string().length(64)])),
-  executables: z.array(text).default([]),
-  origin: text.describe('the computer and folder that were read'),
-  unread: z.array(text).readonly(),
-});
-export type FolderListing = z.infer<typeof folderListing>;
-const fileComparison = z.object({
-  hasManifest: z.boolean(),
-  /** Whether the owner has changed a file since the last delivery. */
-  isEdited: z.boolean(),
-  sent: z.array(z.string()),
-  /** Edited files that the app already has with the same content. */
-  settled: z.array(z.string()),
-  /** With the start of the app's version, for the first few. */
-  conflicts: z.array(z.object({ path: z.string(), text: z.string().optional() })),
-  /** The owner has removed these, and the app's copies stay. */
-  removed: z.array(z.string()),
-  deleted: z.array(z.string()),
-});
-export type FileComparison = z.infer<typeof fileComparison>;
 const drillRequest = named.extend({ bytes: z.int().min(0).describe('of the archives') });
 const drillResult = z.object({ ok: z.boolean(), text: z.string() });
 const hostPathOf = { name: serviceName, path: z.string().max(500) };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { Health } from './health.ts';
-import { keptSources, rollbackVersion, withChange } from './history.ts';
-import { plan } from './plan.ts';
+import { Health } from './replicas/health.ts';
+import { keptSources, rollbackVersion, withChange } from './records/history.ts';
+import { plan } from './placement/plan.ts';
 import { versionOf } from './public/versions.ts';
 
 /** "a1" is version 1 on node a, up and healthy unless more words follow. `from=bc` lists the nodes that it has tried. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { diffOf } from './public/difference.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
-import { judgeRollout } from './deployment-rollout.ts';
+import { judgeRollout } from './deployment/rollout.ts';
 
 const JOURNAL = [
   { text: 'serving /srv/www', version: 'a54755e5' },

@@ -1,7 +1,7 @@
 /** What the service commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { historyEntry, nodeLogLine, nodeNeeds, serviceView } from './contract.ts';
+import { historyEntry, nodeLogLine, nodeNeeds, serviceView } from './public/schemas.ts';
 
 export const documents = {
   'service-status': documentOf('service-status', serviceView.shape).describe(

@@ -32,7 +32,7 @@ export const services: Feature = {
       what: 'warnings about data left behind',
       hasRoutineWrites: true,
       isPartial: true,
-      rules: () => import('./undo-dismissal.ts'),
+      rules: () => import('./records/undo-dismissal.ts'),
     },
   ],
   operationKinds: () => import('./operations.ts'),

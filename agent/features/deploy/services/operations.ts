@@ -4,11 +4,11 @@ import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { faultFromReport } from '#core/errors/fault.ts';
-import { isUncommitted } from './deployment-jobs.ts';
+import { isUncommitted } from './deployment/jobs.ts';
 import type { DeployRequest } from './public/deployment.ts';
 import { type AppChange, changeOfApp, type PlannedMove, spreading } from './public/operations.ts';
 import { versionOf } from './public/versions.ts';
-import { conflict } from './registry.ts';
+import { conflict } from './deployment/registry.ts';
 
 const POLL_MS = 200;
 

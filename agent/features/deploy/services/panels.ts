@@ -2,7 +2,7 @@
 import type { Action, Block, Cell, Panel, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { describePrivileges, describeProgram } from './public/containers.ts';
 import { logBlock, stateCell, stopOrStartAction, toneCell } from './public/panel-parts.ts';
-import type { ServiceView } from './contract.ts';
+import type { ServiceView } from './public/schemas.ts';
 import { replicasWanted } from './public/state-words.ts';
 
 export const panels: readonly Panel[] = [

@@ -20,8 +20,8 @@ import {
 } from '#agent/platform/contract/request-text.ts';
 import { PROTECTED_KEYS } from '#agent/platform/definitions/protected-services.ts';
 import { parseAid } from '#mesh/hcth/identity-text.ts';
-import { confirmation, CONFIRMATION_KEYS } from './confirmations.ts';
-import { APPROVAL_KEYS } from './permissions.ts';
+import { confirmation, CONFIRMATION_KEYS } from './preparation/confirmations.ts';
+import { APPROVAL_KEYS } from './cluster/permissions.ts';
 import {
   definition,
   type Definition,
@@ -30,8 +30,8 @@ import {
   placement,
   type Placement,
   describeRestore,
-} from './records.ts';
-import { delegation, type Delegation, DELEGATION_KEYS } from './delegations.ts';
+} from './records/records.ts';
+import { delegation, type Delegation, DELEGATION_KEYS } from './records/delegations.ts';
 
 const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
 

@@ -2,9 +2,9 @@
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
-import type { Jobs } from './deployment-jobs.ts';
-import type { Parts } from './parts.ts';
-import { privateFilesOf } from './stored-source.ts';
+import type { Jobs } from './deployment/jobs.ts';
+import type { Parts } from './cluster/parts.ts';
+import { privateFilesOf } from './records/stored-source.ts';
 
 export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches<'services'> {
   const app =

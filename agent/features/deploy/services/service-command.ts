@@ -9,7 +9,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
-import type { ServiceView } from './contract.ts';
+import type { ServiceView } from './public/schemas.ts';
 import { conditionOfStop, stopAndWait } from './public/stop-service.ts';
 import { portsOf } from './public/versions.ts';
 import { replicasWanted } from './public/state-words.ts';

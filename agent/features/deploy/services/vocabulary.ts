@@ -39,12 +39,12 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
-import { dependantsOf, nodesWithout, servicesNotOn } from './absence-answer.ts';
-import type { Applied, HistoryEntry, ServiceView } from './contract.ts';
-import { pastAnswer } from './past-answer.ts';
-import { portsOf, portWords } from './port-answer.ts';
+import { dependantsOf, nodesWithout, servicesNotOn } from './answers/absence-answer.ts';
+import type { Applied, HistoryEntry, ServiceView } from './public/schemas.ts';
+import { pastAnswer } from './answers/past-answer.ts';
+import { portsOf, portWords } from './answers/port-answer.ts';
 import { byState, stateWord, stoppedServices, replicasWanted } from './public/state-words.ts';
-import { usageAnswer } from './usage-answer.ts';
+import { usageAnswer } from './answers/usage-answer.ts';
 
 const SERVICE: NameType = {
   nouns:

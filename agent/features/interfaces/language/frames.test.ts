@@ -7,7 +7,7 @@ import { caveatsOf } from '#agent/features/monitoring/logs/public/period.ts';
 import { timelineAnswer } from '#agent/features/monitoring/logs/timeline-answer.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { callWords } from '#agent/features/work/workflows/public/plans/graph.ts';
-import { pastAnswer } from '#agent/features/deploy/services/past-answer.ts';
+import { pastAnswer } from '#agent/features/deploy/services/answers/past-answer.ts';
 import { errors as workflowErrors } from '#agent/features/work/workflows/public/errors.ts';
 import { troubleIn } from '#agent/platform/contract/answers.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';

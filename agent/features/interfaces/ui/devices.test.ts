@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
 import { features } from '#agent/features.ts';
-import { restartContainer } from '#agent/features/deploy/services/local-containers.ts';
+import { restartContainer } from '#agent/features/deploy/services/replicas/local-containers.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';

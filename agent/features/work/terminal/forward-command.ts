@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** The fakes of the two ports through which the services feature reads and writes files. */
 import { hash } from 'node:crypto';
-import type { HostPaths } from '#agent/features/deploy/services/host-paths.ts';
-import type { VolumeEditor } from '#agent/features/deploy/services/volume-editor.ts';
+import type { HostPaths } from '#agent/features/deploy/services/data/host-paths.ts';
+import type { VolumeEditor } from '#agent/features/deploy/services/data/volume-editor.ts';
 import type { FakeHost, VolumeFiles } from './host.ts';
 
 /** Inside the volume, so that it is in the snapshots. */

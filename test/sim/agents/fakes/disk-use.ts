@@ -1,5 +1,5 @@
 /** The `DISK_USE` port. All folders are on the disk that holds volumes. */
-import type { DiskUse } from '#agent/features/deploy/services/disk-use.ts';
+import type { DiskUse } from '#agent/features/deploy/services/disk-guard/disk-use.ts';
 import { sizeOf } from './file-sizes.ts';
 import type { FakeHost } from './host.ts';
 import type { FakeVolumeDisk } from './volume-disk.ts';

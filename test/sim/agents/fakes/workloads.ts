@@ -1,6 +1,6 @@
 /** The fakes that run one machine's apps, connected to each other. */
-import { HOST_PATHS } from '#agent/features/deploy/services/host-paths.ts';
-import { VOLUME_EDITOR } from '#agent/features/deploy/services/volume-editor.ts';
+import { HOST_PATHS } from '#agent/features/deploy/services/data/host-paths.ts';
+import { VOLUME_EDITOR } from '#agent/features/deploy/services/data/volume-editor.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workloads/memory-watch.ts';

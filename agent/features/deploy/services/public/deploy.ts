@@ -16,7 +16,7 @@ import type { DeploymentPlan, DeployRequest } from './deployment.ts';
 import { remarksOf, textsOf } from './plan-texts.ts';
 import { followDeployment, viewOf } from './follow-deployment.ts';
 import { reportRollout } from './rollout-progress.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 import { reportVolumes } from './volume-options.ts';
 
 /** No key of a file causes these, so they are shown once for each app. */

@@ -11,7 +11,7 @@ import type { DeploymentView } from './deployment.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { patienceFor } from './patience.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 
 const FIRST_POLL_MS = 20;
 const POLL_MS = 300;

@@ -20,7 +20,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { appChangeOf, changeOfApp } from './operations.ts';
 import type { DeploymentPlan, DeploymentView, DeployRequest, FieldDiff } from './deployment.ts';
 import { stateWord } from './state-words.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 
 const POLL_MS = 700;
 /** The plan's first sentence says what these mean. */

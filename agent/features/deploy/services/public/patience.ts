@@ -1,6 +1,6 @@
 import { startPeriodOf, stopPeriodOf } from './containers.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 
 /** Time for one replica to stop and for its successor to start. */
 export function patienceFor({ spec, previous }: ServiceView): number {

@@ -8,7 +8,7 @@ import { printable } from '#core/terminal/table.ts';
 import { viewOf } from './follow-deployment.ts';
 import { patienceFor } from './patience.ts';
 import { stateWord, isRolledOut, replicasWanted } from './state-words.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 import { errors } from './errors.ts';
 
 const POLL_MS = 300;

@@ -1,7 +1,7 @@
 /** The state of a service, as people read it in lists, sentences and on the web page. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Subset } from '#agent/platform/contract/vocabulary.ts';
-import type { ServiceView } from './view.ts';
+import type { ServiceView } from './schemas.ts';
 
 /** The API calls a service that wants and has no replica healthy, although nothing runs. */
 export function stateWord({ state, spec, replicas }: ServiceView): string {

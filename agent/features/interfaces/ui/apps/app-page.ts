@@ -1,5 +1,5 @@
 /** The page of one app. */
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
 import {
   describeDeployment,

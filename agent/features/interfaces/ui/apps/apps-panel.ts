@@ -1,6 +1,6 @@
 /** The start page. */
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Card } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';

@@ -1,6 +1,6 @@
 /** The buttons that install or change an app. */
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';

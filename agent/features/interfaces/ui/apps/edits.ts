@@ -1,5 +1,5 @@
 /** The buttons that edit an app's stored source. Private values can be replaced, but are never sent to the browser. */
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { DeploymentView } from '#agent/features/deploy/services/public/deployment.ts';
 import { type Change, deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';

@@ -2,7 +2,7 @@
 import { serviceState, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
 import { stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
-import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Cell, Entries } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';

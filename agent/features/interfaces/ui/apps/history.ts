@@ -1,6 +1,6 @@
 /** An app's data, and the versions and snapshots that it can return to. */
 import { describeSetAside } from '#agent/features/deploy/volumes/public/describe-restore.ts';
-import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/contract.ts';
+import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
 import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';

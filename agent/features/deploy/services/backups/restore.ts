@@ -1,0 +1,171 @@
+/** Restores a service from the command line: its files, its data, and then a deployment. */
+import { Readable } from 'node:stream';
+import type { DeploymentView } from '../public/deployment.ts';
+import { describePrivileges, describeNodes } from '../public/containers.ts';
+import { dataPathsOf } from '../public/host-data.ts';
+import { definitionWrite } from '../public/restored-writes.ts';
+import { appSource, type AppSource } from '../public/source.ts';
+import { serviceName, type ServiceSpec } from '../public/spec.ts';
+import { isPrivileged } from '../public/versions.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Restore, RestoreStep, StateItem } from '#agent/platform/contract/backup.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { localPathsOf } from '../placement/devices.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { copyOf, mapContainers, parseBlobId, type SavedService } from '../records/saved-service.ts';
+
+const POLL_MS = 250;
+const UNPLACED_MS_MAX = 60_000;
+
+export async function planService(item: StateItem<SavedService>, restore: Restore): Promise<RestoreStep> {
+  const { api, copy, read } = restore;
+  const name = validate(serviceName, copy?.to ?? item.name);
+  const blobs = (item.blobs ?? []).map(({ id }) => ({ id, ...parseBlobId(id) }));
+  const { files = [], source: sources = [], host = [] } = Object.groupBy(blobs, ({ type }) => type);
+  const others = (await api.call('services.definitions', {})).map((each) => each.spec);
+  const { spec: saved, notes } =
+    copy === undefined ? { spec: item.value.spec, notes: [] } : copyOf(item.value.spec, copy, others);
+
+  const node = chooseNode(item.value, restore);
+  const on = [...new Set(saved.on.map((each) => (each === item.value.node ? node : restore.nodeFor(each))))];
+  const replicas = Math.min(saved.replicas, on.length > 0 ? on.length : restore.nodes.length);
+  const spec = { ...saved, on, replicas };
+  if (replicas < saved.replicas) notes.push(`${replicas} of its ${saved.replicas} replicas`);
+  if (spec.mode === 'global') notes.push(`on ${describeNodes(spec)} each with its own data`);
+  else if (spec.volumes !== undefined || on.length > 0) notes.push(`on ${node}`);
+
+  const volumes = restore.planVolumes(item.name, Object.keys(spec.volumes ?? {}), node);
+  const bundles = files.map(({ id }) => read(id));
+  const archives = new Map(copy === undefined ? host.map(({ id, reference }) => [reference, read(id)]) : []);
+  await requirePaths(spec, [...archives.keys()], node, restore);
+  notes.push(...[...archives.keys()].map((path) => `${path} is filled unless it holds files`));
+  // The source of a copy would bring back the original's ports and names.
+  const original = copy === undefined ? await readSource(sources[0]?.id, restore, notes) : undefined;
+  // As with `app up --on`, so that the next update does not look for the nodes in the Compose file.
+  const hasMoved = saved.on.some((each) => !on.includes(each));
+  const source = original !== undefined && hasMoved ? { ...original, on } : original;
+
+  const deployed = source === undefined ? withoutOwnerFiles(spec) : spec;
+  const identities = restore.nodes.filter((each) => on.includes(each.name)).map(({ aid }) => aid);
+  const replicaCounts = archives.size > 0 ? [0, replicas] : [replicas];
+
+  let started: DeploymentView | undefined;
+  return {
+    grants: isPrivileged(spec) ? [describePrivileges(spec, name)] : [],
+    notes: [...notes, ...(volumes.notes ?? [])],
+    writes: replicaCounts.map((count) => definitionWrite(name, { ...deployed, on: identities, replicas: count })),
+    apply: async () => {
+      for (const body of bundles) await api.call('images.put-files', {}, { body });
+      await volumes.apply();
+      const pinned = await withCurrentPins(deployed, restore);
+      if (archives.size > 0) await fillHostPaths(name, pinned, node, archives, restore);
+      started = await deploy(name, pinned, source, restore);
+    },
+    verify: async () => {
+      if (started !== undefined) await follow(started, ['done'], restore);
+    },
+  };
+}
+
+/** The node that takes the place of the former one, unless only another has the architecture of the images. */
+function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): string {
+  const pins = Object.values(spec.containers ?? {}).flatMap(({ pin }) => pin ?? []);
+  const fitting = nodes.filter(({ architecture }) => pins.every((pin) => pin.architectures.includes(architecture)));
+  return (fitting.find(({ name }) => name === nodeFor(node)) ?? fitting[0])?.name ?? nodeFor(node);
+}
+
+/** An app that starts on an empty folder may take its files for deleted. */
+async function requirePaths(spec: ServiceSpec, held: readonly string[], node: string, { api }: Restore): Promise<void> {
+  const devices = localPathsOf(spec).filter((path) => path.startsWith('/dev/'));
+  const paths = [...dataPathsOf(spec).filter((path) => !held.includes(path)), ...devices];
+  const missing = paths.length === 0 ? [] : await api.call('services.missing-paths', { node, paths });
+  if (missing.length > 0)
+    throw new Error(
+      `${node} lacks ${missing.join(', ')}, which is not in the backup; attach or create it, or choose a node with --on, and restore again`,
+    );
+}
+
+async function readSource(
+  id: string | undefined,
+  { readPrivate, nodeFor }: Restore,
+  notes: string[],
+): Promise<AppSource | undefined> {
+  if (id === undefined) return undefined;
+  try {
+    const source = validate(appSource, JSON.parse(await readPrivate(id)));
+    return { ...source, on: source.on?.map(nodeFor) };
+  } catch (error) {
+    if (!isFault(error, 'RN-BACKUP-009') && !isFault(error, 'RN-OBJECT-008')) throw error;
+    notes.push(`without its Compose files: ${error.message}`);
+    return undefined;
+  }
+}
+
+/** The restored volumes have those files already. */
+function withoutOwnerFiles(spec: ServiceSpec): ServiceSpec {
+  return mapContainers(spec, (each) => ({
+    ...each,
+    mounts: each.mounts?.map((mount) => (mount.type === 'volume' ? { ...mount, ownerFiles: undefined } : mount)),
+  }));
+}
+
+/** The same digests, with the architectures that this mesh has of them, or else the image that was pushed instead. */
+async function withCurrentPins(spec: ServiceSpec, { api }: Restore): Promise<ServiceSpec> {
+  if (spec.containers === undefined) return spec;
+  const images = await api.call('images.list', {});
+  const containers = await Array.fromAsync(Object.entries(spec.containers), async ([name, each]) => {
+    const same = images.find((image) => image.digest === each.pin?.digest);
+    const { digest, architectures } = same ?? (await api.call('images.resolve', { image: each.image }));
+    return [name, { ...each, pin: { digest, architectures } }] as const;
+  });
+  return { ...spec, containers: Object.fromEntries(containers) };
+}
+
+/** A node writes only a path that is approved, so the service first exists without a replica. */
+async function fillHostPaths(
+  name: string,
+  spec: ServiceSpec,
+  node: string,
+  archives: ReadonlyMap<string, AsyncIterable<Uint8Array>>,
+  { api, approve }: Restore,
+): Promise<void> {
+  const ifRevision = (await api.call('services.list', {})).find((each) => each.name === name)?.revision ?? 0;
+  await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision }));
+  try {
+    for (const [path, body] of archives) await api.call('services.fill-host-path', { name, node, path }, { body });
+  } catch (error) {
+    // Otherwise the next restore would take it for complete. This also runs after Ctrl-C.
+    await api.call('services.stop', { name }, { signal: new AbortController().signal });
+    throw error;
+  }
+}
+
+async function deploy(
+  name: string,
+  spec: ServiceSpec,
+  source: AppSource | undefined,
+  restore: Restore,
+): Promise<DeploymentView> {
+  const body = Readable.from([Buffer.from(JSON.stringify({ kind: 'spec', spec, source }))]);
+  const started = await restore.api.call('services.deploy', { name, skipPlacement: spec.mode === 'global' }, { body });
+  await follow(started, ['rolling-out', 'done'], restore);
+  return started;
+}
+
+async function follow(
+  { name, id }: DeploymentView,
+  until: readonly DeploymentView['phase'][],
+  { api, approve }: Restore,
+): Promise<void> {
+  const signed = new Set<string | null>();
+  for (let unplacedPolls = 0; ; await systemClock.sleep(POLL_MS)) {
+    const view = await api.call('services.deployment', { name, id });
+    if (view === null) throw new Error('its deployment was interrupted; restore again');
+    if (view.error !== null) throw new Error(view.error.message);
+    if (until.includes(view.phase)) return;
+    unplacedPolls = view.unplaced === undefined ? 0 : unplacedPolls + 1;
+    if (unplacedPolls * POLL_MS > UNPLACED_MS_MAX) throw new Error(`it waits for a node: ${view.unplaced ?? ''}`);
+    if (!signed.has(view.request)) await approve(view);
+    signed.add(view.request);
+  }
+}

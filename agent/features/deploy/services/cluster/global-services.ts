@@ -1,0 +1,82 @@
+/** What a global service may be defined as, and why it lacks on a node. */
+import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { canariesOf, selects } from '../records/node-selectors.ts';
+import { matches, refusalOf, type Reports } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { refused } from '../public/errors.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isGlobal, versionOf } from '../public/versions.ts';
+import { deviceObstacles } from '../placement/devices.ts';
+
+export function checkMode({ platform, volumes }: Parts, name: string, spec: ServiceSpec, before?: ServiceSpec): void {
+  const hosts = platform.members.list().filter((node) => matches(node, spec));
+  const unknown = canariesOf(spec).find((selector) => !hosts.some((node) => selects(selector, node)));
+  // A canary that is gone must not block a restore or a rollback. The plan names it.
+  if (unknown !== undefined && before !== undefined && before.canary !== spec.canary)
+    throw refused(`the canary ${unknown} is no node of ${name}`, 'Name a node or a label from `robonet nodes`.');
+  if (volumes.setsOf(name).some((set) => isNodeSet(set) !== isGlobal(spec)))
+    throw refused(
+      `${name} has volumes from another mode, which this one cannot use`,
+      `Choose another name. Or export what you need, and run \`robonet service stop ${name}\` and \`robonet volume remove ${name}\`.`,
+    );
+  if (before !== undefined && isGlobal(before) !== isGlobal(spec))
+    throw refused(`the mode of ${name} cannot change`, `Run \`robonet service stop ${name}\` first.`);
+  if (!isGlobal(spec) && spec.nodeEnv !== undefined)
+    throw refused('only a global service has variables by node', 'Add `deploy.mode: global`, or --mode global.');
+  if (isGlobal(spec) && (spec.replicas > 1 || Object.values(spec.volumes ?? {}).some(({ copies = 1 }) => copies > 1)))
+    throw refused(
+      'a global service has one replica and its own volumes on each node',
+      'Leave out replicas and copies.',
+    );
+}
+
+/** Whether the node should run the wanted version, and does not. Without a selector, an app expects only nodes with Podman and its devices. */
+export function isMissingOn({ records }: Parts, node: NodeView, name: string, spec: ServiceSpec): boolean {
+  if (!isGlobal(spec) || spec.replicas === 0 || node.capabilities === null || !matches(node, spec)) return false;
+  const replica = records.placementOf(name).replicas.find((each) => each.node === node.aid);
+  if (replica !== undefined) return replica.version !== versionOf(spec);
+  if (spec.needs !== '' || spec.on.length > 0) return true;
+  const { skills, drain } = node.capabilities;
+  const hasRuntime = spec.containers === undefined || skills.includes(CONTAINERS_SKILL);
+  return (
+    hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && node.access?.rights.host !== false
+  );
+}
+
+export function whyUpdateWaits({ records, nodes }: Parts, name: string): string | null {
+  const names = records.placementOf(name).awaited?.map((node) => nodes.nameOf(node)) ?? [];
+  return names.length === 0 ? null : `its update must first succeed on ${names.join(' or ')}, which is unavailable`;
+}
+
+/** Null if every online node that should run it can. */
+export async function whyIncomplete(
+  parts: Parts,
+  name: string,
+  spec: ServiceSpec,
+  reports: Reports,
+): Promise<string | null> {
+  const { platform, records, nodes } = parts;
+  const missing = platform.members.online().filter((node) => isMissingOn(parts, node, name, spec));
+  const reasons = await Promise.all(
+    missing.map(async (node) => {
+      const report = await reports(node.aid);
+      // A node that runs no services at all is not expected to.
+      const reason =
+        report?.refusal === null && (nodes.obstacles(node, name, spec).join(', ') || refusalOf(report, spec));
+      return typeof reason === 'string' ? [`${node.name}: ${reason}`] : [];
+    }),
+  );
+  if (spec.replicas > 0 && missing.length + records.placementOf(name).replicas.length === 0) return 'no node matches';
+  return reasons.flat().join('; ') || whyUpdateWaits(parts, name);
+}
+
+/** Empty unless the present attempt at that version has failed on a node. */
+export function describeFailures({ records, nodes }: Parts, name: string, version: string): string {
+  const reasons = records.failuresOf(name, version).map(({ node, undone }) => {
+    const ofData = undone?.withData === true ? '' : ' after its stage, so its data stays';
+    return `on ${nodes.nameOf(node)}${ofData}: ${undone?.reason ?? ''}`;
+  });
+  return reasons.slice(0, 3).join('; ');
+}

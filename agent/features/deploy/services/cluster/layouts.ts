@@ -1,0 +1,213 @@
+/** Gathers what `place` needs from this node's copy of the store and its member list, and keeps the result until either changes. */
+import type { VolumePlan, VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/public/support.ts';
+import { copiesWanted } from '#agent/features/deploy/volumes/public/copies.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isSelected, type Nodes } from './nodes.ts';
+import {
+  type App,
+  type AppVolumes,
+  type Cluster,
+  type Host,
+  type Layout,
+  Load,
+  place,
+  rank,
+} from '../placement/place.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { portsOf, isGlobal } from '../public/versions.ts';
+import type { Records } from '../records/records.ts';
+import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
+import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+
+export interface Placed {
+  readonly cluster: Cluster;
+  readonly layouts: ReadonlyMap<string, Layout>;
+  readonly plans: ReadonlyMap<string, VolumePlan>;
+}
+
+type Wanted = Pick<VolumePlan, 'use' | 'volumes' | 'isManual' | 'on' | 'candidates' | 'awaitingDevice' | 'allowed'> &
+  Pick<AppVolumes, 'receivers'>;
+
+/** Leftover volumes are placed apart from a service of the same name that has none. No service's name has a slash. */
+const appNameOf = (name: string, { use }: Wanted): string => (use === 'removed' ? `${name}/` : name);
+const idsOf = (members: readonly NodeView[]): string[] => members.map(({ aid }) => aid);
+
+export class Layouts {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #nodes: Nodes;
+  readonly #volumes: VolumeLink;
+  #last: { readonly revision: number; readonly inputs: string; readonly placed: Placed } | undefined;
+  /** By service and standby, since when that has been unable to take over. */
+  readonly #unfitSince = new Map<string, ReadonlyMap<string, number>>();
+
+  constructor(platform: Platform, records: Records, nodes: Nodes, volumes: VolumeLink) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#nodes = nodes;
+    this.#volumes = volumes;
+  }
+
+  /** The same object while nothing has changed. */
+  current(): Placed {
+    const { members, clock, node } = this.#platform;
+    const states = this.#volumes.states();
+    const { revision } = this.#records;
+    const inputs = JSON.stringify([
+      revision,
+      node.credentials.commitIndex(),
+      Math.floor(clock.mono() / LIMITS.layoutMs),
+      members.list().map((each) => [each.aid, each.liveness, each.access?.rights, each.capabilities, each.conditions]),
+      Array.from(states.values(), ({ copies }) => copies),
+    ]);
+    if (this.#last?.inputs !== inputs) this.#last = { revision, inputs, placed: this.#place(states) };
+    return this.#last.placed;
+  }
+
+  cluster(): Cluster {
+    return this.current().cluster;
+  }
+
+  /** See `Layout.replicas`. It notices only changes of the store since `current`, so asking for each app costs little. */
+  replicaOrderOf(name: string): readonly string[] {
+    const { layouts } = this.#last?.revision === this.#records.revision ? this.#last.placed : this.current();
+    return layouts.get(name)?.replicas ?? [];
+  }
+
+  /** The same for a definition that need not be stored yet. */
+  rank(name: string, spec: ServiceSpec): readonly string[] {
+    const { hosts, apps } = this.cluster();
+    return rank(hosts, this.#appOf(name, { ...spec, replicas: 1 }), new Load(apps)).map(({ id }) => id);
+  }
+
+  #place(states: ReadonlyMap<string, VolumeState>): Placed {
+    const apps = new Map<string, App>();
+    const wanted = new Map<string, Wanted>();
+    for (const { key: name, value } of this.#records.all()) {
+      const app = this.#appOf(name, value.spec);
+      apps.set(name, app);
+      if (app.wantsVolumes && !isGlobal(value.spec)) wanted.set(name, this.#wantedBy(value.spec, app));
+    }
+    for (const [service, state] of states) {
+      if (isNodeSet(service)) {
+        wanted.set(service, this.#wantedOnNode(serviceOfSet(service), state));
+        continue;
+      }
+      const want = wanted.get(service) ?? this.#wantedWithoutService(state);
+      wanted.set(service, want);
+      const name = appNameOf(service, want);
+      const app = apps.get(name) ?? {
+        name,
+        memoryBytes: 0,
+        ports: [],
+        dataOn: [],
+        wantsVolumes: true,
+        candidates: want.candidates,
+      };
+      const volumes = this.#volumesOf(service, state, want);
+      apps.set(name, { ...app, runsOn: [state.holder], volumes });
+    }
+    for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
+
+    const online = this.#platform.members.online().toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const cluster = { hosts: online.flatMap((member) => hostOf(member) ?? []), apps: [...apps.values()] };
+    const layouts = place(cluster);
+    const plans = new Map<string, VolumePlan>();
+    for (const [name, want] of wanted)
+      plans.set(name, { ...want, epoch: states.get(name)?.epoch, layout: layouts.get(appNameOf(name, want))?.volumes });
+    return { cluster, layouts, plans };
+  }
+
+  #appOf(name: string, spec: ServiceSpec): App {
+    const online = this.#platform.members.online();
+    const { replicas, memoryBytes = LIMITS.unmeasuredMemoryBytes } = this.#records.placementOf(name);
+    return {
+      name,
+      memoryBytes: spec.replicas === 0 ? 0 : Math.max(LIMITS.memoryBytesMin, memoryBytes),
+      ports: portsOf(spec),
+      runsOn: replicas.map(({ node }) => node),
+      candidates: idsOf(online.filter((node) => this.#nodes.misses(node, name, spec).length === 0)),
+      awaitingDevice: idsOf(online.filter((node) => this.#nodes.awaitsDevice(node, name, spec))),
+      dataOn: idsOf(online).filter((node) => this.#records.hasFolder(node, name)),
+      wantsVolumes: hasVolumes(spec),
+      isGlobal: isGlobal(spec),
+    };
+  }
+
+  #wantedBy(spec: ServiceSpec, { candidates: able, awaitingDevice = [] }: App): Wanted {
+    const candidates = [...able, ...awaitingDevice];
+    const allowed = this.#allowed(spec);
+    const canReceive = (node: NodeView): boolean => candidates.includes(node.aid) || this.#nodes.canStore(node, spec);
+    return {
+      use: spec.replicas > 0 ? 'running' : 'stopped',
+      volumes: spec.volumes ?? {},
+      on: spec.on,
+      isManual: spec.failover === 'manual',
+      candidates,
+      awaitingDevice,
+      allowed: idsOf(allowed),
+      receivers: idsOf(allowed.filter(canReceive)),
+    };
+  }
+
+  /** The volumes of a global service get no layout, and so stay on their node without standbys. */
+  #wantedOnNode(name: string, { holder }: VolumeState): Wanted {
+    const { volumes, replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
+    const isPlaced = this.#records.placementOf(name).replicas.some(({ node }) => node === holder);
+    const isStopped = volumes !== undefined && replicas === 0 && this.#nodes.find(holder) !== undefined;
+    const idle = isStopped ? 'stopped' : 'removed';
+    const on = [holder];
+    return { use: isPlaced ? 'running' : idle, volumes: volumes ?? {}, on, candidates: on, allowed: on, receivers: [] };
+  }
+
+  /** Such volumes keep the service's last policy. Their new copies go only to verified members. */
+  #wantedWithoutService({ holder, standbys, kinds, policy }: VolumeState): Wanted {
+    const { on = [], copies } = policy ?? {};
+    const allowed = this.#allowed({ on });
+    const isCandidate = ({ aid, self, liveness, access, capabilities }: NodeView): boolean => {
+      const isInService = (self || liveness === 'up') && capabilities?.drain === undefined;
+      return isInService && ([holder, ...standbys].includes(aid) || access?.admission === 'verified');
+    };
+    const candidates = idsOf(allowed.filter(isCandidate));
+    const volumes = Object.fromEntries(
+      Object.entries(kinds).map(([name, kind]) => [name, { copies: kind === 'local' ? 1 : copies }]),
+    );
+    return { use: 'removed', volumes, on, candidates, allowed: idsOf(allowed), receivers: candidates };
+  }
+
+  #allowed(spec: Pick<ServiceSpec, 'on'>): readonly NodeView[] {
+    return this.#platform.members
+      .list()
+      .filter((node) => node.liveness !== 'left' && isSelected(node, spec) && node.access?.rights.host !== false);
+  }
+
+  #volumesOf(service: string, state: VolumeState, { volumes, candidates, allowed, receivers }: Wanted): AppVolumes {
+    const now = this.#platform.clock.mono();
+    const earlier = this.#unfitSince.get(service);
+    const unfit = state.standbys.filter((node) => !candidates.includes(node) || !canReplicate(this.#nodes.find(node)));
+    const since = new Map(unfit.map((node) => [node, earlier?.get(node) ?? now]));
+    this.#unfitSince.set(service, since);
+    const unfitMs = Object.fromEntries(Array.from(since, ([node, at]) => [node, now - at]));
+    return { ...state, standbysWanted: copiesWanted(state.kinds, volumes) - 1, allowed, receivers, unfitMs };
+  }
+}
+
+const canReplicate = (member: NodeView | undefined): boolean =>
+  member?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
+
+/** Undefined until the member has told its capabilities. */
+function hostOf(member: NodeView): Host | undefined {
+  if (member.capabilities === null) return undefined;
+  const { memoryBytes, storage, sleeps, drain } = member.capabilities;
+  return {
+    id: member.aid,
+    memoryBytes: Math.max(LIMITS.memoryBytesMin, memoryBytes - LIMITS.systemMemoryBytes),
+    freeDiskBytes: storage.freeBytes,
+    sleeps: sleeps === true,
+    canReplicate: canReplicate(member),
+    isDraining: drain !== undefined,
+  };
+}

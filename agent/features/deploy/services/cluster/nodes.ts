@@ -1,0 +1,222 @@
+/** Which members can run a service, and what they report. */
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { eligibility } from '#agent/platform/workloads/eligibility.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { deviceObstacles } from '../placement/devices.ts';
+import type { NodeReport } from '../public/schemas.ts';
+import { serviceName, type ServiceSpec } from '../public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { Assignment, Placement, Records } from '../records/records.ts';
+import { portsOf, versionOf } from '../public/versions.ts';
+import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
+import { meetsNeeds } from '#agent/platform/peers/selection.ts';
+
+/** Undefined for a node that does not respond. */
+export type Reports = (node: string) => Promise<NodeReport | undefined>;
+
+export class Nodes {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #secrets: Secrets;
+  readonly #volumes: VolumeLink;
+  /** By node, the services on each of its ports at that revision of the store. */
+  readonly #ports = new Map<string, { readonly revision: number; readonly users: Map<string, { name: string }[]> }>();
+
+  constructor(platform: Platform, records: Records, secrets: Secrets, volumes: VolumeLink) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#secrets = secrets;
+    this.#volumes = volumes;
+  }
+
+  find(id: string): NodeView | undefined {
+    const member = this.#platform.members.get(id);
+    return member?.liveness === 'left' ? undefined : member;
+  }
+
+  nameOf(id: string): string {
+    return this.find(id)?.name ?? id.slice(0, 15);
+  }
+
+  withNames(spec: ServiceSpec): ServiceSpec {
+    return { ...spec, on: spec.on.map((id) => this.find(id)?.name ?? id) };
+  }
+
+  isOnline(id: string): boolean {
+    return this.#platform.members.get(id)?.liveness === 'up';
+  }
+
+  /** As the scheduler has assigned them, except that a replica follows a takeover of its volumes at once. */
+  replicasOf(name: string): Placement['replicas'] {
+    const { replicas } = this.#records.placementOf(name);
+    const [only] = replicas;
+    if (only === undefined || replicas.length > 1 || this.isOnline(only.node)) return replicas;
+    const spec = this.#records.definitions.local.get(name)?.value.spec;
+    // During an update, only the scheduler knows which version should continue.
+    if (spec === undefined || versionOf(spec) !== only.version) return replicas;
+    return [{ ...only, node: this.#volumes.holderOf(name, spec)?.node ?? only.node }];
+  }
+
+  assignedTo(node: string): readonly Assignment[] {
+    return this.#records.placements.local.list('').entries.flatMap(({ key: name, value: { versions, authors } }) => {
+      const version = this.replicasOf(name).find((replica) => replica.node === node)?.version;
+      // Any trusted member can write a placement, and the name becomes part of paths.
+      if (version === undefined || !Object.hasOwn(versions, version) || !serviceName.safeParse(name).success) return [];
+      const spec = versions[version];
+      return spec === undefined ? [] : [{ name, version, spec, author: authors[version] }];
+    });
+  }
+
+  /** Why a node gets no new replica; empty if it can. */
+  obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    const holder = this.#volumes.holderOf(name, spec);
+    const pinned =
+      holder?.canMove === false && holder.node !== node.aid
+        ? [`a local volume pins the service to ${this.nameOf(holder.node)}`]
+        : [];
+    // A hot or nearly full node is better than an empty folder on another.
+    const runsWithData = this.#isPlaced(node.aid, name) && this.#records.hasFolder(node.aid, name);
+    return [...this.misses(runsWithData ? { ...node, conditions: [] } : node, name, spec), ...pinned];
+  }
+
+  /** Why a node could not run the service even if it had its data. */
+  misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    return [...this.#missesBesidesDevices(node, name, spec), ...deviceObstacles(node, spec)];
+  }
+
+  /** It could run the service if the devices were moved to it. */
+  awaitsDevice(node: NodeView, name: string, spec: ServiceSpec): boolean {
+    return deviceObstacles(node, spec).length > 0 && this.#missesBesidesDevices(node, name, spec).length === 0;
+  }
+
+  #missesBesidesDevices(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
+    const isThere = (): boolean =>
+      this.#isPlaced(node.aid, name) || this.#volumes.holderOf(name, spec)?.node === node.aid;
+    // Low memory keeps new services away, but evicts none: the kernel ends it by killing the largest process.
+    const conditions = node.conditions.filter(({ kind }) => kind !== 'memory-low' || !isThere());
+    return [
+      ...this.#eligibility({ ...node, conditions }, spec).obstacles,
+      ...containerObstacles(node, spec),
+      ...this.#portConflicts(node.aid, name, spec),
+    ];
+  }
+
+  /** Whether a node could keep a copy of the service's volumes, for which it needs no Podman, port or memory. */
+  canStore(node: NodeView, spec: ServiceSpec): boolean {
+    const conditions = node.conditions.filter(({ kind }) => kind !== 'memory-low');
+    return this.#eligibility({ ...node, conditions }, spec).obstacles.length === 0;
+  }
+
+  /** Why a node must give up a replica even if no other can take it. */
+  prohibitions(node: NodeView, spec: ServiceSpec): readonly string[] {
+    return this.#eligibility(node, spec).prohibitions;
+  }
+
+  /** Asks each node at most once. */
+  reports(): Reports {
+    const asked = new Map<string, ReturnType<Reports>>();
+    return (node) => {
+      const report = asked.get(node) ?? this.#ask(node);
+      asked.set(node, report);
+      return report;
+    };
+  }
+
+  /** Why each of these nodes gets no replica, or null if one of them can take it. */
+  async whyNone(nodes: readonly NodeView[], name: string, spec: ServiceSpec, reports: Reports): Promise<string | null> {
+    const reasons = await Promise.all(
+      nodes
+        .filter((node) => isSelected(node, spec))
+        .map(async (node) => {
+          const reason = this.obstacles(node, name, spec).join(', ') || refusalOf(await reports(node.aid), spec);
+          return reason === null
+            ? null
+            : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
+        }),
+    );
+    const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
+    reasons.push(...gone.map((id) => `${this.nameOf(id)}: named by --on, but no longer a member`));
+    return reasons.includes(null) ? null : reasons.slice(0, 8).join('; ') || 'each node runs at most one replica';
+  }
+
+  #isPlaced(node: string, name: string): boolean {
+    return this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
+  }
+
+  #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
+    const missing = Object.values(secrets).filter((name) => !this.#secrets.readers(name).includes(node.aid));
+    return eligibility(node, {
+      on,
+      needs,
+      prohibitions: missing.map(
+        (name) => `has no secret ${name}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
+      ),
+    });
+  }
+
+  #portConflicts(node: string, name: string, spec: ServiceSpec): readonly string[] {
+    const wanted = portsOf(spec);
+    if (wanted.length === 0) return [];
+    const { revision } = this.#records;
+    if (this.#ports.get(node)?.revision !== revision) {
+      const uses = this.assignedTo(node).flatMap((each) =>
+        portsOf(each.spec).map((port) => ({ name: each.name, port })),
+      );
+      this.#ports.set(node, { revision, users: Map.groupBy(uses, ({ port }) => port) });
+    }
+    return wanted.flatMap((port) => {
+      const other = this.#ports
+        .get(node)
+        ?.users.get(port)
+        ?.find((user) => user.name !== name);
+      return other === undefined ? [] : [`service ${other.name} uses port ${port}`];
+    });
+  }
+
+  /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
+  async #ask(node: string): ReturnType<Reports> {
+    if (!this.isOnline(node)) return undefined;
+    const { rpc, members } = this.#platform;
+    const down = new AbortController();
+    const unsubscribe = members.onChange(() => {
+      if (!this.isOnline(node)) down.abort();
+    });
+    try {
+      return await rpc.call(node, 'services.report', {}, { timeoutMs: LIMITS.responseMsMax, signal: down.signal });
+    } catch (error) {
+      if (isFault(error) || down.signal.aborted) return undefined;
+      throw error;
+    } finally {
+      unsubscribe();
+    }
+  }
+}
+
+/** Undefined if the node did not respond. An older agent would start the service without its volumes. */
+export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
+  if (report?.refusal === null && spec.mode !== undefined && (report.specFormat ?? 1) < 4)
+    return 'its agent is too old; run `robonet update`';
+  return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true
+    ? 'its agent is too old for volumes'
+    : report?.refusal;
+}
+
+function containerObstacles({ name, capabilities, access }: NodeView, { containers }: ServiceSpec): readonly string[] {
+  if (containers === undefined || capabilities === null) return [];
+  if (!capabilities.skills.includes(CONTAINERS_SKILL)) return [`no Podman; run \`robonet image setup --on ${name}\``];
+  if (access?.rights.work === false) return [`may not read the mesh's images; run \`robonet node verify ${name}\``];
+  const unfit = Object.values(containers).find(({ pin }) => pin?.architectures.includes(capabilities.arch) === false);
+  return unfit === undefined ? [] : [`the image ${unfit.image} is not for its architecture, ${capabilities.arch}`];
+}
+
+/** Stored definitions name nodes by identity, which survives a rename. */
+export function isSelected({ aid }: NodeView, { on }: Pick<ServiceSpec, 'on'>): boolean {
+  return on.length === 0 || on.includes(aid);
+}
+
+/** Whether a global service is meant for the node. */
+export const matches = (node: NodeView, spec: ServiceSpec): boolean =>
+  isSelected(node, spec) && meetsNeeds(node, spec.needs);

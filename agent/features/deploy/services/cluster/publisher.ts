@@ -1,0 +1,245 @@
+/** Tells the ingress feature which services are published, and how their replicas are. It starts that feature only if one is. */
+import type { Ingress } from '#agent/features/deploy/ingress/contract.ts';
+import {
+  type Backend,
+  certificateSecret,
+  HTTP_PORT,
+  HTTPS_PORT,
+  isSamePort,
+  isWebPort,
+  linksOf,
+  type Publication,
+} from '#agent/features/deploy/ingress/public/publication.ts';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { ControlLoop } from '#agent/platform/control/control-loop.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import { isProtected, onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { refused } from '../public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import {
+  addressSettingsOf,
+  describePort,
+  describeWebPorts,
+  endpointsOf,
+  occupiedBy,
+  publicationFor,
+  routeTo,
+  usesHostNetwork,
+} from './endpoints.ts';
+import type { Nodes } from './nodes.ts';
+import type { Records } from '../records/records.ts';
+import { isPrivileged, portsOf } from '../public/versions.ts';
+
+const STARTING_POLL_MS = 500;
+const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));
+
+export class Publisher {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #nodes: Nodes;
+  readonly #secrets: Secrets;
+  readonly #reports = new Map<string, NodeReport['replicas']>();
+  /** By service, the last one that was reported. A name keeps its link while its app starts again. */
+  readonly #pages = new Map<string, ReplicaStatus['page']>();
+  /** By node, when its agent stopped in order. Its replicas keep running meanwhile. */
+  readonly #stoppedAt = new Map<string, number>();
+  readonly #asked = new Set<string>();
+  readonly #loop: ControlLoop;
+  #ingress: Ingress | undefined;
+
+  constructor(platform: Platform, records: Records, nodes: Nodes, secrets: Secrets) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#nodes = nodes;
+    this.#secrets = secrets;
+    this.#loop = new ControlLoop(
+      async () => (await platform.health.loop('publishing services').run(() => this.#poll())) ?? LIMITS.scheduleMs,
+      platform.signal,
+    );
+  }
+
+  /** Call it before a replica starts: the proxy may have to close that replica's port. */
+  sync(): void {
+    this.#push();
+    this.#loop.wake();
+  }
+
+  async check(name: string, spec: ServiceSpec): Promise<void> {
+    if (spec.publish === undefined) return;
+    const wanted = publicationFor(name, spec);
+    if (!usesHostNetwork(spec) && !wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
+      throw refused(`${name} has no port to publish`, 'Add --port with the port that it listens on.');
+    for (const other of this.#records.all()) {
+      const port = wanted.ports.find(
+        (each) =>
+          other.key !== name &&
+          !isWebPort(each) &&
+          occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)),
+      )?.port;
+      if (port !== undefined) throw refused(`port ${String(port)} is taken by service ${other.key}`, 'Choose another.');
+    }
+    await (await this.#load()).check(wanted);
+  }
+
+  /** Only an admin may newly take the proxy's ports, or anything by which a protected service is reached. */
+  checkRights(name: string, spec: ServiceSpec, by: Principal): void {
+    if (this.#platform.authority.actsAsAdmin(by)) return;
+    const before = this.#lastSpecOf(name);
+    const had = before === undefined ? [] : endpointsOf(name, before);
+    const wanted = endpointsOf(name, spec).filter((each) => !had.includes(each));
+    const refusal = (text: string): Fault =>
+      new Fault('RN-MESH-131', `${text}; ${describePrincipal(by)} is none`, { next: USE_ADMIN_KEY });
+    // A service that already has the real port counts too, because a change could spread it to every node.
+    const webPort = [...wanted, ...occupiedBy(name, spec).map(describePort)].find((each) => WEB_PORTS.includes(each));
+    const waitsForApproval = this.#isProtected(name) || isPrivileged(spec);
+    if (webPort !== undefined && !waitsForApproval)
+      throw refusal(`all names share ${webPort}, so only an admin may use it`);
+    const published = publicationFor(name, spec).name;
+    if (wanted.includes(`${published}.local`) && this.#secrets.readers(certificateSecret(published)).length > 0)
+      throw refusal(`${published}.local has a certificate, so only an admin may use that name`);
+    const known = [...this.#records.all(), ...this.#records.histories.local.list('').entries].map(({ key }) => key);
+    for (const other of new Set(known)) {
+      const theirs = other !== name && this.#isProtected(other) ? this.#lastSpecOf(other) : undefined;
+      const taken = theirs && endpointsOf(other, theirs).find((each) => wanted.includes(each));
+      if (taken !== undefined) throw onlyAdmins(other, `use its ${taken}`, by);
+    }
+  }
+
+  /** For the plan. */
+  effectsOf(name: string, spec: ServiceSpec): string[] {
+    return describeWebPorts(
+      name,
+      spec,
+      this.#publications().filter(({ service }) => service !== name),
+    );
+  }
+
+  async drain(name: string): Promise<void> {
+    if (this.#records.all().some(({ key, value }) => key === name && value.spec.publish !== undefined))
+      await this.#ingress?.drain(name);
+  }
+
+  linksOf(name: string, spec: ServiceSpec, page = this.#pages.get(name)): string[] {
+    if (spec.publish === undefined) return [];
+    const publication = publicationFor(name, spec, page);
+    return (
+      this.#ingress?.linksOf(publication) ??
+      linksOf(publication, this.#secrets.readers(certificateSecret(publication.name)).length > 0)
+    );
+  }
+
+  /** The published host names, for the containers of this node, which may start before the ingress feature does. */
+  hosts(): ReturnType<Ingress['hosts']> {
+    if (this.#ingress !== undefined) return this.#ingress.hosts();
+    return this.#publications().flatMap(({ name, service }) =>
+      [`${name}.local`, `${name}.internal`].map((host) => ({ host, service, address: undefined })),
+    );
+  }
+
+  /** Also of a stopped service. */
+  #lastSpecOf(name: string): ServiceSpec | undefined {
+    const current = this.#records.definitions.local.get(name)?.value.spec;
+    return current ?? this.#records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
+  }
+
+  /** An older agent marks no service as protected. */
+  #isProtected(name: string): boolean {
+    const spec = this.#lastSpecOf(name);
+    return isProtected(this.#platform, name) || (spec !== undefined && isPrivileged(spec));
+  }
+
+  async #load(): Promise<Ingress> {
+    this.#ingress ??= await this.#platform.use('ingress');
+    const ingress = this.#ingress;
+    this.#push();
+    return ingress;
+  }
+
+  /** Does not wait for the reports, so that a silent node delays no other. */
+  async #poll(): Promise<number> {
+    const publications = this.#publications();
+    if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0)
+      return LIMITS.checkMs;
+    if (this.#ingress === undefined) await this.#load();
+    const backends = publications.flatMap((each) => each.backends);
+    const reports = this.#nodes.reports();
+    for (const node of new Set(backends.map((each) => each.node))) {
+      if (this.#asked.has(node)) continue;
+      this.#asked.add(node);
+      void this.#platform.health.loop('asking for the health of published services').run(async () => {
+        const report = await reports(node).finally(() => this.#asked.delete(node));
+        if (report !== undefined) this.#onReport(node, report);
+        else if (!this.#nodes.isOnline(node) && !this.#isRestarting(node)) this.#reports.delete(node);
+        this.#push();
+      });
+    }
+    return backends.some(({ state }) => state === 'pending') ? STARTING_POLL_MS : LIMITS.scheduleMs;
+  }
+
+  /** A new agent reports its replicas as starting, or not at all, until it has checked them. */
+  #onReport(node: string, { replicas }: NodeReport): void {
+    const earlier = this.#isRestarting(node) ? (this.#reports.get(node) ?? []) : [];
+    const unchecked = earlier.filter(({ name, version, state }) => {
+      const now = replicas.find((each) => each.name === name);
+      const isStarting = now?.state === 'starting' && now.version === version && now.isUpdating !== true;
+      return state === 'healthy' && (now === undefined || isStarting);
+    });
+    if (unchecked.length === 0) this.#stoppedAt.delete(node);
+    this.#reports.set(node, [...unchecked, ...replicas]);
+    for (const { name, page } of replicas) if (page !== undefined) this.#pages.set(name, page);
+  }
+
+  #isRestarting(node: string): boolean {
+    const now = systemClock.mono();
+    if (this.#nodes.find(node)?.liveness === 'stopped' && !this.#stoppedAt.has(node)) this.#stoppedAt.set(node, now);
+    const isRecent = now - (this.#stoppedAt.get(node) ?? -Infinity) < LIMITS.stoppedGraceMs;
+    return isRecent && this.#ingress?.isProxy(node) === true;
+  }
+
+  #push(): void {
+    if (this.#ingress === undefined) return;
+    const assignments = this.#nodes.assignedTo(this.#platform.members.self().aid);
+    this.#ingress.setServices(
+      this.#publications(),
+      assignments.flatMap(({ name, spec }) => occupiedBy(name, spec)),
+      (name) =>
+        this.#records.all().flatMap(({ key, value }) => (key === name ? addressSettingsOf(name, value.spec) : [])),
+    );
+  }
+
+  #publications(): readonly Publication[] {
+    // Of two services on port 80, the first gets the node's address, so a new one must not come first.
+    const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);
+    return oldestFirst.flatMap(({ key: name, value: { spec } }) => {
+      if (spec.publish === undefined) return [];
+      const { versions } = this.#records.placementOf(name);
+      const backends = this.#nodes.replicasOf(name).map(({ node, version }): Backend => {
+        const status = this.#reports.get(node)?.find((each) => each.name === name);
+        const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
+        // The earlier version serves while the node loads the new images.
+        const earlier = isUpdating ? undefined : versions[status?.runningVersion ?? ''];
+        const running = { ...(earlier ?? versions[version] ?? spec), publish: spec.publish };
+        const backend = { node, ...routeTo(running, status?.page) };
+        if (this.#nodes.find(node)?.liveness === 'suspect')
+          return { ...backend, state: 'pending', detail: 'not responding' };
+        if (!this.#nodes.isOnline(node) && !this.#isRestarting(node))
+          return { ...backend, state: 'offline', detail: 'offline' };
+        if (isUpdating) return { ...backend, state: 'pending', detail: 'being updated', isUpdating };
+        if (earlier?.containers !== undefined || status?.isServing === true)
+          return { ...backend, state: 'healthy', detail: 'healthy' };
+        const { state = 'starting', detail } = status ?? {};
+        return {
+          ...backend,
+          state: state === 'healthy' || state === 'failing' ? state : 'pending',
+          detail: detail ?? state,
+        };
+      });
+      return [{ ...publicationFor(name, spec, this.#pages.get(name)), backends }];
+    });
+  }
+}

@@ -1,0 +1,60 @@
+/** Reports files that arrive in a project's folder on this node after a volume has taken the folder's place. */
+import { hostname } from 'node:os';
+import * as z from 'zod';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
+import { HOST_PATHS } from './host-paths.ts';
+import type { Records } from '../records/records.ts';
+
+/** `since` is the time of the app's last `app up`. */
+const watchedFolder = z.object({ name: z.string(), path: z.string(), since: z.number() });
+type Watched = z.infer<typeof watchedFolder>;
+
+export class ReplacedFolders {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #file: StateFile;
+  #watched: readonly Watched[];
+  #changed: readonly Watched[] = [];
+  #checkedAt = -Infinity;
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#file = platform.state.file({ name: 'replaced-folders.json', isCache: true });
+    this.#watched = this.#file.readJson((json) => watchedFolder.array().parse(json)).value ?? [];
+  }
+
+  /** `host` is the computer that has the folders. */
+  watch(name: string, host: string | undefined, paths: readonly string[]): void {
+    if (host !== hostname()) return;
+    const since = this.#platform.clock.wall();
+    const others = this.#watched.filter((each) => each.name !== name);
+    this.#watched = [...others, ...paths.map((path) => ({ name, path, since }))];
+    this.#changed = this.#changed.filter((each) => each.name !== name);
+    this.#file.writeJson(this.#watched);
+  }
+
+  /** A check starts a process, so it becomes rarer with the time since the last deployment. */
+  async check(): Promise<void> {
+    const { clock, machine } = this.#platform;
+    const folders = this.#watched.filter(({ name }) => this.#records.definitions.local.get(name) !== undefined);
+    const quietMs = clock.wall() - Math.max(...folders.map(({ since }) => since));
+    const intervalMs = Math.min(quietMs / 2, this.#changed.length > 0 ? MINUTE : HOUR);
+    if (clock.mono() - this.#checkedAt < intervalMs) return;
+    this.#checkedAt = clock.mono();
+    const times = folders.length === 0 ? [] : await machine.use(HOST_PATHS).changedAt(folders.map(({ path }) => path));
+    this.#changed = folders.filter(({ since }, index) => (times[index] ?? 0) > since);
+  }
+
+  problems(): readonly Problem[] {
+    return this.#changed.map(({ name, path }) => ({
+      code: 'SERVICE_FILES_KEPT',
+      severity: 'warning',
+      subject: path,
+      text: `new or changed files in ${path} have not reached ${name}, which uses a volume in that folder's place`,
+      next: 'Deploy the project again to send small files once. For a folder that you drop files into, first write its absolute path in the Compose file.',
+    }));
+  }
+}

@@ -1,0 +1,122 @@
+/** Connects services to the volumes feature, which starts only once a service has volumes. */
+import type { VolumePlan, Volumes, VolumeState, VolumeUndo } from '#agent/features/deploy/volumes/contract.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Span } from '#agent/platform/definitions/undo-points.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { deliverFiles } from './deliver-files.ts';
+import { FormerVolumes } from './former-volumes.ts';
+import type { Assignment, Records } from '../records/records.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { isGlobal } from '../public/versions.ts';
+
+export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.keys(volumes).length > 0;
+
+export class VolumeLink {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  readonly #former: FormerVolumes;
+  #volumes: Volumes | undefined;
+  #onChange: (() => void) | undefined;
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+    this.#former = new FormerVolumes(platform);
+  }
+
+  /** Also calls back once the volumes feature has started. */
+  onChange(listener: () => void): void {
+    this.#onChange = listener;
+  }
+
+  /** Undefined in a mesh without volumes. */
+  get space(): Volumes['space'] | undefined {
+    return this.#volumes?.space;
+  }
+
+  states(): ReadonlyMap<string, VolumeState> {
+    return this.#volumes?.states() ?? new Map();
+  }
+
+  /** `plans` is not called in a mesh without volumes. */
+  follow(plans: () => ReadonlyMap<string, VolumePlan>): void {
+    this.#volumes?.follow(plans());
+  }
+
+  /** `holderOf` knows nothing until this has resolved. `planned` is a definition that is not stored yet. */
+  async connect(...planned: readonly ServiceSpec[]): Promise<void> {
+    const exist = this.#platform.store.raw.local.list(VOLUME_RECORDS, { limit: 1 }).entries.length > 0;
+    if (exist || [...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes))
+      await this.#use();
+  }
+
+  holderOf(name: string, spec: ServiceSpec): ReturnType<Volumes['holderOf']> {
+    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
+  }
+
+  /** The name of the volumes that a replica on this node uses. */
+  setOf(name: string, spec = this.#records.definitions.local.get(name)?.value.spec): string {
+    return isGlobal(spec) ? (this.#volumes?.ownSetOf(name) ?? name) : name;
+  }
+
+  /** The names of all its existing sets of volumes. */
+  setsOf(name: string): readonly string[] {
+    return [...this.states().keys()].filter((set) => namesSet(name, set)).sort();
+  }
+
+  /** Differs after the volumes were deleted and created again. Undefined without replicated volumes. */
+  idOf(name: string): string | undefined {
+    return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
+  }
+
+  /** See `Volumes.keepUndoPoint`. */
+  async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal): Promise<void> {
+    if (!hasVolumes(spec)) return;
+    const volumes = await this.#use();
+    // An offline node of a global service takes its snapshot when it catches up.
+    const isUp = (set: string): boolean =>
+      this.#platform.members.get(volumes.holderOf(set)?.node ?? '')?.liveness === 'up';
+    for (const set of isGlobal(spec) ? this.setsOf(name).filter(isUp) : [name]) await volumes.keepUndoPoint(set, by);
+  }
+
+  async planUndo(span: Span, caller: ApiContext): Promise<VolumeUndo> {
+    if (!this.#platform.featuresInUse().includes('volumes')) return { steps: [], skips: [] };
+    return (await this.#use()).planUndo(span, caller);
+  }
+
+  async attach(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined> {
+    const { name, spec } = assignment;
+    const current = this.#withCurrentVolumes(name, spec);
+    if (!hasVolumes(current)) return undefined;
+    const volumes = await this.#use();
+    const wait = isGlobal(spec) ? await this.#former.waitOf(name, volumes.states()) : undefined;
+    if (wait !== undefined) return wait;
+    const attached = await volumes.attach(this.setOf(name, spec), current.volumes ?? {});
+    if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
+    return attached;
+  }
+
+  /** Undefined unless a version of the service that is in use has volumes. */
+  async featureFor({ name, spec }: Assignment): Promise<Volumes | undefined> {
+    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#use() : undefined;
+  }
+
+  /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */
+  #withCurrentVolumes(name: string, spec: ServiceSpec): ServiceSpec {
+    return { ...spec, volumes: { ...spec.volumes, ...this.#records.definitions.local.get(name)?.value.spec.volumes } };
+  }
+
+  async #use(): Promise<Volumes> {
+    const volumes = await this.#platform.use('volumes');
+    if (volumes === this.#volumes) return volumes;
+    this.#volumes = volumes;
+    volumes.onChange(() => this.#onChange?.());
+    this.#onChange?.();
+    return volumes;
+  }
+}

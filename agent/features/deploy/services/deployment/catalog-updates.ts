@@ -1,0 +1,79 @@
+/** The newer version of an app that follows a catalogue. */
+import { hash } from 'node:crypto';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import type { CatalogUpdate } from '#agent/platform/feature.ts';
+import type { Containers } from '#agent/platform/workloads/container-spec.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { coversImage } from '../records/delegations.ts';
+import type { Draft } from './draft.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { editSource } from '../public/compose/edit-source.ts';
+import { SourceTree } from '../public/compose/source-tree.ts';
+import type { SourceReference } from '../records/records.ts';
+import { loadSource, saveSource } from '../records/stored-source.ts';
+
+export const CATALOG_FILE = 'compose.yaml';
+/** An open web page asks about every app again and again. */
+const files = new WeakMap<SourceReference, ReturnType<SourceTree['read']>>();
+
+/** Its Compose file, if it follows a catalogue. */
+export async function followingFile({ platform, records }: Parts, name: string): Promise<string | undefined> {
+  const reference = records.sourceOf(name);
+  if (reference === undefined) return undefined;
+  const file =
+    files.get(reference) ?? new SourceTree((await loadSource(platform, reference.digest)).source).read(CATALOG_FILE);
+  files.set(reference, file);
+  return file.kind === 'text' && /^x-catalog:/m.test(file.text) ? file.text : undefined;
+}
+
+/** Undefined if there is none. Throws if that is unknown. */
+export async function catalogUpdateOf(parts: Parts, name: string): Promise<CatalogUpdate | undefined> {
+  const { platform } = parts;
+  const compose = await followingFile(parts, name);
+  if (compose === undefined) return undefined;
+  const feature = platform.features.find((each) => each.catalogUpdate !== undefined);
+  return feature?.catalogUpdate?.(platform.platformOf(feature), name, compose);
+}
+
+export async function listCatalogUpdates(
+  parts: Parts,
+  only?: string,
+): Promise<OutputOf<Api['services.catalog-updates']>> {
+  const found = [];
+  for (const { key: name, value } of parts.records.all().filter(({ key }) => key === (only ?? key))) {
+    try {
+      const { images = {}, changesSettings = false } = (await catalogUpdateOf(parts, name)) ?? {};
+      const delegation = parts.permissions.delegations.activeOf(name);
+      const covered = Object.entries(images).map(([key, image]) =>
+        coversImage(delegation, value.spec.containers?.[key]?.image, image),
+      );
+      const isDelegated = !changesSettings && covered.every(Boolean);
+      if (changesSettings || covered.length > 0) found.push({ name, images, isDelegated });
+    } catch (error) {
+      found.push({ name, images: {}, isDelegated: false, failure: messageOf(error) });
+    }
+  }
+  return found;
+}
+
+/** For an update of nothing but images. The private files stay sealed, so it needs no right to read them. */
+export function withCatalogImages(
+  draft: Draft,
+  containers: Containers,
+  { compose, images }: CatalogUpdate,
+): Containers {
+  const reference = draft.parts.records.sourceOf(draft.name);
+  if (reference === undefined || Object.keys(images).length === 0) return containers;
+  draft.steps.push(async () => {
+    const stored = await loadSource(draft.parts.platform, reference.digest);
+    const source = editSource(stored.source, { [CATALOG_FILE]: compose });
+    const digest = await saveSource(draft.acting, { ...stored, source });
+    draft.source = { digest, fingerprint: hash('sha256', digest).slice(0, 12) };
+  });
+  return Object.fromEntries(
+    Object.entries(containers).map(([key, each]) => {
+      const image = images[key];
+      return [key, image === undefined ? each : { ...each, image, pin: undefined }];
+    }),
+  );
+}

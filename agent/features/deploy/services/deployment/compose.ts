@@ -1,0 +1,164 @@
+/** The definition that a Compose source asks for. */
+import { errors } from '../public/compose/errors.ts';
+import { locate, privateText, type Reading, readSource, refusal } from '../public/compose/read-source.ts';
+import { readRestricted } from '../public/compose/restricted-edit.ts';
+import { SourceTree } from '../public/compose/source-tree.ts';
+import type { PortsInUse } from '../public/compose/translation/publish.ts';
+import { pendingDigest } from '../public/compose/translation/mounts.ts';
+import { isWebPort } from '#agent/features/deploy/ingress/public/publication.ts';
+import { PRIVATE_VALUES } from '../public/containers.ts';
+import type { AppSource } from '../public/source.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { isConfirmedByOwner } from '../preparation/confirmations.ts';
+import { withDockerVolumes } from './docker.ts';
+import type { Draft } from './draft.ts';
+import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
+import { planImages } from './images.ts';
+import { hostsFor, nodesFor } from './placement.ts';
+import { planPrivateValues } from './private-values.ts';
+import { planSource, type Translation } from './source.ts';
+import { httpPortsOf, occupiedBy, publicationFor, routeTo, usesHostNetwork } from '../cluster/endpoints.ts';
+
+async function volumesOf({ acting, name }: Draft): Promise<ExistingVolumes> {
+  const { volumes } = await acting.api.call('volumes.inventory', {});
+  const names = volumes.filter(({ service }) => service === name).map((volume) => volume.name);
+  return { names, holder: (await acting.use('volumes')).holderOf(name)?.node };
+}
+
+function readForCaller(
+  { name, restrictedEdit }: Draft,
+  source: AppSource,
+  volumes: ExistingVolumes,
+  ports?: PortsInUse,
+): ReturnType<typeof readSource> {
+  if (restrictedEdit === undefined) return readSource(name, source, volumes.names, ports);
+  const read = (each: AppSource): Reading => readSource(name, each, volumes.names, ports);
+  return { ...readRestricted(restrictedEdit, source, read), tree: new SourceTree(source) };
+}
+
+function translate(draft: Draft, source: AppSource, volumes: ExistingVolumes): Translation {
+  const { name, current, parts } = draft;
+  const own = current === undefined ? [] : publicationFor(name, current).ports.filter(isWebPort);
+  const others = parts.records.all().flatMap(({ key, value }) => (key === name ? [] : occupiedBy(key, value.spec)));
+  const ports = { own: own.map(({ target }) => target), others: others.map(({ port }) => port) };
+  const { tree, project, app, findings } = readForCaller(draft, source, volumes, ports);
+  if (project === undefined || app === undefined) throw refusal(findings.errors, tree.directory);
+  return { source, tree, project, app };
+}
+
+export async function checkSource(draft: Draft, source: AppSource): Promise<OutputOf<Api['services.check']>> {
+  const { tree, findings } = readForCaller(draft, source, await volumesOf(draft));
+  return { errors: locate(findings.errors, tree.directory), warnings: locate(findings.warnings, tree.directory) };
+}
+
+/** Stores a source with a definition that was made from it earlier. */
+export async function attachSource(draft: Draft, source: AppSource, { on }: ServiceSpec): Promise<void> {
+  await planSource(draft, translate(draft, source, await volumesOf(draft)), hostsFor(draft, on));
+}
+
+export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
+  const { name, current } = draft;
+  if (current !== undefined && current.containers === undefined)
+    throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, {
+      next: 'Choose another name with --name.',
+    });
+  const volumes = await volumesOf(draft);
+  const translation = translate(draft, source, volumes);
+  const asked = withUsableMode(draft, translation);
+  const app = { ...translation.app, spec: withDockerVolumes(draft, asked, volumes.names) };
+  draft.renamed = app.renamed;
+  const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
+  const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
+  // Private values must outlive one card. If the owner has named the nodes, only confirmed ones keep them too.
+  const isStrict = draft.acting.node.policy().rights === 'strict';
+  const confirmed = draft.acting.members.list().filter((node) => isConfirmedByOwner(draft.parts.platform, node));
+  const candidates = [...hostsFor(draft, named), ...confirmed];
+  const keepers = candidates.filter(({ access }) => !isStrict && access?.admission === 'verified');
+  const hosts = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)]);
+
+  const pinned = await planImages(
+    draft,
+    app.spec.containers,
+    pull ? Object.keys(app.spec.containers) : app.alwaysPulled,
+  );
+  const { bundles, isSealed } = await planSource(draft, translation, hosts);
+  const secrets = { ...app.spec.secrets };
+  if (app.privateValues.size > 0) secrets[PRIVATE_VALUES] = await planPrivateValues(draft, privateText(app), hosts);
+  planReplacedFolders(draft, translation);
+  const ownerFiles = await planFolders(draft, translation, volumes, isSealed);
+
+  const digests = new Map(bundles.map((digest, index) => [pendingDigest(index), digest]));
+  const complete = (mount: ContainerMount): ContainerMount => {
+    if (mount.type === 'files') return { ...mount, source: digests.get(mount.source) ?? mount.source };
+    return mount.type === 'volume' ? { ...mount, ownerFiles: ownerFiles.get(mount.source) } : mount;
+  };
+  const containers = Object.entries(pinned).map(
+    ([key, each]) => [key, { ...each, mounts: each.mounts?.map(complete) }] as const,
+  );
+  const spec = {
+    ...app.spec,
+    on,
+    secrets,
+    containers: Object.fromEntries(containers),
+    generation: current?.generation,
+  };
+  const http = app.isNameOptional || spec.publish !== undefined ? loopbackPortOf(spec, current) : undefined;
+  if (http !== undefined && draft.namesLoopback !== true && current?.publish?.http !== http) {
+    const text = `Port ${String(http)} is published only on 127.0.0.1, so it gets no link. To open it to the LAN, set \`publish: {http: ${String(http)}}\` under x-robonet.`;
+    draft.effects.push({ kind: 'private-port', level: 'notice', subject: name, text });
+    return spec;
+  }
+  const published = http === undefined ? spec : { ...spec, publish: { ...spec.publish, http } };
+  const wanted = app.isNameOptional ? await withoutRefusedName(draft, published) : published;
+  if (http !== undefined && wanted.publish !== undefined && current?.publish?.http !== http) {
+    const text = `Port ${String(http)} is published only on 127.0.0.1, as for a reverse proxy. Everybody on the LAN will reach it at ${wanted.publish.name ?? name}.local. To keep it private, set \`publish: false\` under x-robonet.`;
+    draft.effects.push({ kind: 'port', level: 'confirm', subject: name, text });
+  }
+  return wanted;
+}
+
+/** Release 0.3 ignored `deploy.mode`, so its files and apps run as before where they cannot be global. */
+function withUsableMode(draft: Draft, { app }: Translation): Translation['app']['spec'] {
+  const { name, current, parts, effects } = draft;
+  if (app.spec.mode !== 'global') return app.spec;
+  const hasOneSet = parts.volumes.setsOf(name).includes(name);
+  const exists = hasOneSet || (current !== undefined && current.mode !== 'global');
+  const [seeded] = app.seeds.keys();
+  if (!exists && seeded === undefined) return app.spec;
+  const reason = exists
+    ? `${name} or its volumes exist without it. Choose another name with --name.`
+    : `each node's volume would start empty, but the folder of ${String(seeded)} has files. Mount it with :ro, or add \`volumes: {${String(seeded)}: {empty: true}}\` under x-robonet.`;
+  const text = `\`deploy.mode: global\` is not applied: ${reason}`;
+  if (current?.mode === 'global') throw new Fault(errors['RN-APP-001'], text);
+  effects.push({ kind: 'source', level: 'notice', subject: name, text });
+  return { ...app.spec, mode: undefined };
+}
+
+/** The port for the name of an app whose only web ports are on loopback. One that has been private stays so. */
+function loopbackPortOf(spec: ServiceSpec, current: ServiceSpec | undefined): number | undefined {
+  const asksForName = current?.publish === undefined && spec.publish !== undefined;
+  const staysPrivate = current !== undefined && !asksForName && routeTo(current, undefined).isLoopbackOnly !== true;
+  if (staysPrivate || httpPortsOf(spec).length > 0 || usesHostNetwork(spec)) return undefined;
+  return httpPortsOf(spec, (address) => address === '127.0.0.1').find((port) => !isWebPort({ port, protocol: 'tcp' }));
+}
+
+async function withoutRefusedName({ parts, name, by, effects }: Draft, spec: ServiceSpec): Promise<ServiceSpec> {
+  if (spec.publish === undefined) return spec;
+  try {
+    parts.publisher.checkRights(name, spec, by);
+    await parts.publisher.check(name, spec);
+    return spec;
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    effects.push({
+      kind: 'port',
+      level: 'notice',
+      subject: name,
+      text: `${name} gets no name of its own: ${error.message}.`,
+    });
+    return { ...spec, publish: undefined };
+  }
+}

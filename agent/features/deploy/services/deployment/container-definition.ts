@@ -1,0 +1,115 @@
+/** Completes and checks the containers of a definition before it is stored. */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  isBoundToNode,
+  startOrder,
+  type ContainerSpec,
+  ulimitGrants,
+} from '#agent/platform/workloads/container-spec.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { effectiveContainers, imagesOf, secretValuesOf } from '../public/containers.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { refused } from '../public/errors.ts';
+import { devicesOf, isTiedToNode } from '../placement/devices.ts';
+import { isUsbId } from '#agent/lib/facts/device-names.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { rankNodes, withoutSecret } from '../cluster/rank-nodes.ts';
+import { assert } from '#core/errors/assert.ts';
+
+/** Notes the grant of raised ulimits, and ties a service with a host path or a generic device to its nodes. */
+export function completeContainers(
+  parts: Parts,
+  name: string,
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+  pendingSecret: string | undefined,
+): ServiceSpec {
+  if (spec.containers === undefined && devicesOf(spec).some(isUsbId))
+    throw refused(
+      'only a container can name a device by its USB identity',
+      'Use another of its paths from `robonet node NAME`.',
+    );
+  if (spec.containers === undefined) return spec;
+  check(spec);
+  const containers: Record<string, ContainerSpec> = {};
+  for (const [key, each] of Object.entries(spec.containers)) {
+    const earlier = before?.containers?.[key];
+    assert(each.pin !== undefined, 'the planner has pinned each image');
+    // A definition from release 0.2 keeps its version until its limits change.
+    const isFromRelease = earlier?.hasGrantedUlimits === undefined && isDeepStrictEqual(earlier?.ulimits, each.ulimits);
+    const granted = !isFromRelease && ulimitGrants(each).size > 0 && { hasGrantedUlimits: true };
+    containers[key] = { ...each, ...granted };
+  }
+  const pinned = { ...spec, containers };
+  if (spec.on.length > 0 || !isTiedToNode(parts.platform.members.list(), spec, before)) return pinned;
+  if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before)))
+    return { ...pinned, on: before.on };
+  return { ...pinned, on: chooseNodes(parts, name, withoutSecret(pinned, pendingSecret)) };
+}
+
+/**
+ * Any member can push an image under a new tag. An admin's signature must not hand such an image the secrets and data of a protected service
+ * unseen. For anybody else's request, returns whether it has one.
+ */
+export async function checkPushers(
+  { platform, records, permissions }: Parts,
+  name: string,
+  spec: ServiceSpec,
+  by: Principal,
+): Promise<boolean> {
+  if (spec.containers === undefined || !permissions.protects(name, spec, by)) return false;
+  const current = records.definitions.local.get(name)?.value.spec;
+  const deployed = [
+    current,
+    ...Object.values(records.placementOf(name).versions),
+    ...(current === undefined
+      ? records
+          .historyOf(name)
+          .slice(-2)
+          .map((each) => each.spec)
+      : []),
+  ];
+  const accepted = permissions.isProtected(name)
+    ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each)))
+    : [];
+  const images = await platform.use('images');
+  for (const { image, pin } of Object.values(spec.containers)) {
+    const pusher = pin === undefined || accepted.includes(pin.digest) ? undefined : images.pusherOf(image, pin.digest);
+    if (pusher === undefined) continue;
+    const text = `${pusher} pushed the image ${image} without an admin's key`;
+    if (!platform.authority.actsAsAdmin(by)) return true;
+    throw refused(
+      `${name} is protected, and ${text}`,
+      `Push it yourself, or fetch it with \`robonet image pull ${image}\`. To trust that image, name it as ${image}@${pin?.digest ?? ''}.`,
+    );
+  }
+  return false;
+}
+
+/** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */
+function chooseNodes(parts: Parts, name: string, spec: ServiceSpec): readonly string[] {
+  const { platform, records, nodes } = parts;
+  const running = records.placementOf(name).replicas.map(({ node }) => node);
+  const self = platform.members.self().aid;
+  const fitting = rankNodes(parts, name, spec).sort((a, b) => Number(b === self) - Number(a === self));
+  const chosen = [...new Set([...running, ...fitting])].slice(0, Math.max(1, spec.replicas));
+  if (chosen.length > 0) return chosen.sort();
+  const reasons = platform.members
+    .list()
+    .map((node) => `${node.name}: ${nodes.obstacles(node, name, spec).join(', ')}`);
+  throw new Fault('RN-TASK-001', `no node can run ${name}. ${reasons.slice(0, 8).join('; ')}`);
+}
+
+function check(spec: ServiceSpec): void {
+  if (spec.command.length > 0) throw refused('a service has either a command or containers');
+  const unknown = secretValuesOf(spec).find(({ secret }) => !Object.hasOwn(spec.secrets, secret));
+  if (unknown !== undefined)
+    throw refused(`a container refers to ${unknown.secret}, which is not among the service's secrets`);
+  try {
+    startOrder(spec.containers ?? {});
+  } catch (error) {
+    throw refused(messageOf(error));
+  }
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { serviceSpec } from '../public/spec.ts';
+import { dataEffects } from './data-effects.ts';
+import { planRestoredData } from './rollback-data.ts';
+
+const specOf = (image, source, volume = {}, target = '/data') =>
+  serviceSpec.parse({
+    containers: { db: { image, mounts: [{ type: 'volume', source, target }] } },
+    volumes: { [source]: volume },
+  });
+
+test.each([
+  ['a new image', specOf('db:2', 'old'), '/a', []],
+  ['a renamed volume', specOf('db:1', 'new'), '/a', ['notice volume-empty', 'confirm volume-unused']],
+  ['another mount path', specOf('db:1', 'old', {}, '/dat'), '/a', ['confirm volume-path']],
+  ['another folder', specOf('db:2', 'old'), '/b', ['confirm other-origin']],
+  ['a local volume', specOf('db:2', 'old', { copies: 1 }), '/a', ['notice no-snapshots']],
+])('the plan says what %s means for the data', async (_, spec, directory, expected) => {
+  const api = { call: async () => ({ volumes: [{ service: 'shop', name: 'old', kind: 'replicated' }] }) };
+  const draft = { name: 'shop', acting: { api }, current: specOf('db:1', 'old'), imports: [] };
+  const effects = await dataEffects(draft, { spec, source: { directory }, earlierSource: { directory: '/a' } });
+  expect(effects.map(({ level, kind }) => `${level} ${kind}`)).toEqual(expected);
+});
+
+test("a rollback with data needs that version's snapshot, and the owner's confirmation", async () => {
+  const snapshots = ['one', 'one', 'two'].map((from, at) => ({ id: `1-${at}-0`, at, updates: [{ from }] }));
+  const spec = specOf('db:1', 'old');
+  const parts = {
+    platform: { api: { call: async () => snapshots } },
+    records: { find: () => ({ value: { spec } }), historyOf: () => [], isGlobal: () => false },
+  };
+  const acting = { use: () => ({ versionsOf: () => ({ committed: 'three' }) }) };
+  const draft = { name: 'shop', parts, acting, effects: [] };
+  await expect(planRestoredData(draft, 'zero', spec)).rejects.toThrow('no reachable node has a snapshot');
+  await planRestoredData(draft, 'one', spec);
+  expect(draft).toMatchObject({
+    restore: '1-1-0',
+    effects: [{ level: 'confirm', text: expect.stringContaining('rollback shop three --with-data') }],
+  });
+});

@@ -1,0 +1,161 @@
+/** What a change means for an app's data. */
+import { effectiveContainers } from '../public/containers.ts';
+import type { Effect } from '../public/deployment.ts';
+import type { AppSource } from '../public/source.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Draft } from './draft.ts';
+import type { PlannedChange } from './effects.ts';
+import { removedVersion } from './removed-version.ts';
+import { describeWindow } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { isSelected } from '../cluster/nodes.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+
+type Existing = ReadonlyMap<string, 'local' | 'replicated'>;
+
+export async function existingVolumes(
+  { api }: Platform,
+  name: string,
+  specs: readonly (ServiceSpec | undefined)[],
+): Promise<Existing> {
+  // Asking would start the volumes feature.
+  if (specs.every((spec) => spec?.volumes === undefined)) return new Map();
+  const { volumes } = await api.call('volumes.inventory', {});
+  return new Map(volumes.filter(({ service }) => namesSet(name, service)).map((volume) => [volume.name, volume.kind]));
+}
+
+export async function dataEffects(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
+  const { acting, name, current } = draft;
+  const { spec } = change;
+  if (spec.containers === undefined || (current !== undefined && versionOf(current) === versionOf(spec))) return [];
+  const existing = await existingVolumes(acting, name, [current, spec]);
+  return [
+    ...otherOrigin(name, change),
+    ...changedVolumes(draft, change, existing),
+    ...(current === undefined ? afterRemoval(draft, spec, existing) : withoutSnapshots(spec, existing)),
+  ];
+}
+
+export async function windowEffects(
+  { parts: { platform }, name }: Draft,
+  { spec, isUnchanged }: PlannedChange,
+): Promise<readonly Effect[]> {
+  const replicated = Object.entries(spec.volumes ?? {}).filter(([, { copies }]) => copies !== 1);
+  if (isUnchanged || isGlobal(spec) || replicated.length === 0) return [];
+  const nodes = platform.members.online().flatMap((node) => (isSelected(node, spec) ? [node.aid] : []));
+  const afforded = await (await platform.use('volumes')).windowOn(name, nodes);
+  if (afforded === undefined) return [];
+  const demanded = Math.min(...replicated.flatMap(([, volume]) => volume.windowMs ?? []));
+  const windowMs = Math.min(afforded, demanded);
+  let remark = '';
+  if (demanded < afforded) remark = ' Its own window may exceed the write budget of a card.';
+  else if (demanded > afforded && demanded < Infinity) remark = ' Its own window is only an upper limit.';
+  const names = replicated.map(([volume]) => volume).join(', ');
+  const text = `${replicated.length === 1 ? 'The volume' : 'Each of the volumes'} ${names} is ${describeWindow(windowMs)}.${remark}`;
+  return [{ kind: 'volume-window', level: 'notice', subject: name, text }];
+}
+
+export const lastSpecOf = ({ name, parts }: Draft): ServiceSpec | undefined =>
+  parts.records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
+
+function afterRemoval(draft: Draft, spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  const { name } = draft;
+  const removed = lastSpecOf(draft);
+  if (removed === undefined || existing.size === 0 || versionOf(removed) === versionOf(spec)) return [];
+  if (removedVersion(draft.parts, name, spec) !== undefined) {
+    const text = `If this fails, the removed version ${versionOf(removed).slice(0, 7)} returns with its data.`;
+    return [{ kind: 'fallback', level: 'notice', subject: name, text }, ...withoutSnapshots(spec, existing)];
+  }
+  const text = `${name} was removed, so this change is not undone if it fails. \`robonet app up\` needs no \`app down\` before it.`;
+  return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
+}
+
+export function withoutSnapshots(spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  const isLocal = (volume: string): boolean => spec.volumes?.[volume]?.copies === 1 || existing.get(volume) === 'local';
+  const subjects = Object.values(effectiveContainers(spec))
+    .flatMap(({ mounts = [] }) => mounts)
+    .flatMap((mount) => {
+      const hasNone = mount.type === 'host' || (mount.type === 'volume' && isLocal(mount.source));
+      return hasNone && mount.readOnly !== true ? [mount.source] : [];
+    });
+  return [...new Set(subjects)].map((subject) => ({
+    kind: 'no-snapshots',
+    level: 'notice',
+    subject,
+    text: `${subject.startsWith('/') ? 'The host path' : 'The local volume'} ${subject} has no snapshots, so its contents stay if an update is undone.`,
+  }));
+}
+
+/** By volume, a path at which it is mounted. */
+function mountedBy({ containers = {} }: ServiceSpec): ReadonlyMap<string, string> {
+  const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
+  return new Map(mounts.flatMap((mount) => (mount.type === 'volume' ? [[mount.source, mount.target] as const] : [])));
+}
+
+function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing: Existing): readonly Effect[] {
+  const { name, current, imports } = draft;
+  const earlier = current ?? lastSpecOf(draft);
+  if (earlier === undefined) return [];
+  const before = mountedBy(earlier);
+  const after = mountedBy(spec);
+  const added = [...after.keys()].filter((volume) => !existing.has(volume) && !before.has(volume));
+  const unused = [...before.keys()].filter((volume) => existing.has(volume) && !after.has(volume));
+  const ofAdded = added
+    .filter((volume) => !imports.some((each) => each.volume === volume))
+    .map((subject): Effect => ({
+      kind: 'volume-empty',
+      level: 'notice',
+      subject,
+      text: `The volume ${subject} starts empty.`,
+    }));
+  const ofUnused = unused.map((subject): Effect => {
+    const onlyOther = added.length === 1 && unused.length === 1 ? added[0] : undefined;
+    const successor = added.find((volume) => after.get(volume) === before.get(subject)) ?? onlyOther;
+    const isRenamed = successor !== undefined && source !== undefined;
+    const advice = isRenamed
+      ? renameAdvice(draft, successor, subject)
+      : `Its data stays until \`robonet volume remove ${name}/${subject}\`.`;
+    return {
+      kind: 'volume-unused',
+      level: isRenamed ? 'confirm' : 'notice',
+      subject,
+      text: `The volume ${subject} is no longer used. ${advice}`,
+    };
+  });
+  return [...ofAdded, ...ofUnused, ...changedPaths(earlier, spec, existing)];
+}
+
+/** A program that still uses the earlier path starts without its data, and may pass its health check. */
+function changedPaths(earlier: ServiceSpec, spec: ServiceSpec, existing: Existing): readonly Effect[] {
+  return Object.entries(spec.containers ?? {}).flatMap(([container, { mounts = [] }]) => {
+    const before = earlier.containers?.[container]?.mounts ?? [];
+    const dropped = before.filter(({ target }) => !mounts.some((mount) => mount.target === target));
+    const added = mounts.filter(({ target }) => !before.some((mount) => mount.target === target));
+    return dropped.flatMap((old): Effect[] => {
+      if (old.type !== 'volume' || !existing.has(old.source)) return [];
+      const moved = added.find(
+        (mount) => mount.type === 'volume' && mount.source === old.source && mount.subpath === old.subpath,
+      );
+      if (moved === undefined) return [];
+      const text = `${container} gets the volume ${old.source} at ${moved.target} instead of ${old.target}. If it still uses the earlier path, it starts without its data, and what it writes there is in no backup.`;
+      return [{ kind: 'volume-path', level: 'confirm', subject: old.source, text }];
+    });
+  });
+}
+
+function renameAdvice({ renamed }: Draft, added: string, unused: string): string {
+  const [key] = [...(renamed ?? [])].find(([, volume]) => volume === added) ?? [];
+  return key === undefined
+    ? `To keep its data in use, add \`x-robonet: {renamed: {${added}: ${unused}}}\` to the Compose file.`
+    : `To keep its data in use, change \`${key}: ${added}\` to \`${key}: ${unused}\` under \`renamed\`.`;
+}
+
+const originOf = ({ host, directory }: AppSource): string =>
+  directory === undefined ? 'the web page or the API' : `${directory}${host === undefined ? '' : ` on ${host}`}`;
+
+function otherOrigin(name: string, { source, earlierSource }: PlannedChange): readonly Effect[] {
+  if (source === undefined || earlierSource === undefined || originOf(source) === originOf(earlierSource)) return [];
+  const text = `This replaces the app deployed from ${originOf(earlierSource)}, and takes over its data. To keep both, choose another name with --name.`;
+  return [{ kind: 'other-origin', level: 'confirm', subject: name, text }];
+}

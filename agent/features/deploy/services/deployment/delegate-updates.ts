@@ -1,0 +1,123 @@
+/** Sets up the standing approval of unattended updates, and has a witness confirm each of them. */
+import { refused } from '../public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isPrivileged } from '../public/versions.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { catalogUpdateOf, followingFile } from './catalog-updates.ts';
+import type { Delegation } from '../records/delegations.ts';
+import { existingVolumes, withoutSnapshots } from './data-effects.ts';
+import { refuseOlder } from '../cluster/older-agents.ts';
+import type { Parts } from '../cluster/parts.ts';
+
+type Method = Api['services.delegate-updates'];
+
+export async function delegateUpdates(
+  parts: Parts,
+  { name, isOff, reason, dryRun }: ParsedInputOf<Method>,
+): Promise<OutputOf<Method>> {
+  const { platform, records, permissions } = parts;
+  await records.definitions.get(name);
+  const spec = isOff ? undefined : records.find(name).value.spec;
+  const warnings: string[] = [];
+  if (spec !== undefined) {
+    warnings.push(...withoutSnapshots(spec, await existingVolumes(platform, name, [spec])).map(({ text }) => text));
+    warnings.push(
+      `${platform.members.self().name} will install the new images without further approval. They get the data, grants and secrets of ${name}.`,
+    );
+  }
+  const writes = permissions.delegations.assign(name, spec && (await delegationFor(parts, name, spec)));
+  if (dryRun || writes.length === 0) return { request: null, warnings };
+  const { request } = await platform.store.requestApproval(
+    { writes },
+    reason ?? `${isOff ? 'end' : 'allow'} unattended updates of ${name}`,
+  );
+  return { request, warnings };
+}
+
+async function delegationFor(parts: Parts, name: string, { containers = {} }: ServiceSpec): Promise<Delegation> {
+  const { api, members } = parts.platform;
+  const stored = await api.call('images.list', {});
+  const pushed = Object.values(containers).filter(({ pin }) =>
+    stored.some(({ digest, isPushed }) => isPushed && digest === pin?.digest),
+  );
+  const witnesses = members.list().filter(({ voter, self }) => voter && !self);
+  return {
+    node: members.self().aid,
+    witnesses: witnesses.map(({ aid }) => aid).sort(),
+    pushed: [...new Set(pushed.map(({ image }) => image))],
+    ...((await followingFile(parts, name)) !== undefined && { followsCatalog: true }),
+    isActive: true,
+  };
+}
+
+/** On the delegate, before it commits `spec`. */
+export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
+  const { platform, permissions, nodes, records } = parts;
+  const present = records.find(name).value.spec.containers;
+  const withCatalog = Object.entries(spec.containers ?? {}).some(([key, { image }]) => image !== present?.[key]?.image);
+  if (withCatalog) await refuseOlder(parts, platform.members.online(), `${name} gets other tags unattended`, 3);
+  const witnesses = permissions.delegations.activeOf(name)?.witnesses ?? [];
+  if (witnesses.length === 0 || !isPrivileged(spec)) return;
+  const pins = Object.fromEntries(
+    Object.entries(spec.containers ?? {}).flatMap(([key, { pin }]) => (pin === undefined ? [] : [[key, pin] as const])),
+  );
+  const refusals: string[] = [];
+  for (const node of witnesses) {
+    try {
+      await platform.rpc.call(
+        node,
+        'services.witness-update',
+        { name, pins, withCatalog },
+        { timeoutMs: LIMITS.witnessMsMax },
+      );
+      return;
+    } catch (error) {
+      refusals.push(`${nodes.nameOf(node)}: ${messageOf(error)}`);
+    }
+  }
+  throw refused(
+    `no other voter confirms the new images of ${name} (${refusals.join('; ')})`,
+    `Give another voter access to the registry, or run \`robonet auto-update app ${name}\` again.`,
+  );
+}
+
+/** On a witness, which looks each changed tag up itself. */
+export async function witnessUpdate(
+  parts: Parts,
+  from: string,
+  name: string,
+  pins: Readonly<Record<string, ImagePin>>,
+  withCatalog = false,
+): Promise<null> {
+  const { platform, records, permissions } = parts;
+  await records.definitions.get(name);
+  const current = records.find(name).value.spec;
+  const offered = withCatalog ? (await catalogUpdateOf(parts, name))?.images : undefined;
+  const containers = Object.entries(current.containers ?? {}).map(
+    ([key, each]) => [key, { ...each, image: offered?.[key] ?? each.image }] as const,
+  );
+  const updated = containers.map(([key, each]) => [key, { ...each, pin: pins[key] }] as const);
+  const writes = permissions.delegatedUpdate(from, name, current, {
+    ...current,
+    containers: Object.fromEntries(updated),
+  });
+  if (writes === undefined) throw refused(`no approval lets that node update ${name}`);
+  const pushed = permissions.delegations.activeOf(name)?.pushed ?? [];
+  const images = await platform.use('images');
+  for (const [key, { image, pin }] of containers) {
+    if (pins[key]?.digest === pin?.digest) continue;
+    // `replace` ignores the mesh's record of the tag, which the delegate could have written.
+    const { digest } = await platform.api.call('images.resolve', {
+      image,
+      refresh: true,
+      replace: !pushed.includes(image),
+    });
+    if (digest !== pins[key]?.digest) throw refused(`${image} stands for another image`);
+    if (images.pusherOf(image, digest) !== undefined) throw refused(`${image} was pushed without an admin's key`);
+  }
+  await platform.store.transact({ writes });
+  return null;
+}

@@ -1,0 +1,526 @@
+/** Deployments on real agents. The apps have no replicas, so that no container starts. */
+import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { connect } from '#agent/client/index.ts';
+import { Library } from '#agent/features/deploy/images/library.ts';
+import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests.ts';
+import { conflict } from '#agent/features/deploy/services/deployment/registry.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
+import { addOperator } from '#test/kit/operators.ts';
+import { hideFromAgents } from '#test/kit/builtins.ts';
+import { Nodes } from '../cluster/nodes.ts';
+import { Permissions } from '../cluster/permissions.ts';
+import { Records } from '../records/records.ts';
+import { Registry } from './registry.ts';
+import { loadSource, unsealHere } from '../records/stored-source.ts';
+
+// Volumes are then plain folders.
+hideFromAgents('btrfs');
+
+/** `a` is the only voter, and so acts as an admin. `b` is a member without a key. */
+let mesh, a, b, client;
+beforeAll(async () => {
+  mesh = await startAgents(['a', 'b']);
+  [a, b] = mesh.agents;
+  a.platform('apps').announce({ skills: [CONTAINERS_SKILL] });
+  client = connect({ socket: a.client.path, env: { HOME: mesh.folder } });
+  await push('localhost/web:1', 'first');
+  await eventually(() => expect(b.platform('apps').members.find('a').capabilities.skills).toContain(CONTAINERS_SKILL));
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+afterAll(() => mesh.stop());
+
+async function push(image, content) {
+  const put = async (text) => {
+    const bytes = Buffer.from(text);
+    await client.call('images.put-blob', { digest: digestOf(bytes) }, { body: bytes });
+    return { digest: digestOf(bytes), size: bytes.length, mediaType: '' };
+  };
+  const config = await put(JSON.stringify({ os: 'linux', architecture: process.arch }));
+  const { digest } = await put(plainManifest({ config, layers: [await put(content)] }));
+  return client.call('images.tag', { image, digest });
+}
+
+const composeFile = (web = {}) =>
+  JSON.stringify({ services: { web: { image: 'localhost/web:1', ...web } }, 'x-robonet': { replicas: 0 } });
+const compose = (web?, files?) => ({
+  kind: 'compose',
+  source: { files: { 'compose.yaml': composeFile(web), ...files } },
+});
+const viewOf = async (name) => (await client.call('services.list', { name }))[0];
+const filesOf = async (name) => (await client.call('services.source', { name, withPrivate: true })).source.files;
+const reaches = ({ name, id }, ...phases) =>
+  eventually(async () => {
+    const state = await client.call('services.deployment', { name, id });
+    expect(phases, state.error?.message).toContain(state.phase);
+    return state;
+  });
+const deploy = async (name, target) => reaches(await client.call('services.deploy', { name, target }), 'done');
+
+function project(name, files) {
+  const folder = join(mesh.folder, 'projects', name);
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+  return folder;
+}
+
+async function run(...words) {
+  const { code, out, err } = await a.robonet(words);
+  expect(code, out + err).toBe(0);
+  return out + err;
+}
+
+test("an app on the host's network that is named like a node gets no name, unless it asks for one", async () => {
+  const plan = (files?) =>
+    client.call('services.plan', { name: 'b', target: compose({ network_mode: 'host' }, files) });
+  const { spec, effects } = await plan();
+  expect(spec.publish).toBeUndefined();
+  expect(effects.map(({ text }) => text).join()).toContain('b.local is taken by the node b');
+  await expect(plan({ 'compose.override.yaml': 'x-robonet: {publish: true}' })).rejects.toThrow('taken by the node');
+});
+
+/** Pulls wait until the returned function is called. */
+function holdPulls() {
+  const { promise, resolve } = Promise.withResolvers();
+  const original = Reflect.get(Library.prototype, 'pull');
+  vi.spyOn(Library.prototype, 'pull').mockImplementation(async function* (...input) {
+    await promise;
+    yield* original.apply(this, input);
+  });
+  return resolve;
+}
+
+test('a plan is data and stores nothing; an edit and a rollback change definition and source together', async () => {
+  const target = compose({ environment: { KEY: '$KEY' } }, { '.env': '# mine\nKEY=hunter1\n' });
+  const plan = await client.call('services.plan', { name: 'wiki', target });
+  expect(plan.fields).toContainEqual({
+    container: 'web',
+    field: 'environment',
+    key: 'KEY',
+    before: null,
+    after: '(private)',
+  });
+  expect(JSON.stringify(plan)).not.toContain('hunter');
+  expect([await client.call('services.list'), await client.call('secrets.list')]).toEqual([[], []]);
+  expect((await deploy('wiki', target)).version).toBe(plan.version);
+  expect((await client.call('services.plan', { name: 'wiki', target })).lines).toEqual([]);
+
+  await deploy('wiki', { kind: 'edit', variables: { KEY: 'hunter2' } });
+  expect((await filesOf('wiki'))['.env']).toBe('# mine\nKEY=hunter2\n');
+  expect((await deploy('wiki', { kind: 'rollback' })).version).toBe(plan.version);
+  expect(await filesOf('wiki')).toEqual(target.source.files);
+});
+
+test('an existing app, or one that a folder fills, does not become global', async () => {
+  const plan = (name, web?, files?) =>
+    client.call('services.plan', { name, target: compose({ deploy: { mode: 'global' }, ...web }, files) });
+  expect((await plan('single')).spec.mode).toBe('global');
+  const filled = await plan('single', { volumes: ['./data:/data'] }, { 'data/file': 'x' });
+  await deploy('single', compose());
+  for (const { spec, effects } of [filled, await plan('single')]) {
+    expect(spec.mode).toBeUndefined();
+    expect(effects.map(({ text }) => text).join()).toContain('global` is not applied');
+  }
+});
+
+describe('after release 0.2', () => {
+  const planOf = (name, target) => client.call('services.plan', { name, target });
+  const reporting = (report) =>
+    vi.spyOn(Nodes.prototype, 'reports').mockReturnValue(async () => ({ refusal: null, replicas: [], ...report }));
+
+  test('a later option is refused while an agent could not read it', async () => {
+    const target = compose({ tmpfs: '/tmp' });
+    expect((await planOf('mixed', target)).change).toBe('created');
+    reporting({});
+    await expect(planOf('mixed', target)).rejects.toThrow('the agent on b is too old');
+    expect((await planOf('mixed', compose())).change).toBe('created');
+  });
+
+  test('a one-off command is not sent to an agent that would run it in the live container', async () => {
+    await deploy('once', compose());
+    reporting({});
+    const output = client.stream('services.exec', { name: 'once', node: 'b', command: ['true'], oneOff: true });
+    await expect(Array.fromAsync(output)).rejects.toThrow('the agent on b is too old');
+  });
+
+  test('raised ulimits are reported until the same file is deployed again', async () => {
+    const { spec } = await planOf('search', compose({ ulimits: { memlock: -1 } }));
+    delete spec.containers.web.hasGrantedUlimits;
+    await new Records(a.platform('services').store).definitions.put('search', { spec, previous: null });
+    const status = async () => (await a.robonet(['status', '--json'])).out;
+    await eventually(async () => expect(await status()).toContain('without its raised ulimits (memlock)'));
+    await deploy('search', compose({ ulimits: { memlock: -1 } }));
+    expect((await viewOf('search')).spec.containers.web.hasGrantedUlimits).toBe(true);
+    await eventually(async () => expect(await status()).not.toContain('raised ulimits'));
+  });
+});
+
+test('private files are stored encrypted, and a member without a key gets them in no way', async () => {
+  const name = 'vault';
+  const target = compose({ env_file: 'web.env' }, { '.env': 'UNUSED=hunter1', 'web.env': 'KEY=hunter2' });
+  await deploy(name, { ...target, source: { ...target.source, variables: { OTHER: 'hunter3' } } });
+  const platform = b.platform('services');
+  const records = new Records(platform.store);
+  const { digest } = (await records.deployments.get(name)).value.sources[0];
+  const stored = await eventually(() => loadSource(platform, digest));
+  expect(Object.keys(stored.source.files)).toEqual(['compose.yaml']);
+  expect(JSON.stringify([stored, await b.client.call('services.source', { name })])).not.toContain('hunter');
+
+  await expect(b.client.call('services.source', { name, withPrivate: true })).rejects.toThrow('only an admin');
+  await expect(b.client.call('services.plan', { name, target: { kind: 'edit' } })).rejects.toThrow('only an admin');
+  await expect(
+    Array.fromAsync(platform.streams.open('a', 'services.private-source', { name, digest })),
+  ).rejects.toThrow('only an admin');
+  const query = { name, volume: 'dir.config', adopt: false };
+  await expect(
+    Array.fromAsync(
+      platform.streams.open('a', 'services.compare-files', query, { upload: [{ hashes: [], origin: '', unread: [] }] }),
+    ),
+  ).rejects.toThrow('is protected');
+
+  const { spec } = await viewOf(name);
+  await reaches(
+    await b.client.call('services.deploy', {
+      name,
+      target: { kind: 'spec', spec, source: compose({ privileged: true }).source },
+    }),
+    'done',
+  );
+  expect(await filesOf(name)).toEqual(target.source.files);
+});
+
+test("a member's comment in a protected app is refused, not dropped", async () => {
+  const name = 'commented';
+  await deploy(name, compose({ privileged: true }));
+  await eventually(async () => expect(await b.client.call('services.source', { name })).not.toBeNull());
+  const target = { kind: 'edit', files: { 'compose.yaml': `${composeFile({ privileged: true })}\n# mine` } };
+  const { error } = await reaches(await b.client.call('services.deploy', { name, target }), 'failed', 'done');
+  expect(error?.message).toContain('only an admin may save');
+});
+
+test('a manager edits an app, but sees no private value', async () => {
+  const name = 'journal';
+  await deploy(name, compose({ environment: { KEY: '${KEY}' } }, { '.env': 'KEY=hunter1' }));
+  const { api } = a
+    .platform('ui')
+    .as({ kind: 'operator', name: 'phone', node: a.node.status().self.aid, role: 'admin', isManager: true });
+  const edit = (web) => ({ name, target: { kind: 'edit', files: { 'compose.yaml': composeFile(web) } } });
+  for (const method of ['services.plan', 'services.deploy'])
+    await expect(api.call(method, edit({ working_dir: '/${KEY}' }))).rejects.toThrow('could show a private value');
+  expect(JSON.stringify(await api.call('services.check', edit({ restart: '${KEY}' })))).not.toContain('hunter');
+  expect(JSON.stringify(await api.call('services.plan', edit({ environment: { B: '${KEY}' } })))).not.toContain(
+    'hunter',
+  );
+  await expect(api.call('services.source', { name, withPrivate: true })).rejects.toThrow('only an admin');
+  const injected = { kind: 'edit', variables: { 'TAG=${KEY}\nA': '' } };
+  await expect(api.call('services.plan', { name, target: injected })).rejects.toThrow('variables');
+});
+
+test("the agent's parser reads neither its node's files nor its environment", async () => {
+  const directory = project('node', { 'node.env': 'A=1', '.env': 'NAME=file' });
+  vi.stubEnv('NAME', 'environment');
+  const source = { ...compose({ env_file: join(directory, 'node.env'), hostname: 'a$NAME' }).source, directory };
+  expect(await client.call('services.check', { name: 'nosy', target: { kind: 'compose', source } })).toMatchObject({
+    errors: [{ file: 'compose.yaml', line: 1, text: expect.stringContaining('there is no such file') }],
+    warnings: [{ text: expect.stringContaining('NAME is not set') }],
+  });
+});
+
+test('a prepared node can decrypt the source', async () => {
+  const name = 'shared';
+  await deploy(name, compose({ environment: ['KEY'] }, { '.env': 'KEY=hunter1' }));
+  const platform = b.platform('services');
+  const readOnB = async () =>
+    unsealHere(platform, name, await loadSource(platform, new Records(platform.store).sourceOf(name).digest));
+  expect(await eventually(readOnB)).toBeUndefined();
+  const input = {
+    node: platform.members.self().aid,
+    name: 'b',
+    packages: false,
+    secrets: Object.values((await viewOf(name)).spec.secrets),
+  };
+  await client.call('approvals.request', { name: 'services.prepare-node', input });
+  await eventually(async () => expect(await readOnB()).toContain('hunter1'));
+});
+
+test("an approver reads a member's whole deployment, and is warned of an approval for another version", async () => {
+  const target = compose({
+    privileged: true,
+    ports: ['8123:80'],
+    command: ['serve'],
+    volumes: ['/etc/localtime:/t:ro'],
+  });
+  const started = await b.client.call('services.deploy', { name: 'helper', target, reason: 'harmless' });
+  const read = async ({ request }) => {
+    const { what } = await eventually(() => client.call('request', { request }));
+    await b.client.call('approvals.cancel', { request });
+    return what;
+  };
+  const text = await read(await reaches(started, 'approval'));
+  for (const part of ['privileged mode', '/etc/localtime', 'localhost/web:1', 'serve', '8123:80'])
+    expect(text).toContain(part);
+  expect(text).not.toContain('CANNOT EXPLAIN');
+  await reaches(started, 'failed');
+  const writes = [
+    { kind: 'put', key: 'trusted/definitions/helper', value: { spec: { command: ['true'] }, previous: null } },
+    { kind: 'put', key: `trusted/active-approvals/helper/${started.version}`, value: true },
+  ];
+  expect(await read(await b.platform('services').store.requestApproval({ writes }, ''))).toContain('CANNOT EXPLAIN');
+});
+
+test('an approver reads the version that may return, and is warned of an edited delegation', async () => {
+  const read = async (values) => {
+    const writes = Object.entries(values).map(([key, value]) => ({ kind: 'put', key, value }));
+    const { request } = await b.platform('services').store.requestApproval({ writes }, '');
+    const { what } = await eventually(() => client.call('request', { request }));
+    await b.client.call('approvals.cancel', { request });
+    return what;
+  };
+  const text = await read({
+    'trusted/definitions/again': { spec: { command: ['newer'] }, previous: null },
+    'trusted/placements/again': { replicas: [], versions: { 1: { command: ['older'] } } },
+  });
+  expect(text).toMatch(/if that fails.*older/);
+  const ended = { node: 'b', witnesses: [], pushed: [], isActive: false };
+  expect(await read({ 'approved/_updaters/again/0': ended })).toContain('CANNOT EXPLAIN');
+});
+
+test('a dry run refuses what the deployment refuses', async () => {
+  const spec = { command: ['httpd'], health: '/' };
+  for (const method of ['services.plan', 'services.deploy'])
+    await expect(client.call(method, { name: 'bad', target: { kind: 'spec', spec } })).rejects.toThrow('needs a port');
+});
+
+test('a definition of 60 KiB is deployed, changed with approval and rolled back', async () => {
+  const environment = Object.fromEntries(
+    Array.from({ length: 1_200 }, (_, index) => [`SETTING_NUMBER_${index}`, `https://example.test/path/${index}`]),
+  );
+  const first = await deploy('large', compose({ environment, cap_add: ['NET_ADMIN'] }));
+  await deploy('large', compose({ environment, cap_add: ['NET_ADMIN'], hostname: 'second' }));
+  expect((await deploy('large', { kind: 'rollback' })).version).toBe(first.version);
+  expect((await viewOf('large')).spec.containers.web.environment).toEqual(environment);
+});
+
+test('the leader undoes a failed update; `update` does not retry it, and a rollback goes no further back', async () => {
+  const name = 'notes';
+  const web = { image: 'localhost/notes:1' };
+  await push(web.image, 'good');
+  await deploy(name, compose({ ...web, hostname: 'oldest' }));
+  await deploy(name, compose(web));
+  const good = await viewOf(name);
+  await push(web.image, 'bad');
+  const bad = await deploy(name, { kind: 'update' });
+  const records = new Records(a.platform('services').store);
+  await records.placements.put(name, {
+    ...records.placementOf(name),
+    versions: { [good.version]: good.spec },
+    proven: [good.version],
+    failed: [bad.version],
+  });
+  await reaches(bad, 'undone');
+  const problems = () => JSON.stringify(a.platform('services').problems('services'));
+  expect(problems()).toContain('was undone');
+  await expect(deploy(name, { kind: 'update' })).rejects.toThrow('no newer images');
+  expect(await run('app', 'rollback', name)).toContain('undone already');
+  expect((await viewOf(name)).version).toBe(good.version);
+  expect(problems()).not.toContain('was undone');
+});
+
+test("a standing approval does not cover an image that was pushed without an admin's key", async () => {
+  const image = 'localhost/followed:1';
+  await push(image, 'old');
+  await deploy('followed', compose({ image }));
+  const { digest, architectures } = await push(image, 'new');
+  vi.spyOn(Permissions.prototype, 'isProtected').mockReturnValue(true);
+  vi.spyOn(Permissions.prototype, 'delegatedUpdate').mockReturnValue([]);
+  vi.spyOn(Library.prototype, 'pusherOf').mockReturnValue('b');
+  const request = { name: 'followed', target: { kind: 'update', pins: { web: { digest, architectures } } } };
+  await expect(b.client.call('services.plan', request)).rejects.toThrow("was pushed without an admin's key");
+});
+
+test('a rollback names the version whose data can return, and a change after `app down` that none returns', async () => {
+  const folderFor = (hostname) =>
+    project('diary', { 'compose.yaml': composeFile({ hostname, volumes: ['./data:/d'] }), 'data/file': '' });
+  await run('app', 'up', folderFor('first'), '--yes');
+  const first = (await viewOf('diary')).version.slice(0, 7);
+  await run('app', 'up', folderFor('second'), '--yes');
+  expect(await run('app', 'rollback', 'diary', '--dry-run')).toContain(`rollback diary ${first} --with-data`);
+  const volumes = await a.platform('services').use('volumes');
+  const trial = vi.spyOn(volumes, 'versionsOf').mockReturnValue({ onTrial: 'second' });
+  expect(await run('app', 'rollback', 'diary', '--dry-run')).toContain('the data returns');
+  trial.mockRestore();
+  await run('app', 'down', 'diary');
+  expect(await run('app', 'up', folderFor('second'), '--dry-run')).not.toContain('not undone');
+  expect(await run('app', 'up', folderFor('third'), '--dry-run')).toContain('not undone');
+});
+
+test('a renamed folder can keep its data, and a mistake in `renamed` is named', async () => {
+  const up = (folder, renamed, ...flags) => {
+    const files = {
+      'compose.yaml': composeFile({ volumes: [`./${folder}:/d`] }),
+      'compose.override.yaml': `x-robonet: {renamed: {${renamed}}}`,
+      [`${folder}/file`]: '',
+    };
+    return run('app', 'up', project('moved', files), ...flags);
+  };
+  await up('old', '', '--yes');
+  expect(await up('new', 'dir.new: dir.old', '--dry-run')).not.toContain('no longer used');
+  expect(await up('new', 'dir.new: dir.olt', '--dry-run')).toContain('to `dir.new: dir.old`');
+  expect(await up('new', 'dir.old: dir.new', '--dry-run')).toContain('NEW_NAME: OLD_NAME');
+});
+
+test('`app stop` reports a stop only when the nodes have confirmed it', async () => {
+  await deploy('slow', compose());
+  vi.spyOn(Registry.prototype, 'awaitStop').mockResolvedValueOnce(['b']);
+  const { code, out, err } = await a.robonet(['app', 'stop', 'slow']);
+  expect([code, err]).toEqual([75, expect.stringContaining('may still run on b')]);
+  expect(out).not.toContain('is stopped');
+  expect(await run('app', 'stop', 'slow')).toContain('is stopped');
+});
+
+describe('`app up`', () => {
+  test('deploys an export without a change', async () => {
+    const files = {
+      'compose.yaml': composeFile({ volumes: ['./site:/www:ro'], environment: ['KEY'] }),
+      '.env': 'KEY=hunter1',
+      'site/a/b': 'page',
+    };
+    await run('app', 'up', project('blog', files), '--yes');
+    const copy = join(mesh.folder, 'copy');
+    const { command } = JSON.parse(await run('app', 'export', 'blog', copy, '--json'));
+    for (const [path, text] of Object.entries(files)) expect(readFileSync(join(copy, path), 'utf8')).toBe(text);
+    expect(statSync(join(copy, '.env')).mode & 0o777).toBe(0o600);
+    expect(await run(...command.slice(1), '--dry-run')).toContain('would leave blog unchanged');
+    expect((await a.robonet(['app', 'export', 'blog', copy])).err).toContain('is not empty');
+    expect(await run('app', 'list', 'blog')).toMatch(/blog +stopped/);
+  });
+
+  test.each([
+    ['a link', { volumes: ['./site:/www:ro'] }],
+    ['a writable folder', { volumes: ['../private:/data'] }],
+    ['a label file', { label_file: '../private/key' }],
+  ])('asks before it copies a file from outside the project through %s', async (how, web) => {
+    const name = how.replaceAll(' ', '-');
+    const key = join(project('private', { key: 'A=1' }), 'key');
+    const folder = project(name, { 'compose.yaml': composeFile(web), 'site/index.html': '' });
+    symlinkSync(key, join(folder, 'site/logo.png'));
+    const { err } = await a.robonet(['app', 'up', folder]);
+    expect(err).toContain(`${key} is outside the project`);
+    expect(err).toContain('needs confirmation');
+    expect(await client.call('services.source', { name })).toBeNull();
+  });
+
+  test('names a variable that the project takes from the shell, without its value', async () => {
+    const folder = project('curious', { 'compose.yaml': composeFile({ environment: ['CLOUD_TOKEN'] }) });
+    const env = { HOME: join(mesh.folder, 'home'), CLOUD_TOKEN: 'hunter9', OTHER_TOKEN: 'hunter8' };
+    const { out, err } = await runRobonet(a.client.path, ['app', 'up', folder, '--dry-run'], undefined, env);
+    expect(out + err).toContain('gets the variable CLOUD_TOKEN from the shell');
+    expect(out + err).not.toMatch(/hunter|OTHER_TOKEN/);
+  });
+
+  test('fills only new volumes, and changes nothing if the owner and the app have edited one file', async () => {
+    const up = (files) => a.robonet(['app', 'up', project('home', files), '--yes']);
+    const inVolume = async (volume, file) =>
+      join(await (await a.platform('services').use('volumes')).folderOf('home', volume), file);
+    expect(
+      await up({ 'compose.yaml': composeFile({ volumes: ['./config:/c'] }), 'config/settings': 'first' }),
+    ).toMatchObject({ code: 0 });
+    const settings = await inVolume('dir.config', 'settings');
+    expect(readFileSync(settings, 'utf8')).toBe('first');
+    writeFileSync(settings, 'by the app');
+    expect(
+      await up({ 'compose.yaml': composeFile({ volumes: ['./config:/c', './more:/m'] }), 'more/file': 'more' }),
+    ).toMatchObject({ code: 0 });
+    expect(readFileSync(await inVolume('dir.more', 'file'), 'utf8')).toBe('more');
+
+    const { revision } = await viewOf('home');
+    expect((await up({ 'config/settings': 'second' })).err).toMatch(/yours: second\s+the app's: by the app/);
+    expect((await viewOf('home')).revision).toBe(revision);
+    expect(readFileSync(settings, 'utf8')).toBe('by the app');
+  });
+
+  test("refuses, also in a dry run, to fill a protected app's volume for a member without a key", async () => {
+    await deploy('guarded', compose({ cap_add: ['NET_ADMIN'] }));
+    const target = compose({ volumes: ['./data:/d'] }, { 'data/file': '' });
+    await expect(b.client.call('services.plan', { name: 'guarded', target })).rejects.toThrow('guarded is protected');
+  });
+});
+
+describe('a deployment', () => {
+  test('finishes after its client has disconnected, unless it is cancelled', async () => {
+    const release = holdPulls();
+    const connection = new AbortController();
+    await client.call('services.deploy', { name: 'left', target: compose() }, { signal: connection.signal });
+    connection.abort();
+    const cancelled = await client.call('services.deploy', { name: 'cancelled', target: compose() });
+    expect(await client.call('services.cancel', { id: cancelled.id })).toBe(true);
+    const seen = await b.client.call('services.deployment', { name: 'left' });
+    expect(seen.phase).toBe('preparing');
+    release();
+    await reaches(seen, 'done');
+    await reaches(cancelled, 'failed');
+    await expect(viewOf('cancelled')).rejects.toThrow('there is no service');
+  });
+
+  test.each([
+    ['plain', {}],
+    ['approved', { cap_add: ['NET_ADMIN'] }],
+  ])('does not mix with a simultaneous one (%s)', async (name, grant) => {
+    await deploy(name, compose());
+    const release = holdPulls();
+    const targets = ['one', 'two'].map((hostname) => compose({ hostname, ...grant }));
+    const started = await Promise.all(targets.map((target) => client.call('services.deploy', { name, target })));
+    release();
+    const ended = await Promise.all(started.map((each) => reaches(each, 'done', 'failed')));
+    const winner = ended.findIndex(({ phase }) => phase === 'done');
+    expect(ended[1 - winner].phase).toBe('failed');
+    expect((await viewOf(name)).version).toBe(ended[winner].version);
+    expect(await filesOf(name)).toEqual(targets[winner].source.files);
+    expect(await client.call('services.history', { name })).toHaveLength(2);
+  });
+
+  test('of an admin cannot be cancelled by a member without a key', async () => {
+    const admin = b.platform('services').as((await addOperator(mesh, 'admin', 'admin')).principalOn(1));
+    const release = holdPulls();
+    const started = await admin.api.call('services.deploy', { name: 'kept', target: compose() });
+    const cancelling = b.client.call('services.cancel', { id: started.id });
+    await expect(cancelling.finally(release)).rejects.toThrow('only an admin may cancel');
+    await reaches(started, 'done');
+  });
+
+  test('fails if the app has changed while it waited for approval', async () => {
+    const name = 'overtaken';
+    await deploy(name, compose());
+    const { id } = await b.client.call('services.deploy', { name, target: compose({ cap_add: ['NET_ADMIN'] }) });
+    const view = () => b.client.call('services.deployment', { name, id });
+    await expect.poll(async () => (await view()).request).toEqual(expect.any(String));
+    const { request } = await view();
+    await deploy(name, compose({ hostname: 'other' }));
+    await client.call('answer', { request, approves: true });
+    await expect.poll(async () => (await view()).phase).toBe('failed');
+    expect((await view()).error.code).toBe(conflict(name).code);
+  });
+
+  test('changes nothing if its agent ends before the commit, and is completed by the leader after it', async () => {
+    const before = await deploy('early', compose());
+    await eventually(() => b.client.call('services.source', { name: 'early' }));
+    const late = await b.client.call('services.deploy', { name: 'late', target: compose() });
+    await eventually(() => viewOf('late'));
+    holdPulls();
+    const early = await b.client.call('services.deploy', { name: 'early', target: compose({ hostname: 'new' }) });
+    await b.stop();
+    await reaches(late, 'done');
+    await reaches(early, 'failed');
+    expect((await viewOf('early')).version).toBe(before.version);
+    expect(await filesOf('early')).toEqual(compose().source.files);
+    await b.start();
+  });
+});

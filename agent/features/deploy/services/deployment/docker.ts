@@ -1,0 +1,36 @@
+/** Plans the volumes that an app brings from Docker. */
+import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
+import { lastSpecOf } from './data-effects.ts';
+import type { Draft } from './draft.ts';
+import type { App } from '../public/compose/translation/app.ts';
+import { volumeNameOf } from '../public/compose/translation/mounts.ts';
+
+/** For a volume that only the image declares. No container's name starts with an underscore, so no file has this one. */
+const imageVolumeOf = (container: string, target: string): string => volumeNameOf(container + target, 'anon._');
+
+/** The file does not name the volumes of images, so each later version takes them from the one before. */
+export function withDockerVolumes(draft: Draft, spec: App['spec'], existing: readonly string[]): App['spec'] {
+  const { fromDocker = [], current = lastSpecOf(draft), imports } = draft;
+  const containers = { ...spec.containers };
+  let { volumes } = spec;
+  for (const [name, container] of Object.entries(spec.containers)) {
+    const brought = fromDocker.filter((each) => each.container === name);
+    const kept = (current?.containers?.[name]?.mounts ?? []).filter(
+      (mount) => mount.type === 'volume' && mount.source === imageVolumeOf(name, mount.target),
+    );
+    const mounts: ContainerMount[] = [...(container.mounts ?? [])];
+    for (const { target } of [...brought, ...kept]) {
+      if (mounts.some((mount) => mount.target === target)) continue;
+      const source = imageVolumeOf(name, target);
+      mounts.push({ type: 'volume', source, target });
+      containers[name] = { ...container, mounts };
+      volumes = { ...volumes, [source]: {} };
+    }
+    for (const { target, path } of brought) {
+      const mount = mounts.find((each) => each.target === target);
+      if (mount?.type === 'volume' && !imports.some(({ volume }) => volume === mount.source))
+        imports.push({ volume: mount.source, path, isRequired: !existing.includes(mount.source) });
+    }
+  }
+  return { ...spec, containers, volumes };
+}

@@ -1,0 +1,118 @@
+/** What a person must know about a change, besides its fields. */
+import { containerChanges } from '../replicas/container-changes.ts';
+import { describePrivileges, describeProgram, describeNodes } from '../public/containers.ts';
+import type { Effect } from '../public/deployment.ts';
+import type { AppSource } from '../public/source.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isPrivileged, versionOf, withdraws, isGlobal } from '../public/versions.ts';
+import { isSelected } from '../cluster/nodes.ts';
+import type { Draft } from './draft.ts';
+import { selects, canariesOf } from '../records/node-selectors.ts';
+
+export interface PlannedChange {
+  readonly spec: ServiceSpec;
+  readonly isUnchanged: boolean;
+  readonly needsApproval: boolean;
+  /** If the request brings one. */
+  readonly source: AppSource | undefined;
+  /** The public part of the one that it replaces. */
+  readonly earlierSource: AppSource | undefined;
+}
+
+export async function effectsOf(draft: Draft, change: PlannedChange): Promise<readonly Effect[]> {
+  return [
+    ...(await restarts(draft, change)),
+    ...ports(draft, change),
+    ...fallback(draft, change),
+    ...outsideFiles(change),
+    ...shellVariables(change),
+    ...unmatchedSelectors(draft, change),
+    ...grants(draft, change),
+  ];
+}
+
+async function restarts(draft: Draft, { spec, isUnchanged }: PlannedChange): Promise<readonly Effect[]> {
+  const { name, current, parts } = draft;
+  const { replicas, versions } = parts.records.placementOf(name);
+  const [replica] = replicas;
+  if (isUnchanged || replica === undefined || spec.containers === undefined || spec.replicas === 0) return [];
+  const effect = (subject: string, text: string): Effect => ({ kind: 'restart', level: 'notice', subject, text });
+  const node = parts.nodes.find(replica.node);
+  if (node !== undefined && !isGlobal(spec) && !isSelected(node, spec))
+    return [effect(name, `All containers restart, because ${name} leaves ${node.name}.`)];
+  const { replaced, replacedIfValuesChanged, removed } = containerChanges(versions[replica.version] ?? current, spec);
+  const removals = removed.map((each) => effect(each, `Container ${each} is removed.`));
+  const cause = replica.version === versionOf(spec) ? undefined : await whyAllRestart(draft, replica.node);
+  if (cause !== undefined) return [effect(name, `All containers restart, because ${cause}.`), ...removals];
+  return [
+    ...replaced.map((each) => effect(each, `Container ${each} restarts.`)),
+    ...replacedIfValuesChanged.map((each) =>
+      effect(each, `Container ${each} restarts only if its own private values have changed.`),
+    ),
+    ...removals,
+  ];
+}
+
+async function whyAllRestart({ name, restore, parts }: Draft, node: string): Promise<string | undefined> {
+  if (restore !== undefined) return 'their data is replaced';
+  const report = await parts.nodes.reports()(node);
+  if (report === undefined) return undefined;
+  const isAdopted = report.replicas.some((each) => each.name === name && each.restartsTogether === true);
+  return isAdopted || report.specFormat === undefined ? 'release 0.2 started them' : undefined;
+}
+
+function unmatchedSelectors({ parts }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  return [...Object.keys(spec.nodeEnv ?? {}), ...canariesOf(spec)]
+    .filter((selector) => !parts.platform.members.list().some((node) => selects(selector, node)))
+    .map((subject) => ({ kind: 'source', level: 'notice', subject, text: `No node matches ${subject} yet.` }));
+}
+
+function ports({ name, parts }: Draft, { spec, isUnchanged }: PlannedChange): readonly Effect[] {
+  const clauses = isUnchanged ? [] : parts.publisher.effectsOf(name, spec);
+  return clauses.map((text) => ({ kind: 'port', level: 'notice', subject: name, text }));
+}
+
+function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly Effect[] {
+  if (current === undefined || !isPrivileged(current) || !withdraws(spec, current)) return [];
+  if (spec.containers !== undefined && spec.replicas > 0) {
+    const text = `This takes a grant, a secret or a node away. If the update fails, the earlier version returns with it; \`robonet app down ${name}\` beforehand prevents that.`;
+    return [{ kind: 'fallback', level: 'notice', subject: name, text }];
+  }
+  const text =
+    'This takes a grant, a secret or a node away, so the present version cannot return without a new approval.';
+  return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
+}
+
+/** Asks again for every change, since the project may now do something else with the file. */
+function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): readonly Effect[] {
+  return (source?.outside ?? []).map((path) => ({
+    kind: 'outside-file',
+    level: isUnchanged && earlierSource?.outside?.includes(path) !== false ? 'notice' : 'confirm',
+    subject: path,
+    text: `${path} is outside the project, and is copied into the mesh.`,
+  }));
+}
+
+/** A downloaded project can name any of them, such as a token. Only a source from a computer has had a shell. */
+function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect[] {
+  if (source?.host === undefined || isUnchanged) return [];
+  return Object.keys(source.variables ?? {})
+    .filter((name) => !['HOME', 'PWD'].includes(name))
+    .map((name) => ({
+      kind: 'shell-variable',
+      level: 'notice',
+      subject: name,
+      text: `The app gets the variable ${name} from the shell on ${source.host}.`,
+    }));
+}
+
+function grants({ name, parts }: Draft, { spec, needsApproval }: PlannedChange): readonly Effect[] {
+  if (!needsApproval) return [];
+  const where = isGlobal(spec) ? ` on ${describeNodes(parts.nodes.withNames(spec))}` : '';
+  const what = spec.containers === undefined ? `\`${describeProgram(spec)}\` as service ${name}` : name;
+  const text =
+    spec.replicas === 0
+      ? `About to stop ${name}, which is protected.`
+      : `About to run ${what}${where} with ${describePrivileges(spec, name)}.`;
+  return [{ kind: 'grant', level: 'confirm', subject: name, text }];
+}

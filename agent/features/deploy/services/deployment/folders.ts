@@ -1,0 +1,206 @@
+/** Plans what happens to the writable folders beside a Compose file: the first copy, and later edits. */
+import { errors } from '../public/compose/errors.ts';
+import { ownerFilesOf } from '../public/containers.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import { assert } from '#core/errors/assert.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { FileComparison, FolderListing } from '../public/schemas.ts';
+import { listingOf } from '../data/owner-files.ts';
+import type { Draft } from './draft.ts';
+import { slowHash } from './slow-hash.ts';
+import type { Translation } from './source.ts';
+
+const LINES_SHOWN = 5;
+const CHARACTERS_SHOWN = 200;
+
+export interface ExistingVolumes {
+  readonly names: readonly string[];
+  readonly holder: string | undefined;
+}
+
+interface Folder {
+  readonly volume: string;
+  /** Such as ./config. */
+  readonly path: string;
+  readonly listing: FolderListing;
+}
+
+const asTyped = ({ tree }: Translation, path: string): string =>
+  tree.relative(path).replace(/^(?!\.\.?(?:\/|$))/, './');
+
+/** Under Docker, the owner and the app share these folders. Only a source from a computer has any. */
+export function planReplacedFolders({ name, current, effects, steps, parts }: Draft, translation: Translation): void {
+  const { app, source } = translation;
+  if (source.host === undefined) return;
+  const added = [...app.folders].filter(([volume]) => current?.volumes?.[volume] === undefined);
+  if (added.length > 0) {
+    const paths = added.map(([, path]) => asTyped(translation, path)).join(', ');
+    const text = `Volumes take the place of ${paths}: ${name} does not write there, and gets only small files from there, at each \`app up\`. To share a folder with it, mount its absolute path.`;
+    effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
+  }
+  steps.push(async () => parts.replacedFolders.watch(name, source.host, [...app.folders.values()]));
+}
+
+/** Returns `ownerFiles` by volume. A volume whose folder is now missing or empty keeps its value. */
+export async function planFolders(
+  draft: Draft,
+  translation: Translation,
+  { names, holder }: ExistingVolumes,
+  canSend: boolean,
+): Promise<ReadonlyMap<string, string>> {
+  const { name, current, effects, acting, parts, by } = draft;
+  const { app, tree } = translation;
+  const digests = new Map(current && ownerFilesOf(current));
+  for (const [volume, seed] of app.seeds) {
+    const path = asTyped(translation, seed.path);
+    const listing = listingOf(tree, path);
+    const { hashes, executables } = listing;
+    const isPartial = tree.isPartial(path);
+    const exists = holder !== undefined && names.includes(volume);
+    if (!exists) {
+      await acting.api.call('volumes.import', { volume: `${name}/${volume}`, dryRun: true });
+      draft.imports.push({ volume, path, isRequired: isPartial || (!canSend && hashes.length > 0) });
+      effects.push({
+        kind: 'volume-filled',
+        level: 'change',
+        subject: volume,
+        text: `volume ${volume}: fill from ${path}`,
+      });
+    } else if (isPartial) {
+      const unread = listOf(listing.unread.map((each) => (each === '' ? path : `${path}/${each}`)));
+      const text = `Changes to ${unread} may be missing: links, unreadable files, and files beyond the size limits are not compared. Send them with \`robonet app cp\`, or replace all with \`robonet volume import ${name}/${volume} ${path}\`.`;
+      effects.push({ kind: 'file-kept', level: 'notice', subject: path, text });
+    }
+    if (!canSend || hashes.length === 0) continue;
+
+    const digest = await slowHash(JSON.stringify([...hashes, ...executables]), `${name}/${volume}`);
+    const isOpen = !parts.permissions.isClosedTo(name, by);
+    const folder = { volume, path, listing };
+    const canCompare = exists && isOpen;
+    if (digest === digests.get(volume)) {
+      if (canCompare && parts.nodes.isOnline(holder)) await reportUndelivered(draft, folder, holder);
+      continue;
+    }
+    const isEdited = canCompare ? await planEdits(draft, translation, folder, holder) : true;
+    // A running app is not restarted for a folder that brings nothing new.
+    if (isEdited || current?.volumes?.[volume] === undefined) digests.set(volume, digest);
+  }
+  for (const volume of digests.keys()) {
+    if (app.seeds.has(volume) || app.spec.volumes?.[volume] === undefined) continue;
+    const text = `The volume ${volume} keeps its files: an empty or missing folder deletes nothing.`;
+    effects.push({ kind: 'file-kept', level: 'notice', subject: volume, text });
+  }
+  return digests;
+}
+
+async function compare(
+  { name, acting }: Draft,
+  { volume, listing }: Folder,
+  holder: string,
+  { adopt = false, signal }: { readonly adopt?: boolean; readonly signal: AbortSignal },
+): Promise<FileComparison> {
+  const [result] = await Array.fromAsync(
+    acting.streams.open(holder, 'services.compare-files', { name, volume, adopt }, { signal, upload: [listing] }),
+  );
+  assert(result !== undefined, 'each upload is answered');
+  return result;
+}
+
+/** An app may change a file between the plan and the merge, as when it saves its settings on exit. */
+async function reportUndelivered(draft: Draft, folder: Folder, holder: string): Promise<void> {
+  const { name, effects, signal } = draft;
+  const result = await compare(draft, folder, holder, { signal }).catch((error: unknown) => {
+    // A deployment without edits does not depend on the holder.
+    if (!isFault(error)) throw error;
+    const text = `Whether your earlier edits of ${folder.path} have arrived is unknown: ${error.message}.`;
+    effects.push({ kind: 'file-kept', level: 'notice', subject: folder.path, text });
+    return undefined;
+  });
+  if (result?.hasManifest !== true) return;
+  for (const subject of result.conflicts.map(({ path }) => `${folder.path}/${path}`)) {
+    const text = `Your edit of ${subject} has not arrived, because ${name} changed the file too. Fetch its version, or send yours, with \`robonet app cp\`.`;
+    effects.push({ kind: 'file-conflict', level: 'notice', subject, text });
+  }
+}
+
+/** Returns whether the owner has changed a file. */
+async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
+  const { name, effects, parts } = draft;
+  const { path, listing } = folder;
+  const notice = (files: readonly string[], why: string): void => {
+    if (files.length > 0)
+      effects.push({ kind: 'file-kept', level: 'notice', subject: path, text: `In ${path}, ${listOf(files)}: ${why}` });
+  };
+  const comparison = await compare(draft, folder, holder, { signal: draft.signal });
+  const { hasManifest, isEdited, sent, settled, conflicts, removed, deleted } = comparison;
+
+  const isBaseUnknown = !hasManifest && parts.records.deploymentsOf(name).sources.length === 0;
+  if (!hasManifest || settled.length > 0) {
+    const hashes = listing.hashes.filter(([file]) => isBaseUnknown || !sent.includes(file));
+    draft.steps.push(async ({ signal }) => {
+      await compare(draft, { ...folder, listing: { ...listing, hashes } }, holder, { adopt: true, signal });
+    });
+  }
+  if (isBaseUnknown) {
+    notice(
+      [...sent, ...conflicts.map((each) => each.path)],
+      "the app's copy differs and stays, because it is unknown who changed it. Send yours with `robonet app cp`.",
+    );
+    return false;
+  }
+  if (conflicts.length > 0) throw conflictFault(draft, translation, folder, conflicts);
+  for (const file of sent)
+    effects.push({ kind: 'file-sent', level: 'change', subject: `${path}/${file}`, text: `send ${path}/${file}` });
+  for (const subject of deleted.map((file) => `${path}/${file}`))
+    effects.push({ kind: 'file-deleted', level: 'change', subject, text: `delete ${subject}` });
+  if (deleted.length > 0) {
+    const text = `About to delete from ${name} what you removed from ${path}: ${listOf(deleted)}.`;
+    effects.push({ kind: 'file-deleted', level: 'confirm', subject: path, text });
+  }
+  notice(removed, 'missing here, but kept in the app, which may need it. Delete it with `robonet app exec`.');
+  return isEdited || deleted.length > 0;
+}
+
+/** The files are private, so a manager gets only their names. */
+function conflictFault(
+  { name, by }: Draft,
+  { tree }: Translation,
+  folder: Folder,
+  conflicts: FileComparison['conflicts'],
+): Fault {
+  const lines = conflicts.flatMap(({ path, text }) => {
+    const own = tree.read(`${folder.path}/${path}`);
+    const isText = text !== undefined && own.kind === 'text' && !`${text}${own.text}`.includes('\0');
+    const both = isText && by.isManager !== true ? differenceOf(own.text, text) : [];
+    return [`both you and ${name} have changed ${folder.path}/${path}`, ...both];
+  });
+  return new Fault(errors['RN-APP-001'], lines.join('\n'), {
+    next: `Make both the same with \`robonet app cp ${name} CONTAINER:PATH FILE\`, or the reverse. Then run \`robonet app up\`.`,
+  });
+}
+
+/** The lines that only one side has. If they differ only in order or number, each side from the first difference on. */
+function differenceOf(ownText: string, appText: string): readonly string[] {
+  const own = ownText.split('\n');
+  const app = appText.split('\n');
+  const onlyOwn = linesOnlyIn(own, app);
+  const onlyApp = linesOnlyIn(app, own);
+  const hasSameLines = onlyOwn.length === 0 && onlyApp.length === 0;
+  let first = 0;
+  while (first < own.length && own[first] === app[first]) first += 1;
+  return [
+    ...labelled('yours', ownText, hasSameLines ? own.slice(first) : onlyOwn),
+    ...labelled("the app's", appText, hasSameLines ? app.slice(first) : onlyApp),
+  ];
+}
+
+function linesOnlyIn(lines: readonly string[], other: readonly string[]): readonly string[] {
+  const shared = new Set(['', ...other]);
+  return lines.filter((line) => !shared.has(line));
+}
+
+function labelled(label: string, text: string, lines: readonly string[]): readonly string[] {
+  const shown = lines.filter((line) => line !== '').slice(0, LINES_SHOWN);
+  if (shown.length === 0) return [`  ${label}: (${text === '' ? 'empty or deleted' : 'no further lines'})`];
+  return shown.map((line) => `  ${label}: ${line.slice(0, CHARACTERS_SHOWN)}`);
+}

@@ -1,0 +1,58 @@
+/** Pins images to digests for a plan, and fetches them when it is applied. */
+import { errors, refused } from '../public/errors.ts';
+import type { Containers, ContainerSpec, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Draft, Step } from './draft.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+const UNBUILT: ImagePin = { digest: `sha256:${'0'.repeat(64)}`, architectures: ['arm64', 'x64'] };
+
+/** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
+export async function planImages(
+  draft: Draft,
+  containers: Containers,
+  refreshed: readonly string[] = [],
+): Promise<Containers> {
+  const { acting, signal } = draft;
+  const pins = new Map<string, ImagePin>();
+  const pinned: Record<string, ContainerSpec> = { ...containers };
+  for (const [name, container] of Object.entries(containers)) {
+    const { image } = container;
+    if (container.pin !== undefined && !refreshed.includes(name)) continue;
+    if (draft.unbuilt?.includes(image) === true) {
+      pins.set(image, draft.current?.containers?.[name]?.pin ?? UNBUILT);
+      const text = `build: ${image}, which ${name} then runs`;
+      draft.effects.push({ kind: 'pushed-image', level: 'change', subject: image, text });
+      draft.steps.push(() => Promise.reject(new Fault(errors['RN-SERVICE-002'], `${image} has not been built`)));
+    } else if (!pins.has(image)) {
+      const query = { image, refresh: refreshed.some((other) => containers[other]?.image === image) };
+      const pin = await acting.api.call('images.resolve', query, { signal });
+      pins.set(image, pin);
+      draft.steps.push(pull(draft, query, pin));
+    }
+    pinned[name] = { ...container, pin: pins.get(image) };
+  }
+  return pinned;
+}
+
+/** A container without a pin keeps the digest that it runs, unless it names another image. */
+export function withPresentPins(spec: ServiceSpec, present: ServiceSpec | undefined): ServiceSpec {
+  if (spec.containers === undefined) return spec;
+  const containers = Object.entries(spec.containers).map(([name, each]) => {
+    const earlier = present?.containers?.[name];
+    return [name, { ...each, pin: each.pin ?? (earlier?.image === each.image ? earlier.pin : undefined) }] as const;
+  });
+  return { ...spec, containers: Object.fromEntries(containers) };
+}
+
+function pull({ acting }: Draft, query: { image: string; refresh: boolean }, planned: ImagePin): Step {
+  return async ({ signal, report }) => {
+    for await (const { text, pin } of acting.api.stream('images.pull', query, { signal })) {
+      if (pin === undefined) report(text);
+      else if (pin.digest !== planned.digest) throw movedTag(query.image);
+    }
+  };
+}
+
+export const movedTag = (image: string): Fault =>
+  refused(`${image} now stands for another image than the planned one`, 'Try again.');

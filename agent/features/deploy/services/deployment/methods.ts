@@ -1,0 +1,61 @@
+/** The API of deployments. */
+import type { DeployRequest } from '../public/deployment.ts';
+import { serviceSpec } from '../public/spec.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { ApiContext, ApiHandlers } from '#agent/platform/contract/contract.ts';
+import type { Applied } from '../public/schemas.ts';
+import type { Parts } from '../cluster/parts.ts';
+import type { Registry } from './registry.ts';
+import { loadSource, publicSource, wholeSource } from '../records/stored-source.ts';
+import type { Jobs } from './jobs.ts';
+import { applyNow, checkFiles, makePlan } from './planner.ts';
+import { deploymentOf } from './status.ts';
+import { withPresentPins } from './images.ts';
+
+type Method =
+  | 'plan'
+  | 'apply'
+  | 'deploy'
+  | 'deployment'
+  | 'cancel'
+  | 'check'
+  | 'source'
+  | 'restart'
+  | 'rollback'
+  | 'scale';
+
+export function deploymentMethods(
+  parts: Parts,
+  registry: Registry,
+  jobs: Jobs,
+): Pick<ApiHandlers, `services.${Method}`> {
+  const { platform, records } = parts;
+  const commitNow = async (request: DeployRequest, context: ApiContext): Promise<Applied> =>
+    applyNow(await makePlan(parts, registry, request, context));
+
+  return {
+    'services.plan': async (input, context) => (await makePlan(parts, registry, input, context)).plan,
+    'services.deploy': async (input, context) => jobs.start(await makePlan(parts, registry, input, context)),
+    'services.deployment': ({ name, id }) => deploymentOf(parts, name, id),
+    'services.cancel': ({ id }) => jobs.cancel(id),
+    'services.check': (input, context) => checkFiles(parts, input, context),
+    'services.apply': async ({ spec: given, dryRun, ...request }, context) => {
+      const spec = withPresentPins(given, (await records.definitions.get(request.name))?.value.spec);
+      const planned = await makePlan(parts, registry, { ...request, target: { kind: 'spec', spec } }, context);
+      return dryRun ? planned.preview : applyNow(planned);
+    },
+    'services.restart': ({ name }, context) => commitNow({ name, target: { kind: 'restart' } }, context),
+    'services.rollback': ({ name }, context) => commitNow({ name, target: { kind: 'rollback' } }, context),
+    'services.scale': async ({ name, replicas }, context) => {
+      const { value, revision } = (await records.definitions.get(name)) ?? records.find(name);
+      const spec = validate(serviceSpec, { ...value.spec, replicas: Number(replicas) });
+      return commitNow({ name, target: { kind: 'spec', spec }, ifRevision: revision }, context);
+    },
+    'services.source': async ({ name, version, withPrivate }, { principal }) => {
+      const reference = records.sourceOf(name, version);
+      if (reference === undefined) return null;
+      if (!withPrivate) return publicSource(platform, await loadSource(platform, reference.digest));
+      return wholeSource(platform, name, reference.digest, principal);
+    },
+  };
+}

@@ -1,0 +1,95 @@
+/** Which nodes an app may run on. */
+import { errors } from '../public/compose/errors.ts';
+import { dataPathsOf } from '../public/host-data.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isBoundToNode, nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isUsbId } from '#agent/lib/facts/device-names.ts';
+import { devicesOf, isTiedToNode, whyNotFollowed } from '../placement/devices.ts';
+import type { Draft } from './draft.ts';
+
+/** The nodes that may run the app, now or after a failover. */
+export function hostsFor({ acting, name }: Draft, on: readonly string[]): readonly NodeView[] {
+  const isNamed = (node: NodeView): boolean =>
+    on.some((given) => [node.name, node.aid, node.fingerprint].some((id) => id.toLowerCase() === given.toLowerCase()));
+  const chosen = acting.members.list().filter((node) => on.length === 0 || isNamed(node));
+  if (chosen.length === 0)
+    throw new Fault(errors['RN-APP-001'], `no node is called ${on.join(' or ')}`, { next: 'Run `robonet nodes`.' });
+  const hosts = chosen.filter(
+    ({ capabilities, access }) =>
+      capabilities?.skills.includes(CONTAINERS_SKILL) === true && access?.rights.host !== false,
+  );
+  if (hosts.length > 0) return hosts;
+  const names = chosen.map((node) => node.name).join(', ');
+  const lack = on.length === 0 ? 'no node that may run work has' : `${names} may run no work or lacks`;
+  throw new Fault('RN-TASK-001', `no node can run ${name}: ${lack} Podman`, {
+    next: 'Run `robonet image setup --on NODE` for each node that should run apps.',
+  });
+}
+
+/**
+ * The app's `on`. One with host paths or generic devices stays where it or its volumes are. A new one goes to the node that has
+ * most of the paths, since the user's computer is often not a node. In a tie, the registry chooses.
+ */
+export async function nodesFor(
+  draft: Draft,
+  spec: ServiceSpec,
+  holder: string | undefined,
+): Promise<readonly string[]> {
+  const { current, name, effects } = draft;
+  let { on } = spec;
+  if (spec.mode === 'global') return on;
+  const notice = (text: string): void => void effects.push({ kind: 'host-path', level: 'notice', subject: name, text });
+  const members = draft.acting.members.list();
+  if (on.length === 0) {
+    if (!isTiedToNode(members, spec, current)) return on;
+    const why = whyNotFollowed(members, spec, current);
+    if (why !== undefined) notice(`${name} will not follow its device to another node, because ${why}.`);
+    if (current !== undefined && current.on.length > 0 && isBoundToNode(current.containers)) on = current.on;
+    else if (holder !== undefined && spec.volumes !== undefined) on = [holder];
+  }
+  const known = nodePathsOf(current?.containers);
+  const paths = nodePathsOf(spec.containers).filter((path) => !known.includes(path) && !isUsbId(path));
+  if (paths.length === 0) return on;
+
+  const online = hostsFor(draft, on).filter(({ liveness }) => liveness === 'up');
+  const answers = await Promise.all(online.map((node) => missingOn(draft, node, paths)));
+  const [best, second] = answers
+    .filter((answer) => answer !== undefined)
+    .sort((a, b) => a.missing.length - b.missing.length);
+  if (best === undefined) return on;
+  const isOpen = on.length === 0 && second !== undefined;
+  const isChosen = isOpen && best.missing.length < second.missing.length && spec.replicas === 1;
+  const isTied = isOpen && !isChosen;
+  // The translation has warned of Docker's socket.
+  const missing = best.missing.filter((path) => !path.endsWith('/docker.sock'));
+  const where = isTied ? 'the nodes that were asked' : best.name;
+  if (draft.fromDocker !== undefined && dataPathsOf(spec).some((path) => missing.includes(path)))
+    throw new Fault(errors['RN-APP-001'], `${name} would start without ${missing.join(', ')} on ${where}`, {
+      next: 'Run `robonet image setup --on NODE` for the machine that has these files, or copy them to a node.',
+    });
+  if (missing.length > 0)
+    notice(`Not found on ${where}: ${missing.join(', ')}. A missing folder is created empty, as in Docker.`);
+  const devices = isTied ? [] : (online.find((node) => node.name === best.name)?.capabilities?.devices ?? []);
+  for (const { path, stableNames } of devices)
+    if (devicesOf(spec).includes(path) && stableNames[0] !== undefined)
+      notice(`${path} can change its number. To let ${name} follow that device, write ${stableNames[0]}:${path}.`);
+  if (isTied) notice(`Its host paths tie ${name} to one node. To choose it, add --on NODE.`);
+  return isChosen ? [best.name] : on;
+}
+
+async function missingOn(
+  { acting, signal }: Draft,
+  { name, aid }: NodeView,
+  paths: readonly string[],
+): Promise<{ readonly name: string; readonly missing: readonly string[] } | undefined> {
+  try {
+    return { name, missing: await acting.rpc.call(aid, 'services.missing-here', { paths }, { signal }) };
+  } catch (error) {
+    // Placement reports a node that does not respond.
+    if (isFault(error)) return undefined;
+    throw error;
+  }
+}

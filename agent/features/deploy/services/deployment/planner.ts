@@ -1,0 +1,174 @@
+/** Makes the plan of a deployment. Every requested change of a definition comes through here, and so does its dry run. */
+import { APP_LIMITS } from '../public/compose/parser/limits.ts';
+import { type DeploymentPlan, type DeployRequest, deployTarget } from '../public/deployment.ts';
+import { describeFields, fieldDiffs } from '../public/difference.ts';
+import type { AppSource } from '../public/source.ts';
+import { serviceSpec } from '../public/spec.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Api, ApiContext, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import type { Applied } from '../public/schemas.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { preferredNodes, withoutSecret } from '../cluster/rank-nodes.ts';
+import type { Registry } from './registry.ts';
+import { loadSource } from '../records/stored-source.ts';
+import { dataEffects, windowEffects } from './data-effects.ts';
+import type { Draft } from './draft.ts';
+import { effectsOf } from './effects.ts';
+import { sourceOf, wantedSpec } from './targets.ts';
+import { reachesBeyondItself } from '../public/versions.ts';
+
+type Input = ParsedInputOf<Api['services.plan']>;
+
+export interface Planned {
+  readonly plan: DeploymentPlan;
+  readonly draft: Draft;
+  /** What `commit` would return. */
+  readonly preview: Applied;
+  /**
+   * After the draft's steps. One compare-and-swap, or the request to approve it. A new secret is part of that request, and
+   * otherwise has one of its own, for `awaitApproval`.
+   */
+  readonly commit: (id: string | undefined, awaitApproval: (request: string) => Promise<void>) => Promise<Applied>;
+}
+
+/** `undo` makes it the undo of a node's change, with the source and the data that return. */
+export async function makePlan(
+  parts: Parts,
+  registry: Registry,
+  input: Input | DeployRequest,
+  context: ApiContext,
+  undo?: Pick<Draft, 'source' | 'restore'>,
+): Promise<Planned> {
+  const { records, nodes } = parts;
+  const { target, canary, ...options } = await requestOf(input, context);
+  const { name } = options;
+  const existing = await records.definitions.get(name);
+  const revision = existing?.revision ?? 0;
+  const draft = { ...emptyDraft(parts, name, context), ...undo, current: existing?.value.spec };
+  const given = { ...(await wantedSpec(draft, target)), ...(canary !== undefined && { canary }) };
+  // Through JSON, because older agents refuse a field that they do not know, even an undefined one.
+  const wanted = validate(serviceSpec, JSON.parse(JSON.stringify(given)));
+  await parts.volumes.connect(wanted);
+  const { by, current, newSecret } = draft;
+  const pendingSecret = newSecret?.name;
+  const request = {
+    ...options,
+    kind: target.kind === 'place' ? ('spec' as const) : target.kind,
+    isUnattended: target.kind === 'update' && target.pins !== undefined,
+    restore: draft.restore,
+    ...(undo && { action: 'undone' as const }),
+    ifRevision: options.ifRevision ?? revision,
+  };
+  const preview = await registry.change({ ...request, spec: wanted, pendingSecret, dryRun: true }, by);
+
+  const { spec, applied } = preview;
+  const { change, version } = applied;
+  const isManaged = parts.permissions.isManagedBy(name, by) && !reachesBeyondItself(name, spec);
+  const needsApproval = !isManaged && (applied.needsApproval || pendingSecret !== undefined);
+  const source = target.kind === 'compose' ? target.source : undefined;
+  const earlierSource = source && (await earlierSourceOf(draft));
+  const planned = { spec, isUnchanged: change === 'unchanged', needsApproval, source, earlierSource };
+  const effects = [
+    ...draft.effects,
+    ...preview.effects,
+    ...(await dataEffects(draft, planned)),
+    ...(await windowEffects(draft, planned)),
+    ...(await effectsOf(draft, planned)),
+  ];
+  const fields = fieldDiffs(current && nodes.withNames(current), nodes.withNames(spec));
+  const lines = [
+    ...describeFields(fields),
+    ...effects.filter(({ level }) => level === 'change').map(({ text }) => text),
+  ];
+  const [on] = preferredNodes(parts, name, withoutSecret(spec, pendingSecret));
+  const plan = {
+    name,
+    change,
+    revision,
+    version,
+    spec: nodes.withNames(spec),
+    fields,
+    effects,
+    lines: lines.length > 0 ? lines : applied.diff,
+    imports: draft.imports.map(({ volume, path }) => ({ volume, path, on })),
+    needsApproval,
+  };
+  const commit: Planned['commit'] = async (id, awaitApproval) => {
+    const final = { ...request, spec, id, source: draft.source };
+    if (newSecret === undefined) return (await registry.change(final, by)).applied;
+    if (applied.needsApproval) {
+      const secretWrites = (await parts.platform.use('secrets')).writesOf(newSecret);
+      try {
+        return (await registry.change({ ...final, pendingSecret, secretWrites }, by)).applied;
+      } catch (error) {
+        if (!isFault(error, STORE_ERRORS.tooLarge)) throw error;
+      }
+    }
+    await awaitApproval((await draft.acting.api.call('secrets.set', newSecret)).request);
+    return (await registry.change(final, by)).applied;
+  };
+  return { plan, draft, preview: applied, commit };
+}
+
+/** Within the caller's request instead of a job. Only for a target without a source. */
+export async function applyNow({ draft: { steps, signal }, commit }: Planned): Promise<Applied> {
+  const awaitApproval = (): Promise<void> => Promise.reject(new Error('only a job can wait for an approval'));
+  for (const step of steps) await step({ signal, report: () => undefined });
+  return commit(undefined, awaitApproval);
+}
+
+export async function checkFiles(
+  parts: Parts,
+  input: Input,
+  context: ApiContext,
+): Promise<OutputOf<Api['services.check']>> {
+  const { name, target } = await requestOf(input, context);
+  const draft = emptyDraft(parts, name, context);
+  return (await import('./compose.ts')).checkSource(draft, await sourceOf(draft, target));
+}
+
+function emptyDraft(parts: Parts, name: string, { principal: by, signal }: ApiContext): Draft {
+  return {
+    parts,
+    name,
+    by,
+    signal,
+    acting: parts.platform.as(by),
+    current: undefined,
+    effects: [],
+    imports: [],
+    steps: [],
+  };
+}
+
+async function earlierSourceOf({ parts, name }: Draft): Promise<AppSource | undefined> {
+  const reference = parts.records.sourceOf(name);
+  try {
+    return reference && (await loadSource(parts.platform, reference.digest)).source;
+  } catch (error) {
+    // A lost source must not keep the owner from deploying another.
+    if (isFault(error)) return undefined;
+    throw error;
+  }
+}
+
+async function requestOf({ target, ...input }: Input | DeployRequest, { body }: ApiContext): Promise<DeployRequest> {
+  if (target !== undefined) return { ...input, target };
+  const pieces: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const piece of body) {
+    bytes += piece.length;
+    if (bytes > APP_LIMITS.sourceBytesMax)
+      throw new Fault('RN-AGENT-008', `the target is larger than ${formatBytes(APP_LIMITS.sourceBytesMax)}`);
+    pieces.push(piece);
+  }
+  try {
+    return { ...input, target: validate(deployTarget, JSON.parse(Buffer.concat(pieces).toString())) };
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new Fault('RN-AGENT-008', 'expected `target`, or a request body with it as JSON');
+  }
+}

@@ -1,0 +1,70 @@
+/** Keeps an app's values from `.env`, `env_file` and `secrets` in one secret, which only its nodes can decrypt. */
+import { APP_LIMITS as LIMITS } from '../public/compose/parser/limits.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { Reader } from '#agent/lib/secrets/schemas.ts';
+import { PRIVATE_VALUES } from '../public/containers.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Draft } from './draft.ts';
+import { slowHash } from './slow-hash.ts';
+
+/** Keeps the transaction small; the next deployment deletes more. */
+const REPLACED_MAX = 2;
+
+/** The names of the hosts whose keys are available. That of an offline node is known only from another secret. */
+export async function possibleReaders({ acting }: Draft, hosts: readonly NodeView[]): Promise<readonly string[]> {
+  const stored = await acting.api.call('secrets.list', {});
+  return hosts
+    .filter(({ name, liveness }) => liveness === 'up' || stored.some(({ nodes }) => nodes.includes(name)))
+    .map(({ name }) => name);
+}
+
+export function keysOf({ acting, name, signal }: Draft, nodes: readonly string[]): Promise<readonly Reader[]> {
+  return acting.api.call('secrets.readers', { name: `app.${name}`, nodes }, { signal });
+}
+
+/** Returns the secret. It is named after its content, so new values make a new version and a rollback finds the old. */
+export async function planPrivateValues(draft: Draft, text: string, hosts: readonly NodeView[]): Promise<string> {
+  const { name, current, acting, effects } = draft;
+  const prefix = `app.${name}.`;
+  const secret = prefix + (await slowHash(text, prefix));
+  const note = (what: string): void =>
+    void effects.push({ kind: 'private-values', level: 'change', subject: secret, text: `private values: ${what}` });
+  if (secret !== current?.secrets[PRIVATE_VALUES]) note(current === undefined ? 'new' : 'changed');
+
+  const stored = await acting.api.call('secrets.list', {});
+  const nodes = await possibleReaders(draft, hosts);
+  const readers = stored.find((each) => each.name === secret)?.nodes;
+  if (readers !== undefined && nodes.every((node) => readers.includes(node))) return secret;
+
+  const keys = await keysOf(draft, [...new Set([...nodes, ...(readers ?? [])])]);
+  const isOwn = (other: string): boolean =>
+    other.startsWith(prefix) && /^[\da-f]{12}$/.test(other.slice(prefix.length));
+  note(`encrypt for ${nodes.join(', ')}`);
+  if (keys.length === 1 && acting.members.list().length > 1) {
+    const risk = `Only ${nodes.join()} can read the private values of ${name}. If its card dies, you need a backup and its recovery key, or must enter them again. To avoid that, confirm another node.`;
+    effects.push({ kind: 'source', level: 'notice', subject: name, text: risk });
+  }
+  const needed = [secret, ...secretsInUse(draft)];
+  // A newer secret may belong to another deployment that has not committed yet.
+  const changedAt = draft.parts.records.historyOf(name).at(-1)?.at ?? 0;
+  const replaces = stored
+    .filter((other) => isOwn(other.name) && !needed.includes(other.name) && other.setAt < changedAt)
+    .map((other) => other.name)
+    .slice(0, REPLACED_MAX);
+  draft.newSecret = { name: secret, envelope: seal(secret, text, keys), replaces };
+  return secret;
+}
+
+function secretsInUse({ parts: { records }, name }: Draft): readonly string[] {
+  const entry = records.definitions.local.get(name);
+  const specs = [
+    entry?.value.spec,
+    entry && records.rollbackOf(entry),
+    ...Object.values(records.placementOf(name).versions),
+    ...records
+      .historyOf(name)
+      .slice(-LIMITS.secretVersionsMax)
+      .map(({ spec }) => spec),
+  ];
+  return specs.flatMap((spec) => Object.values(spec?.secrets ?? {}));
+}

@@ -1,0 +1,421 @@
+/** Creates, changes and removes services. Each change is one transaction that also extends the history. */
+import { randomUUID } from 'node:crypto';
+import type { DeployRequest, Effect, Target } from '../public/deployment.ts';
+import { diffOf } from '../public/difference.ts';
+import { packSpec, sizeProblemOf } from '../public/stored-spec.ts';
+import type { Author } from '#agent/platform/authority/author.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { onlyAdmins } from '#agent/platform/definitions/protected-services.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { parseTerms } from '#mesh/routing/terms.ts';
+import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
+import { checkPushers, completeContainers } from './container-definition.ts';
+import { describePrivileges, describeProgram, stopPeriodOf, describeNodes } from '../public/containers.ts';
+import type { Applied, ChangeAction } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { errors, refused } from '../public/errors.ts';
+import { type Change, keptSources, withChange } from '../records/history.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { checkAgents } from '../cluster/older-agents.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { subjectOf } from '../cluster/permissions.ts';
+import { withoutSecret } from '../cluster/rank-nodes.ts';
+import {
+  type Assignment,
+  type Deployments,
+  type LastDeployment,
+  type SourceReference,
+  type Definition,
+  KEYS,
+  describeRestore,
+} from '../records/records.ts';
+import { isPrivileged, rolledBack, versionOf } from '../public/versions.ts';
+import { confirmUpdate } from './delegate-updates.ts';
+import { endingOf, putFallback, removedVersion } from './removed-version.ts';
+import { replacedSources } from './replaced-sources.ts';
+import { hasVolumes } from '../data/volume-link.ts';
+import { checkMode } from '../cluster/global-services.ts';
+
+interface Request extends Omit<DeployRequest, 'target'> {
+  readonly spec: ServiceSpec;
+  readonly dryRun?: boolean;
+  readonly restore?: string | undefined;
+  readonly action?: ChangeAction;
+  /** Of the deployment. */
+  readonly id?: string | undefined;
+  readonly kind?: Target['kind'];
+  /** An update to given digests, which a standing approval may cover. */
+  readonly isUnattended?: boolean;
+  /** Undefined keeps the present one. */
+  readonly source?: SourceReference | null | undefined;
+  /** A secret that will exist by then. */
+  readonly pendingSecret?: string | undefined;
+  /** They store it, in the same approved transaction. */
+  readonly secretWrites?: readonly Write[] | undefined;
+}
+
+interface Changed {
+  readonly applied: Applied;
+  readonly spec: ServiceSpec;
+  readonly effects: readonly Effect[];
+}
+
+const putDefinition = (name: string, definition: Definition): Write<unknown> => ({
+  kind: 'put',
+  key: KEYS.definitions + name,
+  value: { ...definition, spec: packSpec(definition.spec), previous: packSpec(definition.previous) },
+});
+
+export const conflict = (name: string): Fault =>
+  refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
+
+export class Registry {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Only the planner calls it. */
+  async change(request: Request, by: Principal): Promise<Changed> {
+    const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
+    const { restore, pendingSecret } = request;
+    const { platform, records, nodes, permissions } = this.#parts;
+    const existing = await records.definitions.get(name);
+    const before = existing?.value.spec;
+    const on = given.on.map((node) => (before?.on.includes(node) === true ? node : platform.members.find(node).aid));
+    const spec = completeContainers(
+      this.#parts,
+      name,
+      { ...given, on: [...new Set(on)].sort() },
+      before,
+      pendingSecret,
+    );
+    const version = versionOf(spec);
+    const isNewVersion = before === undefined || versionOf(before) !== version;
+    const isAdoption =
+      !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
+    const hasFailed =
+      records.placementOf(name).failed.includes(version) || records.failuresOf(name, version).length > 0;
+    const isRetry = hasFailed && (isNewVersion || diffOf(before, spec).length === 0);
+    const effects: Effect[] = [];
+    const note = (kind: Effect['kind'], text: string): void =>
+      void effects.push({ kind, level: 'change', subject: name, text });
+    if (isRetry) note('retry', 'retry: the version that failed');
+    const asksToRun = request.kind === 'start' || request.kind === 'compose';
+    if (asksToRun && this.#parts.diskStops.anywhere(name) !== undefined)
+      note('retry', 'start: it was stopped for its disk space');
+    if (isAdoption) note('author', `author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
+    if (restore !== undefined) note('restore', `volumes: return to ${describeRestore(spec, restore)}`);
+    const diff = [
+      ...diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec)),
+      ...effects.map(({ text }) => text),
+    ];
+    const changesOnlyDigests = request.isUnattended === true && before !== undefined && isNewVersion;
+    const delegated = changesOnlyDigests
+      ? permissions.delegatedUpdate(platform.members.self().aid, name, before, spec)
+      : undefined;
+    const needsGrant =
+      delegated === undefined && (permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec)));
+    if (request.secretWrites !== undefined && !needsGrant && diff.length === 0) throw conflict(name);
+    const revision = existing?.revision ?? 0;
+    if (diff.length === 0 && !needsGrant) {
+      if (!dryRun) await this.#noteUnchanged(request, spec, revision, by);
+      return { applied: { change: 'unchanged', diff, version, needsApproval: false, request: null }, spec, effects };
+    }
+    const onlyScales = !isNewVersion && diffOf({ ...before, replicas: spec.replicas }, spec).length === 0;
+    const exceedsManager = by.isManager === true && !onlyScales && !permissions.isOpenToManagers(name);
+    const needsApproval =
+      request.secretWrites !== undefined ||
+      needsGrant ||
+      exceedsManager ||
+      (delegated === undefined && permissions.isClosedTo(name, by));
+    if (ifRevision !== undefined && ifRevision !== revision)
+      throw ifRevision === 0
+        ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
+        : conflict(name);
+    checkMode(this.#parts, name, spec, before);
+    if (hasVolumes(spec) && spec.replicas > 1)
+      throw refused(
+        'a volume has one writer, so its service has one replica',
+        'Leave out --replicas; standbys keep the copies.',
+      );
+    if (isNewVersion) this.#check(name, spec);
+    this.#parts.publisher.checkRights(name, spec, by);
+    await this.#parts.publisher.check(name, spec);
+    await checkAgents(this.#parts, name, spec);
+    // An admin who reverts a plain service does not give it its volumes.
+    const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
+    const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, name, spec, by));
+    if (delegated !== undefined && hasUntrustedImage)
+      throw refused(`an image of ${name} was pushed without an admin's key`, 'Push it again as an admin.');
+    if (isNewVersion && skipPlacement !== true) await this.#checkPlacement(name, withoutSecret(spec, pendingSecret));
+    if (delegated !== undefined && !dryRun) await confirmUpdate(this.#parts, name, spec);
+
+    const author = platform.authority.sign(by, subjectOf(name, spec));
+    const removed = removedVersion(this.#parts, name, spec);
+    const fallbacks =
+      removed === undefined ? [] : [{ spec: removed, author: platform.authority.sign(by, subjectOf(name, removed)) }];
+    const definition: Definition = {
+      spec,
+      previous: (isNewVersion ? before : existing?.value.previous) ?? null,
+      author: isNewVersion || isAdoption || needsGrant ? author : existing?.value.author,
+      attempt: isNewVersion || isRetry || restore !== undefined ? revision : existing?.value.attempt,
+      restore,
+    };
+    const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
+    writes.push(
+      ...(delegated ?? []),
+      ...fallbacks.map((fallback) => putFallback(name, fallback)),
+      ...(staysPlain ? [] : permissions.protect(name, spec, by)),
+      this.#putDeployment(request, spec, by),
+      putDefinition(name, definition),
+    );
+    const change = before === undefined ? 'created' : 'updated';
+    const applied: Applied = { change, diff, version, needsApproval, request: null };
+    if (needsApproval && !dryRun) {
+      const where = describeNodes(nodes.withNames(spec));
+      const summary = `on ${where} with ${describePrivileges(spec, name)}: ${describeProgram(spec)}`;
+      const transaction = {
+        checks,
+        writes: [
+          ...writes.reverse(),
+          ...(needsGrant ? permissions.approve(name, [{ spec, author }, ...fallbacks]) : []),
+        ],
+      };
+      const pending = await platform.store.as(by).requestApproval(transaction, reason ?? summary, request.secretWrites);
+      return { applied: { ...applied, request: pending.request }, spec, effects };
+    }
+    const isSameProgram = before !== undefined && versionOf({ ...before, generation: spec.generation }) === version;
+    const mayChangeData = !isSameProgram || restore !== undefined;
+    if (mayChangeData && !dryRun) await this.#parts.volumes.keepUndoPoint(name, spec, by);
+    if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
+    return { applied, spec, effects };
+  }
+
+  /** Makes the last healthy version the definition again. It keeps its author, approval and source. */
+  async undo(
+    { name, version, spec: healthy, author }: Assignment,
+    last: LastDeployment,
+    reason: string,
+  ): Promise<void> {
+    const { platform, records } = this.#parts;
+    const existing = records.find(name);
+    const { spec: failed, attempt } = existing.value;
+    const isNameWithdrawn = rolledBack(failed, healthy).publish === undefined;
+    const spec = {
+      ...healthy,
+      replicas: Math.min(failed.replicas, healthy.replicas || 1),
+      publish: isNameWithdrawn ? undefined : healthy.publish,
+    };
+    const by = platform.authority.sign(platform.authority.ofAgent('services'), subjectOf(name, spec));
+    const { checks, writes } = this.#record(name, existing, 'undone', spec, by);
+    const value: Deployments = {
+      ...records.deploymentsOf(name),
+      last: { ...last, undo: { version, reason }, isComplete: false },
+    };
+    writes.push(putDefinition(name, { spec, previous: failed, author, attempt }), {
+      kind: 'put',
+      key: KEYS.deployments + name,
+      value,
+    });
+    await platform.store.transact({ checks, writes });
+  }
+
+  /** Returns the names of the nodes on which it may still run. */
+  async stop(name: string, by: Principal, signal: AbortSignal): Promise<string[]> {
+    await this.#parts.records.definitions.get(name);
+    const hosts = this.#hostsOf(name);
+    await this.remove(name, by, 'stopped');
+    return this.awaitStop(name, hosts, signal);
+  }
+
+  async requestStop(name: string, by: Principal, dryRun: boolean): Promise<OutputOf<Api['services.request-stop']>> {
+    const { platform, records, permissions } = this.#parts;
+    await records.definitions.get(name);
+    const removal = this.#removal(name, by, 'stopped');
+    const result = { needsApproval: permissions.isClosedTo(name, by), request: null, nodes: this.#hostsOf(name) };
+    return dryRun
+      ? result
+      : { ...result, request: (await platform.store.requestApproval(removal, `stop the service ${name}`)).request };
+  }
+
+  async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
+    const { records, nodes } = this.#parts;
+    const timeouts = records.historyOf(name).map(({ spec }) => (spec === null ? 0 : stopPeriodOf(spec)));
+    const deadline = systemClock.mono() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
+    const unconfirmed = hosts.map(async (node) => {
+      for (; nodes.isOnline(node) && systemClock.mono() < deadline; await systemClock.sleep(100, { signal }))
+        if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
+      return [nodes.nameOf(node)];
+    });
+    return (await Promise.all(unconfirmed)).flat();
+  }
+
+  async remove(name: string, by: Principal, action: ChangeAction, dryRun = false): Promise<void> {
+    const { platform, permissions } = this.#parts;
+    const removal = this.#removal(name, by, action);
+    if (permissions.isClosedTo(name, by))
+      throw new Fault(
+        errors['RN-SERVICE-004'],
+        `${name} is protected, so stopping it needs an admin's key or an approval`,
+        {
+          next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
+        },
+      );
+    if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
+  }
+
+  /** Stores a new source of the same definition. Asking for the version that an undo brought back ends its warning. */
+  async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number, by: Principal): Promise<void> {
+    const { platform, records, permissions } = this.#parts;
+    const { name, source, kind } = request;
+    const isNewSource = source != null && source.digest !== records.sourceOf(name)?.digest;
+    if (permissions.isClosedTo(name, by)) {
+      // Unlike a folder's files, an edit exists nowhere else, so it must not be dropped silently.
+      if (isNewSource && kind === 'edit') throw onlyAdmins(name, 'save an edit that changes no setting', by);
+      return;
+    }
+    const acceptsUndo = kind !== 'update' && records.undoneTo(name, spec) !== undefined;
+    if (!isNewSource && !acceptsUndo) return;
+    const { succeeded } = await platform.store.transact({
+      checks: [{ kind: 'revision', key: KEYS.definitions + name, equals: revision }],
+      writes: [this.#putDeployment(request, spec, by)],
+    });
+    if (!succeeded) throw conflict(name);
+  }
+
+  #putDeployment(
+    { name, id = randomUUID(), kind = 'spec', source: given }: Request,
+    spec: ServiceSpec,
+    by: Principal,
+  ): Write<unknown> {
+    const { platform, records } = this.#parts;
+    const version = versionOf(spec);
+    const isSameApp = spec.containers !== undefined && records.definitions.local.get(name) !== undefined;
+    const kept = records.sourceOf(name, version) ?? (isSameApp ? records.sourceOf(name) : undefined);
+    const source = given === undefined ? kept : given;
+    const others = records.deploymentsOf(name).sources.filter((each) => each.version !== version);
+    const all = source == null ? others : [...others, { ...source, version }];
+    const { versions, failed } = records.placementOf(name);
+    const current = records.definitions.local.get(name);
+    const earlier = current && records.rollbackOf(current);
+    const needed = [...Object.keys(versions), ...(earlier == null ? [] : [versionOf(earlier)])];
+    const value: Deployments = {
+      last: { id, kind, version, at: platform.clock.wall(), isComplete: false },
+      replaced: replacedSources(this.#parts, name, source, by),
+      sources: keptSources(all, needed, failed),
+    };
+    return { kind: 'put', key: KEYS.deployments + name, value };
+  }
+
+  #hostsOf(name: string): string[] {
+    return this.#parts.records.placementOf(name).replicas.map(({ node }) => node);
+  }
+
+  #removal(name: string, by: Principal, action: ChangeAction): Transaction<unknown> {
+    const { platform, records, permissions } = this.#parts;
+    const { checks, writes } = this.#record(
+      name,
+      records.find(name),
+      action,
+      null,
+      platform.authority.sign(by, subjectOf(name, null)),
+    );
+    // Counted apart, so that a member cannot push out the source, images and names of a protected service.
+    const stopped = records.histories.local
+      .list('')
+      .entries.filter(({ key }) => records.definitions.local.get(key) === undefined)
+      .filter(({ key }) => permissions.isProtected(key) === permissions.isProtected(name));
+    const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
+    const keys = [
+      KEYS.definitions + name,
+      KEYS.placements + name,
+      ...expired.flatMap(({ key }) => [KEYS.histories + key, KEYS.deployments + key]),
+    ];
+    return {
+      checks,
+      writes: [
+        ...keys.map((key): Write<unknown> => ({ kind: 'delete', key })),
+        ...writes,
+        ...permissions.protect(name, null, by),
+      ],
+    };
+  }
+
+  /** The part that all changes share: the history entry, and the end of the approvals that the change withdraws. */
+  #record(
+    name: string,
+    existing: Entry<Definition> | undefined,
+    action: ChangeAction,
+    spec: ServiceSpec | null,
+    author: Author,
+  ): { checks: Check[]; writes: Write<unknown>[] } {
+    const { records, permissions } = this.#parts;
+    const stored = records.histories.local.get(name);
+    const history = stored?.value ?? [];
+    // Older agents change the definition without the history.
+    const isRecorded = existing === undefined || existing.revision === stored?.revision;
+    const earlier: readonly Change[] = isRecorded
+      ? history
+      : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
+    const ended = spec === null ? endingOf(this.#parts, name) : undefined;
+    const added: Change = { at: author.at, node: author.node, action, spec, author, ended };
+    return {
+      checks: [
+        { kind: 'revision', key: KEYS.definitions + name, equals: existing?.revision ?? 0 },
+        { kind: 'revision', key: KEYS.histories + name, equals: stored?.revision ?? 0 },
+      ],
+      writes: [
+        ...permissions.withdraw(name, spec),
+        {
+          kind: 'put',
+          key: KEYS.histories + name,
+          value: withChange(earlier, added, records.placementOf(name).failed).map((change) => ({
+            ...change,
+            spec: packSpec(change.spec),
+          })),
+        },
+      ],
+    };
+  }
+
+  #actionOf(name: string, before: ServiceSpec | undefined, spec: ServiceSpec): ChangeAction {
+    if (before !== undefined)
+      return versionOf(before) === versionOf(spec) && before.replicas !== spec.replicas ? 'scaled' : 'updated';
+    const last = this.#parts.records.historyOf(name).findLast((change) => change.spec !== null)?.spec;
+    return last != null && versionOf(last) === versionOf(spec) ? 'restored' : 'created';
+  }
+
+  #check(name: string, spec: ServiceSpec): void {
+    if (spec.command.length === 0 && spec.containers === undefined)
+      throw refused('a service needs a command or an image', 'Give a command after --, or --image.');
+    if (spec.health !== undefined && spec.port === undefined)
+      throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
+    const tooLarge = sizeProblemOf(spec);
+    if (tooLarge !== undefined)
+      throw refused(
+        tooLarge,
+        'Mount one folder instead of many files, or copy long scripts to the nodes with `robonet file put`.',
+      );
+    if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
+      throw refused(
+        `a mesh has at most ${String(LIMITS.servicesMax)} services`,
+        'Remove one with `robonet service stop`.',
+      );
+    const terms = parseTerms(spec.needs);
+    if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
+  }
+
+  async #checkPlacement(name: string, spec: ServiceSpec): Promise<void> {
+    const { platform, nodes } = this.#parts;
+    const members = platform.members.list();
+    termsOf(spec.needs, members.map(factsOf));
+    const why = spec.replicas === 0 ? null : await nodes.whyNone(members, name, spec, nodes.reports());
+    const next = 'Remove the cause on one of these nodes, or change --on, --needs or --port.';
+    if (why !== null) throw new Fault('RN-TASK-001', `no node can run ${name}. ${why}`, { next });
+  }
+}

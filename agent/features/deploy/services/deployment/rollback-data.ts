@@ -1,0 +1,95 @@
+/** Plans what a rollback does with the volumes. */
+import { refused } from '../public/errors.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { snapshotOf, snapshotsOf } from '../status/version-history.ts';
+import { hasVolumes } from '../data/volume-link.ts';
+import type { Draft } from './draft.ts';
+import { listServices } from '../status/views.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+
+/** The version that last started on newer data: in a rollback that was undone, or after an update that failed late. */
+export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {
+  const deployment = parts.records.deploymentsOf(name).last;
+  if (deployment?.kind === 'rollback' && deployment.undo !== undefined) return deployment.version;
+  const last = (await snapshotsOf(parts, name)).flatMap(({ updates = [] }) => updates).at(-1);
+  const version = versionOf(parts.records.find(name).value.spec);
+  return last?.to === version && parts.records.placementOf(name).failed.includes(last.from ?? '') ? version : undefined;
+}
+
+/** The advice names the version, because after this rollback the default is the version that it replaced. */
+export async function planKeptData(
+  { name, acting, effects }: Draft,
+  earlier: string,
+  wanted: ServiceSpec,
+): Promise<void> {
+  if (!hasVolumes(wanted) || wanted.containers === undefined) return;
+  const isOnTrial = (await acting.use('volumes')).versionsOf(name)?.onTrial !== undefined;
+  const text = isOnTrial
+    ? 'An update is under way. Unless it becomes healthy first, the data returns to the state before it.'
+    : `The data stays as it is. To take it back too, run \`robonet app rollback ${name} ${earlier.slice(0, 7)} --with-data\`.`;
+  effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
+}
+
+/** `earlier` is the version whose data returns, and `wanted` the definition that will run on it. */
+export async function planRestoredData(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
+  const { parts, name, acting, effects } = draft;
+  if (isGlobal(wanted)) return planRestoredOnNodes(draft, earlier, wanted);
+  const snapshot = snapshotOf(earlier, await snapshotsOf(parts, name));
+  if (snapshot === undefined)
+    throw refused(
+      `no reachable node has a snapshot of the data of version ${earlier.slice(0, 7)}`,
+      `Choose a version from \`robonet app history ${name}\`, or leave out --with-data.`,
+    );
+  if (wanted.replicas === 0) throw refused(`${name} is stopped`, `Run \`robonet app start ${name}\` first.`);
+  const { committed } = (await acting.use('volumes')).versionsOf(name) ?? {};
+  const running = committed ?? parts.records.placementOf(name).proven[0] ?? '';
+  const isSameVersion = running === versionOf(wanted);
+  if (isSameVersion) {
+    // The node restores only when the version changes.
+    const input = { volume: name, snapshot: snapshot.id };
+    await acting.api.call('volumes.restore', { ...input, dryRun: true });
+    draft.steps.push(async ({ signal }) => {
+      await acting.api.call('volumes.restore', input, { signal });
+      await restarted(draft, signal);
+    });
+    effects.push({
+      kind: 'restore',
+      level: 'change',
+      subject: name,
+      text: `volumes: return to the snapshot ${snapshot.id}`,
+    });
+  } else draft.restore = snapshot.id;
+  const undo = isSameVersion
+    ? `restore it from \`robonet volume snapshots ${name}\``
+    : `run \`robonet app rollback ${name} ${running.slice(0, 7)} --with-data\``;
+  const text = `Everything that ${name} has written since ${formatTimestamp(snapshot.at)} is set aside as a snapshot. To get it back, ${undo}.`;
+  effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
+}
+
+/** Each node restores its own snapshot when its version changes. */
+async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
+  const { parts, name, acting, effects } = draft;
+  const volumes = await acting.use('volumes');
+  const sets = parts.volumes.setsOf(name).filter((set) => {
+    const { committed, marks = [] } = volumes.versionsOf(set) ?? {};
+    return committed !== undefined && committed !== versionOf(wanted) && marks.some(({ from }) => from === earlier);
+  });
+  if (sets.length === 0 || wanted.replicas === 0)
+    throw refused(
+      `no node runs a later version of ${name} and has a snapshot of version ${earlier.slice(0, 7)}`,
+      `Choose a snapshot for each node from \`robonet volume snapshots ${name}@NODE\`.`,
+    );
+  draft.restore = earlier;
+  const text = `Everything written to ${sets.join(', ')} since version ${earlier.slice(0, 7)} ran there is set aside as a snapshot. Other nodes keep their data.`;
+  effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: name, text });
+}
+
+/** The replica's state is from before the restore until its next check, or the end of its backoff. */
+async function restarted({ parts, name }: Draft, signal: AbortSignal): Promise<void> {
+  const { clock } = parts.platform;
+  const deadline = clock.mono() + 2 * LIMITS.backoffMsMax;
+  do await clock.sleep(LIMITS.checkMs + LIMITS.startingCheckMs, { signal });
+  while (clock.mono() < deadline && (await listServices(parts, name))[0]?.state !== 'healthy');
+}

@@ -1,0 +1,95 @@
+/** How far a committed deployment has come, judged from its service. Pure. */
+import { MAIN_CONTAINER } from '../public/containers.ts';
+import type { DeploymentView } from '../public/deployment.ts';
+import { errors } from '../public/errors.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errorReport } from '#core/node/command-line/report.ts';
+import type { ServiceView } from '../public/schemas.ts';
+import type { LastDeployment } from '../records/records.ts';
+import { isRolledOut } from '../public/state-words.ts';
+
+export type Rollout = Pick<DeploymentView, 'phase' | 'progress' | 'error' | 'unplaced' | 'failedOn'>;
+type Deployment = Pick<LastDeployment, 'version' | 'undo'> & Partial<LastDeployment>;
+
+export const failed = (fault: Fault): Rollout => ({ phase: 'failed', progress: [], error: errorReport(fault) });
+
+export const superseded = (name: string): Rollout =>
+  failed(
+    new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
+      effect: 'Its definition applies.',
+      next: `Run \`robonet service list ${name}\`.`,
+    }),
+  );
+
+/** `canUndo`: if this version fails, the last healthy one will take its place. */
+export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo: boolean): Rollout {
+  const { version, undo, isComplete } = deployment;
+  const { name, stalled, unplaced } = view;
+  if (view.version !== (undo?.version ?? version)) return superseded(name);
+  // After the undo of a change of nodes, the replica stays on the wrong one until its volumes have moved back.
+  const isAllowed = (node: string): boolean => view.spec.on.length === 0 || view.spec.on.includes(node);
+  const updated = view.replicas.filter(
+    (replica) => replica.version === view.version && replica.state !== 'unreachable' && isAllowed(replica.node),
+  );
+  const progress = updated.map(
+    (each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`,
+  );
+  const failing = updated.find((replica) => replica.state === 'failing');
+  const culprit = view.replicas.find(({ failedVersion }) => failedVersion === version);
+  const isHealthy = isComplete === true || isRolledOut(view);
+  const unhealthy = (text: string, effect: string = errors['RN-SERVICE-003'].effect): Fault =>
+    new Fault(errors['RN-SERVICE-003'], text, { effect, next: adviceFor(deployment, view, failing) });
+
+  if (undo !== undefined) {
+    const cause = `version ${version.slice(0, 7)} of ${name} failed: ${undo.reason}`;
+    const earlier = `Version ${undo.version.slice(0, 7)}`;
+    const failedOn = (culprit ?? updated[0])?.node;
+    if (isHealthy)
+      return {
+        ...failed(unhealthy(cause, `The update was undone. ${earlier} runs again.`)),
+        phase: 'undone',
+        failedOn,
+      };
+    if (failing !== undefined)
+      return { ...failed(unhealthy(cause, `${earlier} returned, but fails too: ${failing.detail ?? ''}.`)), failedOn };
+    return { phase: 'undoing', progress: [`Undoing the update: ${undo.reason}`, ...progress], error: null };
+  }
+  if (isHealthy) return { phase: 'done', progress, error: null };
+  if (!canUndo && stalled != null)
+    return { ...failed(unhealthy(`${name} is stalled: ${stalled}`)), failedOn: culprit?.node };
+  const isLeftRunning = failing?.isLeftRunning === true;
+  const link = failing?.isServing === true ? view.links?.[0] : undefined;
+  const kept =
+    link === undefined
+      ? 'It keeps running, because stopping it during a migration could damage its data.'
+      : `This version is deployed. It keeps running at ${link}.`;
+  const effect = isLeftRunning ? kept : undefined;
+  if (failing !== undefined && ((!canUndo && failing.isMonitored !== true) || isLeftRunning))
+    return {
+      ...failed(unhealthy(`${name} is failing on ${failing.node}: ${failing.detail ?? ''}`, effect)),
+      failedOn: failing.node,
+    };
+  const waitsForNode =
+    unplaced !== null && updated.every((each) => each.state === 'healthy' && each.isMonitored !== true);
+  return { phase: 'rolling-out', progress, error: null, ...(waitsForNode && { unplaced }) };
+}
+
+function adviceFor(
+  { kind, undo }: Deployment,
+  { name, spec, previous }: ServiceView,
+  failing: ServiceView['replicas'][number] | undefined,
+): string {
+  if (failing?.isBlocked === true) return 'Remove that cause; `robonet status` has the next step.';
+  const isApp = spec.containers !== undefined && !(MAIN_CONTAINER in spec.containers);
+  const canRollBack = previous !== null && kind !== 'rollback';
+  const otherwise = (command: string): string => (undo === undefined ? `, or run \`robonet ${command}\`.` : '.');
+  if (isApp && kind === 'rollback' && undo !== undefined && spec.volumes !== undefined)
+    return `Read \`robonet app logs ${name}\`. If it cannot use the newer data, run \`robonet app rollback ${name} --with-data\`.`;
+  if (isApp)
+    return `Read \`robonet app logs ${name}\`. Then correct the file and run \`robonet app up\`${otherwise(`app ${canRollBack ? 'rollback' : 'down'} ${name}`)}`;
+  const hint =
+    failing?.exitCode === 0
+      ? 'A service must stay in the foreground; for a command that ends, use `robonet run`.'
+      : `Read \`robonet service logs ${name}\`.`;
+  return `${hint} Correct it with \`robonet service update ${name}\`${otherwise(canRollBack ? `service update ${name} --rollback` : `service stop ${name}`)}`;
+}

@@ -1,0 +1,67 @@
+/** What the devices of a definition mean for its placement. Pure. */
+import { findDevice, isStableName, isUsbId } from '#agent/lib/facts/device-names.ts';
+import { nodePathsOf } from '#agent/platform/workloads/container-spec.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { effectiveContainers } from '../public/containers.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+/** Apps mount these to learn about their device. Every node has them. */
+const DEVICE_SERVICES = /^(?:\/var)?\/run\/(?:udev|dbus)(?:\/|$)/;
+
+/** Without these, it does not run. A command also starts without a device that has a generic path. */
+export function devicesOf({ containers, grant }: ServiceSpec): readonly string[] {
+  const granted = grant?.devices ?? [];
+  if (containers === undefined) return granted.filter(isStableName);
+  const own = Object.values(containers).flatMap(({ devices = [] }) => devices.map(({ source }) => source));
+  return [...new Set([...own, ...granted])];
+}
+
+export const followedDevicesOf = (spec: ServiceSpec): readonly string[] => devicesOf(spec).filter(isStableName);
+
+/** An agent of release 0.3 announces no devices, and is taken to have the paths of a service that names it. */
+export function lackedDevices({ aid, capabilities }: NodeView, spec: ServiceSpec): readonly string[] {
+  const followed = followedDevicesOf(spec);
+  if (capabilities?.devices === undefined && spec.on.includes(aid)) return followed.filter(isUsbId);
+  return followed.filter((name) => findDevice(capabilities?.devices, name) === undefined);
+}
+
+export const deviceObstacles = (node: NodeView, spec: ServiceSpec): readonly string[] =>
+  lackedDevices(node, spec).map((name) => `lacks the device ${name}`);
+
+/** The host paths and devices that mean something else on each node. */
+export function localPathsOf(spec: ServiceSpec): readonly string[] {
+  const followed = followedDevicesOf(spec);
+  const paths = nodePathsOf(effectiveContainers(spec)).filter((path) => !followed.includes(path));
+  return followed.length === 0 ? paths : paths.filter((path) => !DEVICE_SERVICES.test(path));
+}
+
+/** Why an app does not follow its devices, although they have stable names. One that follows them already goes on. */
+export function whyNotFollowed(
+  members: readonly NodeView[],
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+): string | undefined {
+  const known = before?.on.length === 0 ? followedDevicesOf(before) : [];
+  const added = followedDevicesOf(spec).filter((name) => !known.includes(name));
+  if (added.length === 0) return undefined;
+  const online = members.filter(({ liveness }) => liveness === 'up');
+  const deciders = online.filter(({ voter, capabilities }) => voter || capabilities?.skills.includes(CONTAINERS_SKILL));
+  const older = deciders.find(({ capabilities }) => capabilities !== null && capabilities.devices === undefined);
+  if (older !== undefined) return `the agent on ${older.name} is too old`;
+  // Cheap adapters have no serial number, so a printer can have the name of a Zigbee stick.
+  const shared = added.find(
+    (name) =>
+      online.filter(({ capabilities }) => findDevice(capabilities?.devices, name)).length > Math.max(1, spec.replicas),
+  );
+  return shared && `several nodes have a device called ${shared}`;
+}
+
+export function isTiedToNode(
+  members: readonly NodeView[],
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+): boolean {
+  if (spec.mode === 'global') return false;
+  return localPathsOf(spec).length > 0 || whyNotFollowed(members, spec, before) !== undefined;
+}

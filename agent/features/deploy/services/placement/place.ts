@@ -1,0 +1,200 @@
+/**
+ * Places each app: its replicas, the holder of its volumes, their standbys, and who continues it after a failure. Pure.
+ * Every node evaluates it on its own copy of the store, so a takeover needs no scheduler (docs/internals/app-life.md).
+ */
+import type { VolumeLayout, VolumeState } from '#agent/features/deploy/volumes/contract.ts';
+import { assert } from '#core/errors/assert.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+
+/** A member that is online. */
+export interface Host {
+  readonly id: string;
+  /** What its apps may use together. Above 0. */
+  readonly memoryBytes: number;
+  readonly freeDiskBytes: number;
+  readonly sleeps: boolean;
+  readonly canReplicate: boolean;
+  readonly isDraining: boolean;
+}
+
+export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' | 'standbys' | 'canMove' | 'copies'> {
+  readonly standbysWanted: number;
+  /** The members that may keep a copy, online or not. */
+  readonly allowed: readonly string[];
+  /** Those that could receive one now, even if they cannot run the app. */
+  readonly receivers: readonly string[];
+  /** By standby, for how long it has been offline or unable to run the app. */
+  readonly unfitMs: Readonly<Record<string, number>>;
+}
+
+export interface App {
+  readonly name: string;
+  /** Of one replica. 0 unless the app should run. */
+  readonly memoryBytes: number;
+  readonly ports: readonly string[];
+  /** The nodes of its replicas, or only the holder once it has volumes. */
+  readonly runsOn: readonly string[];
+  /** The hosts that could run it now if they had its volumes. */
+  readonly candidates: readonly string[];
+  /** The hosts that lack only one of its devices. Its volumes fail over to them, so that they can still follow the device. */
+  readonly awaitingDevice?: readonly string[];
+  /** The nodes with data of it outside a volume. */
+  readonly dataOn: readonly string[];
+  readonly wantsVolumes: boolean;
+  /** Its replicas never move. */
+  readonly isGlobal?: boolean;
+  /** Undefined until they exist. */
+  readonly volumes?: AppVolumes | undefined;
+}
+
+export interface Cluster {
+  /** In the same order on every node, which breaks ties. */
+  readonly hosts: readonly Host[];
+  readonly apps: readonly App[];
+}
+
+export interface Layout {
+  /** Where a further or a replaced replica goes, the best first. A version can still rule some out. */
+  readonly replicas: readonly string[];
+  readonly volumes?: VolumeLayout;
+}
+
+/** The memory that apps use on each node. */
+export class Load {
+  readonly #bytes = new Map<string, number>();
+
+  constructor(apps: readonly App[]) {
+    for (const { runsOn, memoryBytes } of apps) for (const node of runsOn) this.add(node, memoryBytes);
+  }
+
+  add(node: string, bytes: number): void {
+    this.#bytes.set(node, (this.#bytes.get(node) ?? 0) + bytes);
+  }
+
+  /** 1 is all of its memory. */
+  shareOf({ id, memoryBytes }: Host, addedBytes = 0): number {
+    return ((this.#bytes.get(id) ?? 0) + addedBytes) / memoryBytes;
+  }
+}
+
+export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
+  const load = new Load(cluster.apps);
+  const failovers = new Map<string, Failover>();
+  const successorsOf = (app: App, node: string): readonly string[] => {
+    const failover = failovers.get(node) ?? failOver(cluster, node);
+    failovers.set(node, failover);
+    return failover.successors.get(app.name) ?? [];
+  };
+  const layoutOf = (app: App): Layout => {
+    const ranked = rank(cluster.hosts, app, load);
+    const { volumes } = app;
+    if (volumes !== undefined) {
+      const successors = successorsOf(app, volumes.holder);
+      return { replicas: [volumes.holder], volumes: placeVolumes(app, volumes, ranked, successors) };
+    }
+    const unfit = app.runsOn.find((node) => !app.candidates.includes(node));
+    const successors = unfit === undefined ? [] : successorsOf(app, unfit);
+    return { replicas: [...new Set([...successors, ...idsOf(ranked)])] };
+  };
+  return new Map(cluster.apps.map((app) => [app.name, layoutOf(app)]));
+}
+
+/** Prefers hosts that have the app's data, then those that never sleep and can replicate, then the least loaded. */
+export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
+  const drawbacksOf = ({ id, sleeps, canReplicate }: Host): number =>
+    8 * Number(lacksDevice(app, id)) +
+    4 * Number(!app.dataOn.includes(id)) +
+    2 * Number(sleeps) +
+    Number(app.wantsVolumes && !canReplicate);
+  const shareOf = (host: Host): number => load.shareOf(host, app.runsOn.includes(host.id) ? 0 : app.memoryBytes);
+  return hosts.toSorted((a, b) => drawbacksOf(a) - drawbacksOf(b) || shareOf(a) - shareOf(b));
+}
+
+interface Failover {
+  /** For each app of the failed node, the hosts that can continue it, the chosen one first. */
+  readonly successors: ReadonlyMap<string, readonly string[]>;
+  /** Once all have moved. */
+  readonly load: Load;
+}
+
+/** Divides a node's apps among the others, the largest first. */
+export function failOver({ hosts, apps }: Cluster, failed: string): Failover {
+  // An app that has just been taken over keeps its turn, so that the choice for the others stays the same.
+  const isAffected = ({ runsOn, volumes }: App): boolean => runsOn.includes(failed) || volumes?.formerHolder === failed;
+  const before = apps.map((app) => (app.volumes && isAffected(app) ? { ...app, runsOn: [failed] } : app));
+  const load = new Load(before);
+  const successors = new Map<string, readonly string[]>();
+  for (const app of largestFirst(before.filter(isAffected))) {
+    const able = hosts.filter((host) => app.isGlobal !== true && canContinue(host, app));
+    const order = idsOf(rank(able, app, load));
+    successors.set(app.name, order);
+    if (order[0] !== undefined) load.add(order[0], app.memoryBytes);
+  }
+  return { successors, load };
+}
+
+export const largestFirst = (apps: readonly App[]): readonly App[] =>
+  apps.toSorted((a, b) => b.memoryBytes - a.memoryBytes || (a.name < b.name ? -1 : 1));
+
+const idsOf = (hosts: readonly Host[]): readonly string[] => hosts.map(({ id }) => id);
+
+const lacksDevice = ({ awaitingDevice = [] }: App, node: string): boolean => awaitingDevice.includes(node);
+const canHold = (app: App, node: string): boolean => app.candidates.includes(node) || lacksDevice(app, node);
+
+function canContinue({ id, canReplicate }: Host, app: App): boolean {
+  const { runsOn, candidates, volumes } = app;
+  if (runsOn.includes(id) || !canHold(app, id)) return false;
+  if (volumes === undefined) return candidates.includes(id);
+  return volumes.canMove && canReplicate && [volumes.holder, ...volumes.standbys].includes(id);
+}
+
+function placeVolumes(
+  app: App,
+  volumes: AppVolumes,
+  ranked: readonly Host[],
+  successors: readonly string[],
+): VolumeLayout {
+  const { holder, canMove, allowed } = volumes;
+  const others = ranked.filter(({ id, canReplicate }) => id !== holder && canReplicate);
+  const fit = others.filter(({ id }) => canHold(app, id));
+  const possible = canMove ? [...bestCopyFirst(successors, volumes), ...idsOf(fit)] : [];
+  const nextHolder = possible.find((node) => app.candidates.includes(node));
+  // Only a holder that is online can hand over.
+  const mustLeave = idsOf(ranked).includes(holder) && !app.candidates.includes(holder);
+  const standbys = chooseStandbys(volumes, others, fit);
+  assert(!standbys.includes(holder), 'the holder is not its own standby');
+  assert(
+    standbys.every((node) => allowed.includes(node)),
+    'only an allowed node gets a copy',
+  );
+  return { holder: mustLeave ? (nextHolder ?? holder) : holder, nextHolder, standbys, successors };
+}
+
+/** A standby stays while it may, because a new one needs a whole copy. `others` can replicate, and `fit` also run the app. */
+function chooseStandbys(volumes: AppVolumes, others: readonly Host[], fit: readonly Host[]): readonly string[] {
+  const { holder, standbys, standbysWanted, allowed, receivers, unfitMs } = volumes;
+  const hostOf = (node: string): Host | undefined => others.find(({ id }) => id === node);
+  const isOnline = (node: string): boolean => hostOf(node) !== undefined;
+  const isUnfitFor = (node: string, ms: number): boolean => (unfitMs[node] ?? 0) >= ms;
+  const givesWay = (node: string): boolean =>
+    hostOf(node)?.isDraining === true || isUnfitFor(node, LIMITS.replaceStandbyMs);
+  const newAmong = (hosts: readonly Host[]): readonly string[] =>
+    idsOf(hosts.filter(({ id, sleeps }) => !sleeps && receivers.includes(id)));
+
+  const onlineFirst = standbys
+    .filter((node) => node !== holder && allowed.includes(node))
+    .sort((a, b) => Number(isOnline(b)) - Number(isOnline(a)));
+  const current = bestCopyFirst(onlineFirst, volumes);
+  const preferred = new Set([...current.filter((node) => !givesWay(node)), ...newAmong(fit), ...current]);
+  const chosen = [...preferred].slice(0, standbysWanted);
+  // The offline standbys stay beside the added one, whose first copy may take hours.
+  const reachesNone = chosen.every((node) => !isOnline(node) && isUnfitFor(node, LIMITS.addStandbyMs));
+  const [added] = [...current.filter(isOnline), ...newAmong(fit), ...newAmong(others)];
+  if (chosen.length > 0 && reachesNone && added !== undefined) chosen.push(added);
+  return chosen.sort();
+}
+
+function bestCopyFirst(nodes: readonly string[], { copies }: AppVolumes): readonly string[] {
+  const orderOf = (node: string): number => ['recent', 'old', undefined].indexOf(copies[node]);
+  return nodes.toSorted((a, b) => orderOf(a) - orderOf(b));
+}

@@ -1,0 +1,177 @@
+/**
+ * An owner confirms a machine once, even before it has joined. The agents then verify it, install its packages and share
+ * the apps' secrets with it, whenever it is online.
+ */
+import * as z from 'zod';
+import { isConfirmedByRole } from '#agent/features/cluster/onboarding/contract.ts';
+import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { hasSystemd } from '#agent/service/service.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isSelected } from '../cluster/nodes.ts';
+import type { Parts } from '../cluster/parts.ts';
+import type { Preparation } from './preparation.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+/** Followed by a node's identity or an invitation's id. */
+export const CONFIRMATION_KEYS = 'approved/confirmed/';
+
+export const confirmation = z.object({
+  /** The secrets whose readers a person has chosen, with the time at which each was set. A later value is not shared. */
+  secrets: z.record(z.string(), z.number()),
+});
+type Confirmation = z.infer<typeof confirmation>;
+
+const CHECK_MS = 10 * SECOND;
+const INSTALLATION = {
+  every: 10 * MINUTE,
+  roundMsMax: HOUR,
+  startNow: true,
+  next: 'Connect the node to the internet. It tries again by itself.',
+};
+
+/** Whether it keeps the private values of apps that are pinned to other nodes. The colonize role does not grant that. */
+export function isConfirmedByOwner({ store, node }: Platform, { aid, access }: NodeView): boolean {
+  const keys = [aid, node.credentials.invitationOf(aid) ?? aid];
+  return access?.suspended == null && keys.some((key) => store.local.get(CONFIRMATION_KEYS + key) !== undefined);
+}
+
+export class Confirmations {
+  readonly #parts: Parts;
+  readonly #secrets: Secrets;
+  readonly #preparation: Preparation;
+  readonly #records: FeatureStore<Confirmation>;
+  #hasBegunInstalling = false;
+
+  constructor(parts: Parts, secrets: Secrets, preparation: Preparation) {
+    const { store, members, loop } = parts.platform;
+    this.#parts = parts;
+    this.#secrets = secrets;
+    this.#preparation = preparation;
+    this.#records = store.at(CONFIRMATION_KEYS, confirmation).cached();
+    const wakeOn = [
+      (wake: () => void) => this.#records.onChange('', wake),
+      (wake: () => void) => members.onChange(wake),
+    ];
+    const spec = { every: CHECK_MS, wakeOn, startNow: true };
+    loop('verifying confirmed nodes', { ...spec, leaderOnly: true }, () => this.#verify());
+    loop('preparing confirmed nodes', spec, () => this.#prepare());
+  }
+
+  /** Admits the machine if it is waiting. Returns the request to approve. */
+  async confirmNode(reference: string, by: Principal): Promise<string> {
+    const { platform } = this.#parts;
+    const isWaiting = platform.node
+      .status()
+      .requests.some(({ fingerprint }) => fingerprint === parseFingerprint(reference));
+    const { aid, name } = isWaiting
+      ? await platform.as(by).api.call('approve', { fingerprint: reference })
+      : platform.members.find(reference);
+    return this.#request(aid, name, by);
+  }
+
+  async confirmInvitation(id: string, by: Principal): Promise<string> {
+    const invitation = (await this.#parts.platform.node.invitations()).find(({ tokenId }) => tokenId === id);
+    if (invitation?.standing !== 'open')
+      throw new Fault('RN-MESH-020', `no open invitation has the id ${id}`, {
+        next: '`robonet invite list` shows them.',
+      });
+    return this.#request(id, invitation.label ?? id, by);
+  }
+
+  async #request(key: string, name: string, by: Principal): Promise<string> {
+    const { platform, records } = this.#parts;
+    const chosen = records
+      .all()
+      .filter(({ value: { spec } }) => spec.on.length === 0 || spec.on.includes(key))
+      .flatMap(({ value }) => Object.values(value.spec.secrets))
+      .filter((secret) => appOfSecret(secret) === undefined);
+    const secrets = Object.fromEntries(chosen.map((secret) => [secret, this.#secrets.setAt(secret) ?? 0]));
+    const write = { kind: 'put', key: CONFIRMATION_KEYS + key, value: { secrets } } as const;
+    return (await platform.as(by).store.requestApproval({ writes: [write] }, `confirm ${name}`)).request;
+  }
+
+  #of(member: NodeView): Confirmation | undefined {
+    const { platform } = this.#parts;
+    // Another machine has presented the same invitation, so either may be a thief's.
+    if (member.access == null || member.access.suspended != null) return undefined;
+    const invitation = platform.node.credentials.invitationOf(member.aid);
+    const record = this.#records.local.get(member.aid) ?? this.#records.local.get(invitation ?? member.aid);
+    return record?.value ?? (isConfirmedByRole(platform, member) ? { secrets: {} } : undefined);
+  }
+
+  async #verify(): Promise<void> {
+    const { members, node } = this.#parts.platform;
+    for (const member of members.online())
+      if (member.access?.admission !== 'verified' && this.#of(member) !== undefined) await node.verify(member.aid);
+  }
+
+  async #prepare(): Promise<void> {
+    const rounds = this.#parts.platform.members.online().map(async (member) => {
+      const confirmed = this.#of(member);
+      if (confirmed === undefined || member.access?.admission !== 'verified') return;
+      if (member.self) this.#install();
+      else await this.#share(member, confirmed);
+    });
+    await Promise.all(rounds);
+  }
+
+  async #share(member: NodeView, confirmed: Confirmation): Promise<void> {
+    const self = this.#parts.platform.members.self().aid;
+    const lacking = (appsOnly: boolean): string[] =>
+      this.#preparation.needsOf(member, appsOnly).secrets.flatMap(({ name, from }) => (from === self ? [name] : []));
+    const mayRun = (spec: ServiceSpec): boolean => isSelected(member, spec);
+    const needed = lacking(false).filter((name) => {
+      if (name === AUTHORITY_SECRET) return true;
+      if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApproved(name, mayRun);
+      return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApproved(name, mayRun));
+    });
+    const secrets = [...new Set([...needed, ...this.#pinnedValuesFor(member)])];
+    if (secrets.length === 0) return;
+    const done = await this.#preparation.perform({ node: member.aid, name: member.name, packages: false, secrets });
+    this.#parts.platform.node.record({ code: 'NODE_PREPARED', severity: 'info', text: `for ${member.name}: ${done}` });
+  }
+
+  #pinnedValuesFor(member: NodeView): readonly string[] {
+    const { platform, nodes } = this.#parts;
+    const self = platform.members.self().aid;
+    if (!isConfirmedByOwner(platform, member)) return [];
+    return this.#secrets.readableBy(self).filter((name) => {
+      const readers = this.#secrets.readers(name);
+      const isSender = !readers.includes(member.aid) && readers.find((aid) => nodes.isOnline(aid)) === self;
+      return isSender && appOfSecret(name) !== undefined && this.#isApproved(name, ({ on }) => on.length > 0);
+    });
+  }
+
+  /** Any verified member can write a definition that selects itself, so only approved versions count. */
+  #isApproved(secret: string, counts: (spec: ServiceSpec) => boolean): boolean {
+    const { records, permissions } = this.#parts;
+    return records
+      .all()
+      .some(({ key: name, value }) =>
+        [value.spec, ...Object.values(records.placementOf(name).versions)]
+          .filter((spec) => counts(spec) && Object.values(spec.secrets).includes(secret))
+          .some((spec) => permissions.refusal(name, spec, undefined, 0) === null),
+      );
+  }
+
+  #install(): void {
+    const { health, loop, settings, use } = this.#parts.platform;
+    if (this.#hasBegunInstalling || !settings.tasks || !hasSystemd()) return;
+    this.#hasBegunInstalling = true;
+    const installing = loop('installing Podman, btrfs-progs and restic', INSTALLATION, async () => {
+      const images = await use('images');
+      const text = 'it is installing Podman, btrfs-progs and restic';
+      health.raise('packages', { code: 'NODE_UNPREPARED', severity: 'notice', text, next: 'Wait a few minutes.' });
+      await images.setUp().finally(() => health.clear('packages'));
+      installing.stop();
+    });
+  }
+}

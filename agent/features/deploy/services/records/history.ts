@@ -1,0 +1,84 @@
+/** The list of a service's changes, and what a rollback returns to. Pure. */
+import type { Author } from '#agent/platform/authority/author.ts';
+import type { ChangeAction } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { versionOf } from '../public/versions.ts';
+import type { Plan } from '../placement/plan.ts';
+
+export interface Change {
+  /** Wall clock of `node`, which made the change. 0 and empty for a definition that an older agent stored. */
+  readonly at: number;
+  readonly node: string;
+  readonly action: ChangeAction;
+  /** Null after a stop. */
+  readonly spec: ServiceSpec | null;
+  readonly author?: Author | undefined;
+  /** Only for a stop, which deletes the placement. */
+  readonly ended?: Ending | undefined;
+}
+
+export interface Ending extends Pick<Plan, 'proven' | 'failed'> {
+  /** The id of the replicated volumes that the service left. */
+  readonly volumes?: string | undefined;
+}
+
+/**
+ * Appends a change and thins the list to its limits. A change that the same author followed up goes first,
+ * so that one author's many changes do not push out the state before them. Among those, failed updates, restarts and
+ * changes of scale go before the versions that a rollback can return to.
+ */
+export function withChange(
+  history: readonly Change[],
+  change: Change,
+  failed: readonly string[] = [],
+): readonly Change[] {
+  const kept = [...history, change];
+  const isFollowedUp = (each: Change, index: number): boolean =>
+    index < kept.length - 2 && actorOf(each) === actorOf(kept[index + 1]);
+  const isMinor = ({ spec }: Change, index: number): boolean =>
+    spec !== null && (failed.includes(versionOf(spec)) || isRepeatedBy(spec, kept.slice(index + 1), failed));
+  while (
+    kept.length > LIMITS.historyEntriesMax ||
+    (kept.length > 2 && Buffer.byteLength(JSON.stringify(kept)) > LIMITS.historyBytesMax)
+  ) {
+    const earlierHalf = kept.slice(0, Math.ceil(kept.length / 2));
+    const minor = earlierHalf.findIndex((each, index) => isFollowedUp(each, index) && isMinor(each, index));
+    kept.splice(minor >= 0 ? minor : Math.max(0, kept.findIndex(isFollowedUp)), 1);
+  }
+  return kept;
+}
+
+/** Whether the next change only restarts or scales it, without failing. */
+function isRepeatedBy(spec: ServiceSpec, [next]: readonly Change[], failed: readonly string[]): boolean {
+  if (next?.spec == null || failed.includes(versionOf(next.spec))) return false;
+  return versionOf({ ...next.spec, generation: spec.generation }) === versionOf(spec);
+}
+
+/** The latest sources, the latest of versions that have not failed, and those of the `needed` versions. */
+export function keptSources<Source extends { readonly version: string }>(
+  oldestFirst: readonly Source[],
+  needed: readonly string[],
+  failed: readonly string[],
+): Source[] {
+  const unfailed = oldestFirst.filter(({ version }) => !failed.includes(version));
+  const latest = [...oldestFirst.slice(-LIMITS.sourcesMax), ...unfailed.slice(-LIMITS.sourcesMax)];
+  return oldestFirst.filter((source) => latest.includes(source) || needed.includes(source.version));
+}
+
+const actorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
+
+/** The last healthy version besides the current one. Without one, the latest of `known` (latest first) that has not failed. */
+export function rollbackVersion(
+  current: string,
+  known: readonly string[],
+  { proven, failed }: Pick<Plan, 'proven' | 'failed'>,
+): string | undefined {
+  // Restarts are versions too, so a full list may have forgotten a healthy one.
+  const knowsAllHealthy = proven.length > 0 && proven.length < LIMITS.outcomesMax;
+  const others = known.filter((version) => version !== current);
+  return (
+    proven.find((version) => others.includes(version)) ??
+    (knowsAllHealthy ? undefined : others.find((version) => !failed.includes(version)))
+  );
+}

@@ -1,0 +1,290 @@
+/** The keys of services in the replicated store (docs/internals/services.md). Older agents ignore, and drop, the optional fields. */
+import * as z from 'zod';
+import { packSpec, storedSpec } from '../public/stored-spec.ts';
+import { authorSchema } from '#agent/platform/authority/author.ts';
+import { undoPoint } from '#agent/platform/definitions/undo-points.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { digestSchema, containerValue } from '#agent/platform/workloads/container-spec.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { didYouMean } from '#core/terminal/suggest.ts';
+import type { Entry, Write } from '#mesh/store/types.ts';
+import { changeAction, dataFolder, type DataFolder } from '../public/schemas.ts';
+import { serviceName, type ServiceSpec } from '../public/spec.ts';
+import { errors } from '../public/errors.ts';
+import { type Change, rollbackVersion } from './history.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
+
+export const KEYS = {
+  diskStops: 'trusted/disk-stops/',
+  definitions: 'trusted/definitions/',
+  placements: 'trusted/placements/',
+  histories: 'trusted/histories/',
+  deployments: 'trusted/deployments/',
+} as const;
+
+/** Begins the reason for undoing an update whose version was not at fault. Release 0.3 has no other field for that. */
+export const INTERRUPTED_UPDATE = 'the update was interrupted';
+
+const names = z.array(z.string()).readonly();
+
+export const definition = z.object({
+  spec: storedSpec,
+  previous: storedSpec.nullable(),
+  author: authorSchema.optional(),
+  /** Changes with each request to roll `spec` out, so that a failed version can be tried again. */
+  attempt: z.int().optional(),
+  /** The snapshot that the volumes return to before `spec` starts. For a global service, the version that left it. */
+  restore: z.string().optional(),
+});
+export type Definition = z.infer<typeof definition>;
+
+export const describeRestore = (spec: ServiceSpec, restore: string): string =>
+  isGlobal(spec) ? `each node's snapshot of version ${restore.slice(0, 7)}` : `the snapshot ${restore}`;
+
+/** Only a global service has the last three fields, since each of its nodes has its own data. */
+const placedReplica = z.object({
+  node: z.string(),
+  version: z.string(),
+  tried: names.optional(),
+  /** The version that returns on this node if `version` fails before its probation ends. */
+  earlier: z.string().optional(),
+  /** It was updated, and has not been healthy for long enough yet. */
+  isMonitored: z.boolean().optional(),
+  /** The last update that failed here. It is not repeated within that `attempt` of the definition. */
+  undone: z
+    .object({ version: z.string(), reason: z.string(), withData: z.boolean(), attempt: z.int().optional() })
+    .optional(),
+});
+export type PlacedReplica = z.infer<typeof placedReplica>;
+
+export const hasFailedOn = ({ undone }: PlacedReplica, version: string, attempt = 0): boolean =>
+  undone?.version === version && undone.attempt === attempt;
+
+export const placement = z.object({
+  replicas: z.array(placedReplica).readonly(),
+  /** The nodes without which an update does not go on. */
+  awaited: names.optional(),
+  /** The versions that run, and the last two healthy ones. */
+  versions: z.record(z.string(), storedSpec),
+  authors: z.record(z.string(), authorSchema).default({}),
+  proven: names.default([]),
+  isProvisional: z.boolean().default(false),
+  failed: names.default([]),
+  /** The last version that failed before clients reached it. */
+  rejection: z.object({ version: z.string(), reason: z.string(), isInterrupted: z.boolean().optional() }).optional(),
+  /** What a replica last reported of a version in `failed`. */
+  failure: z.object({ version: z.string(), reason: z.string() }).optional(),
+  attempt: z.int().optional(),
+  /** What its largest replica uses. */
+  memoryBytes: z.number().min(0).optional(),
+  /** Nodes whose left-behind data the owner has acknowledged. */
+  dismissed: names.default([]),
+});
+export type Placement = z.infer<typeof placement>;
+
+export const UNPLACED: Placement = {
+  replicas: [],
+  versions: {},
+  authors: {},
+  proven: [],
+  isProvisional: false,
+  failed: [],
+  dismissed: [],
+};
+
+export function putPlacement(name: string, value: Placement): Write<unknown> {
+  const packed = Object.entries(value.versions).map(([version, spec]) => [version, packSpec(spec)] as const);
+  return { kind: 'put', key: KEYS.placements + name, value: { ...value, versions: Object.fromEntries(packed) } };
+}
+
+const change = z.object({
+  at: z.number(),
+  node: z.string(),
+  action: changeAction,
+  spec: storedSpec.nullable(),
+  author: authorSchema.optional(),
+  ended: z.object({ proven: names, failed: names, volumes: z.string().optional() }).optional(),
+});
+
+const sourceReference = z.object({
+  digest: digestSchema,
+  /** Equal for equal sources. The digest is not, because part of a source is encrypted. */
+  fingerprint: z.string(),
+});
+export type SourceReference = z.infer<typeof sourceReference>;
+
+const lastDeployment = z.object({
+  id: z.string(),
+  kind: z.string(),
+  at: z.number(),
+  version: z.string(),
+  /** The version that took its place. */
+  undo: z.object({ version: z.string(), reason: z.string() }).optional(),
+  /** The service has been healthy since the deployment, or since its undo. */
+  isComplete: z.boolean(),
+});
+export type LastDeployment = z.infer<typeof lastDeployment>;
+
+const versionSource = sourceReference.extend({ version: z.string() });
+
+/** It outlives the definition, as the history does. */
+export const deployments = z.object({
+  last: lastDeployment.optional(),
+  /** Oldest first. */
+  sources: z.array(versionSource).readonly(),
+  /** For `sentinel undo`. */
+  replaced: z
+    .array(undoPoint.extend({ source: versionSource }))
+    .readonly()
+    .optional(),
+});
+export type Deployments = z.infer<typeof deployments>;
+
+export const assignment = z.object({
+  name: serviceName,
+  version: z.string(),
+  spec: storedSpec,
+  author: authorSchema.optional(),
+  /** What a global service gets on this node. */
+  variables: z.record(z.string(), containerValue).optional(),
+});
+export type Assignment = z.infer<typeof assignment>;
+
+export class Records {
+  readonly definitions: FeatureStore<Definition>;
+  readonly placements: FeatureStore<Placement>;
+  readonly histories: FeatureStore<readonly Change[]>;
+  readonly deployments: FeatureStore<Deployments>;
+  /** Under `NODE/folders`. */
+  readonly folders: FeatureStore<readonly DataFolder[]>;
+
+  constructor(store: FeatureStore) {
+    this.definitions = store.at(KEYS.definitions, definition).cached();
+    this.placements = store.at(KEYS.placements, placement).cached();
+    this.histories = store.at(KEYS.histories, z.array(change).readonly()).cached();
+    this.deployments = store.at(KEYS.deployments, deployments).cached();
+    this.folders = store.at('nodes/', z.array(dataFolder).readonly()).cached();
+  }
+
+  /** Of this node's copy of the whole store. */
+  get revision(): number {
+    return this.placements.local.list('', { limit: 1 }).revision;
+  }
+
+  all(): readonly Entry<Definition>[] {
+    return this.definitions.local.list('').entries;
+  }
+
+  find(name: string): Entry<Definition> {
+    const entry = this.definitions.local.get(name);
+    if (entry !== undefined) return entry;
+    if (this.historyOf(name).length > 0)
+      throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, {
+        next: `Run \`robonet service restore ${name}\`.`,
+      });
+    const hint = didYouMean(
+      name,
+      this.all().map(({ key }) => key),
+    );
+    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${hint}`);
+  }
+
+  /** A version that is being tried again does not count as failed. */
+  placementOf(name: string): Placement {
+    const stored = this.placements.local.get(name)?.value ?? UNPLACED;
+    const wanted = this.definitions.local.get(name)?.value;
+    if (wanted === undefined || wanted.attempt === stored.attempt) return stored;
+    return {
+      ...stored,
+      attempt: wanted.attempt,
+      failed: stored.failed.filter((version) => version !== versionOf(wanted.spec)),
+    };
+  }
+
+  isGlobal(name: string): boolean {
+    return isGlobal(this.definitions.local.get(name)?.value.spec);
+  }
+
+  /** The replicas of a global service on which the present attempt at that version has failed. */
+  failuresOf(name: string, version: string): readonly PlacedReplica[] {
+    const { replicas, attempt } = this.placementOf(name);
+    return replicas.filter((replica) => hasFailedOn(replica, version, attempt));
+  }
+
+  historyOf(name: string): readonly Change[] {
+    return this.histories.local.get(name)?.value ?? [];
+  }
+
+  /** The latest that is known, also from before the service was removed. */
+  outcomeOf(name: string, version: string): 'healthy' | 'failed' | null {
+    const known = [...this.historyOf(name).flatMap(({ ended }) => ended ?? []), this.placementOf(name)];
+    const latest = known.findLast(({ proven, failed }) => proven.includes(version) || failed.includes(version));
+    if (latest === undefined) return null;
+    return latest.failed.includes(version) ? 'failed' : 'healthy';
+  }
+
+  /** Whether the update to this version was undone although the version was not at fault. */
+  wasInterrupted(name: string, version: string): boolean {
+    const { rejection } = this.placementOf(name);
+    if (rejection?.version !== version) return false;
+    return rejection.isInterrupted ?? rejection.reason.startsWith(INTERRUPTED_UPDATE);
+  }
+
+  deploymentsOf(name: string): Deployments {
+    return this.deployments.local.get(name)?.value ?? { sources: [] };
+  }
+
+  /** `version` may be a prefix. Without it, that of the definition, or of the last one if the service was removed. */
+  sourceOf(name: string, version?: string): SourceReference | undefined {
+    const spec = this.definitions.local.get(name)?.value.spec ?? this.historyOf(name).at(-2)?.spec;
+    const wanted = version ?? (spec && versionOf(spec));
+    return wanted == null
+      ? undefined
+      : this.deploymentsOf(name).sources.find((each) => each.version.startsWith(wanted));
+  }
+
+  /** The last deployment, if it failed and `spec` took its place. */
+  undoneTo(name: string, spec: ServiceSpec): LastDeployment | undefined {
+    const { last } = this.deploymentsOf(name);
+    return last?.undo !== undefined && last.undo.version === versionOf(spec) ? last : undefined;
+  }
+
+  foldersOn(node: string): readonly DataFolder[] {
+    return this.folders.local.list(`${node}/folders`).entries[0]?.value ?? [];
+  }
+
+  hasFolder(node: string, name: string): boolean {
+    return this.foldersOn(node).some((folder) => folder.name === name);
+  }
+
+  /** What a rollback returns to. */
+  rollbackOf({ key: name, value: { spec, previous } }: Entry<Definition>): ServiceSpec | null {
+    // Whoever answers a failed update with a rollback wants the version that has already returned.
+    if (this.undoneTo(name, spec) !== undefined) return spec;
+    const placed = this.placementOf(name);
+    const history = this.historyOf(name);
+    const sinceCreation = history.slice(
+      Math.max(
+        0,
+        history.findLastIndex(({ action }) => action === 'created'),
+      ),
+    );
+    const earlier = [
+      previous,
+      ...sinceCreation.map((each) => each.spec).reverse(),
+      ...Object.values(placed.versions),
+    ].filter((each) => each !== null);
+    const among = (specs: readonly ServiceSpec[]): ServiceSpec | undefined => {
+      const known = specs.map(versionOf);
+      return specs[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
+    };
+    // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
+    const differs = (other: ServiceSpec): boolean =>
+      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
+    const found =
+      (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
+    if (found !== undefined || previous === null) return found ?? null;
+    // An older agent recorded no outcome for the version that it replaced.
+    return history.some((each) => each.spec !== null && versionOf(each.spec) === versionOf(previous)) ? null : previous;
+  }
+}

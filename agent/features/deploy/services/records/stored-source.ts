@@ -1,0 +1,136 @@
+/** Reads the source that the mesh keeps for a version. Only Compose files and read-only mounts are in plain text. */
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import * as z from 'zod';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+import { refused } from '../public/errors.ts';
+import { appSource, sourceView, type SourceView } from '../public/source.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { isPairedManager } from '#agent/platform/definitions/protected-services.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { digestSchema } from '#agent/platform/workloads/container-spec.ts';
+import type { Fault } from '#core/errors/fault.ts';
+import type { Records } from './records.ts';
+import type { Touch } from '#agent/platform/contract/effects.ts';
+
+const storedSource = sourceView.extend({
+  source: z.object(appSource.shape),
+  /** By path, the read-only mounts. The definition refers to the same bundles. */
+  bundles: z.record(z.string(), digestSchema),
+  /** By volume, the path of its folder. */
+  folders: z.record(z.string(), z.string()),
+  /** `privatePart` as JSON. Null if it is empty, or no node was trusted with it. */
+  sealed: envelope.extend({ ciphertext: z.string() }).nullable(),
+});
+export type StoredSource = z.infer<typeof storedSource>;
+
+export const privatePart = appSource.pick({ files: true, variables: true });
+
+/** No secret has a space in its name, so a forged source cannot make a node decrypt one. */
+export const sealLabel = (name: string): string => `source of ${name}`;
+
+export async function loadSource(platform: Platform, digest: string): Promise<StoredSource> {
+  const [file] = await (await platform.use('images')).files(digest);
+  return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
+}
+
+/** No member can decrypt its private part. */
+export const isLost = ({ members }: Platform, { sealed }: StoredSource): boolean =>
+  sealed?.readers.every(({ aid }) => members.get(aid) === undefined) === true;
+
+/** Returns its digest. */
+export async function saveSource({ api }: Platform, stored: StoredSource): Promise<string> {
+  const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
+  return (await api.call('images.put-files', { files })).digest;
+}
+
+/** Encrypts the app's sources anew for the nodes that can read its private values. */
+export async function shareSources(
+  platform: Platform,
+  records: Records,
+  name: string,
+  nodes: readonly string[],
+): Promise<void> {
+  const keys = await platform.api.call('secrets.readers', { name: `app.${name}`, nodes });
+  const replaced = new Map<string, string>();
+  for (const digest of new Set(records.deploymentsOf(name).sources.map((each) => each.digest))) {
+    const stored = await loadSource(platform, digest);
+    const text = await unsealHere(platform, name, stored);
+    if (text !== undefined)
+      replaced.set(digest, await saveSource(platform, { ...stored, sealed: seal(sealLabel(name), text, keys) }));
+  }
+  for (;;) {
+    const entry = await records.deployments.get(name);
+    if (entry === undefined) return;
+    const sources = entry.value.sources.map((each) => ({ ...each, digest: replaced.get(each.digest) ?? each.digest }));
+    const { succeeded } = await records.deployments.transact({
+      checks: [{ kind: 'revision', key: name, equals: entry.revision }],
+      writes: [{ kind: 'put', key: name, value: { ...entry.value, sources } }],
+    });
+    if (succeeded) return;
+  }
+}
+
+/** Undefined if this node is not among the readers. */
+export async function unsealHere(
+  platform: Platform,
+  name: string,
+  { sealed }: StoredSource,
+): Promise<string | undefined> {
+  return sealed === null ? undefined : (await platform.use('secrets')).open(sealLabel(name), sealed);
+}
+
+export function privateFilesOf(platform: Platform, name: string, by: Principal): Touch {
+  const next = isPairedManager(platform, by)
+    ? "Do this on an admin device, or in `robonet ui` on an admin's computer."
+    : undefined;
+  return { kind: 'admin', action: `use the private files of ${name}`, next };
+}
+
+const unreadable = (name: string): Fault =>
+  refused(
+    `no reachable node can decrypt the private files of ${name}`,
+    'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
+  );
+
+/** The private part as JSON. */
+export async function* sendPrivatePart(platform: Platform, name: string, digest: string): AsyncGenerator<Uint8Array> {
+  const text = await unsealHere(platform, name, await loadSource(platform, digest));
+  if (text === undefined) throw unreadable(name);
+  yield Buffer.from(text);
+}
+
+/** With the files of its read-only mounts. */
+export async function publicSource(
+  platform: Platform,
+  { source, withheld, variables, bundles }: StoredSource,
+): Promise<SourceView> {
+  const images = await platform.use('images');
+  const files = { ...source.files };
+  for (const [root, bundle] of Object.entries(bundles))
+    for (const { path, ...file } of await images.files(bundle)) files[join(root, path)] = file;
+  return { source: { ...source, files }, withheld, variables };
+}
+
+export async function wholeSource(
+  platform: Platform,
+  name: string,
+  digest: string,
+  by: Principal,
+): Promise<SourceView> {
+  const stored = await loadSource(platform, digest);
+  const view = await publicSource(platform, stored);
+  const { sealed, withheld } = stored;
+  if (sealed === null && withheld.length === 0) return view;
+  platform.policy.check(by, [privateFilesOf(platform, name, by)]);
+  const readers = platform.members.online().filter(({ aid }) => sealed?.readers.some((reader) => reader.aid === aid));
+  const reader = readers.find(({ self }) => self) ?? readers[0];
+  if (reader === undefined) throw unreadable(name);
+  const bytes = reader.self
+    ? sendPrivatePart(platform, name, digest)
+    : platform.as(by).streams.open(reader.aid, 'services.private-source', { name, digest });
+  const { files, variables } = validate(privatePart, await json(bytes));
+  return { ...view, withheld: [], source: { ...view.source, variables, files: { ...view.source.files, ...files } } };
+}

@@ -1,0 +1,50 @@
+/** Which containers an update restarts. The plan and the node decide it by the same fingerprints. Pure. */
+import { fingerprintsOf, type Resolve } from '#agent/platform/workloads/container-fingerprint.ts';
+import { effectiveContainers } from '../public/containers.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+/** Each container's name is in exactly one list. */
+export interface ContainerChanges {
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  readonly replaced: readonly string[];
+  /** They read values from a secret that has changed. Only the node can tell whether theirs are among the changes. */
+  readonly replacedIfValuesChanged: readonly string[];
+  readonly kept: readonly string[];
+}
+
+export function containerFingerprints(spec: ServiceSpec, resolve: Resolve): ReadonlyMap<string, string> {
+  const { generation, stopTimeoutMs, volumes = {} } = spec;
+  const kinds = new Map(
+    Object.entries(volumes).map(([name, { copies }]) => [name, copies === 1 ? 'local' : 'replicated']),
+  );
+  const isFenced = [...kinds.values()].includes('replicated');
+  return fingerprintsOf(effectiveContainers(spec), resolve, ({ mounts = [] }) => ({
+    generation,
+    stopTimeoutMs,
+    isFenced,
+    volumes: mounts.map((mount) => (mount.type === 'volume' ? kinds.get(mount.source) : undefined)),
+  }));
+}
+
+/** For a replica that stays on its node. */
+export function containerChanges(before: ServiceSpec | undefined, after: ServiceSpec): ContainerChanges {
+  const fingerprints = (spec: ServiceSpec | undefined, withSecrets: boolean): ReadonlyMap<string, string> =>
+    spec === undefined
+      ? new Map()
+      : containerFingerprints(spec, (value) =>
+          JSON.stringify(typeof value === 'string' ? value : [withSecrets && [spec.secrets[value.secret], value.key]]),
+        );
+  const oldSettings = fingerprints(before, false);
+  const newSettings = fingerprints(after, false);
+  const oldSecrets = fingerprints(before, true);
+  const newSecrets = fingerprints(after, true);
+  const changeOf = (name: string): keyof ContainerChanges => {
+    if (!oldSettings.has(name)) return 'added';
+    if (!newSettings.has(name)) return 'removed';
+    if (oldSettings.get(name) !== newSettings.get(name)) return 'replaced';
+    return oldSecrets.get(name) === newSecrets.get(name) ? 'kept' : 'replacedIfValuesChanged';
+  };
+  const groups = Object.groupBy(new Set([...newSettings.keys(), ...oldSettings.keys()]), changeOf);
+  return { added: [], removed: [], replaced: [], replacedIfValuesChanged: [], kept: [], ...groups };
+}

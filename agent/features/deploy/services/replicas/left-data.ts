@@ -1,0 +1,101 @@
+/** A service's folder stays on its node. This names the data that a move leaves, or has left, behind. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import type { DataFolder } from '../public/schemas.ts';
+import { refused } from '../public/errors.ts';
+import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import type { Parts } from '../cluster/parts.ts';
+
+/** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */
+export function nextStepFor(name: string, node: string, isExcluded: boolean): string {
+  if (isExcluded) return `Copy what you need, then run \`robonet service dismiss ${name} --on ${node}\`.`;
+  return `Move it back with \`robonet service update ${name} --on ${node}\`, or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
+}
+
+/** The folders with data on members where the service does not run, while it runs elsewhere. */
+export function leftBehind(
+  { platform, records }: Parts,
+  name: string,
+): readonly { readonly node: string; readonly path: string }[] {
+  const { replicas, dismissed } = records.placementOf(name);
+  if (replicas.length === 0 || records.isGlobal(name)) return [];
+  return platform.members
+    .list()
+    .filter(
+      ({ aid, liveness }) =>
+        liveness !== 'left' && !dismissed.includes(aid) && !replicas.some(({ node }) => node === aid),
+    )
+    .flatMap(({ aid }) =>
+      records.foldersOn(aid).flatMap((folder) => (folder.name === name ? [{ node: aid, path: folder.path }] : [])),
+    );
+}
+
+/** For `node drain` and `node forget`. */
+export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
+  const { platform, records, nodes, volumes } = parts;
+  const nodeName = nodes.nameOf(node);
+  const others = platform.members.online().filter(({ aid }) => aid !== node);
+  const immovable = nodes.assignedTo(node).flatMap(({ name, spec }): Holding[] => {
+    const hasOnlyDevice =
+      followedDevicesOf(spec).length > 0 && !others.some((each) => lackedDevices(each, spec).length === 0);
+    if (
+      hasOnlyDevice ||
+      spec.on.length === 1 ||
+      spec.mode === 'global' ||
+      volumes.holderOf(name, spec)?.canMove === false
+    )
+      return [
+        {
+          kind: 'service',
+          name,
+          text: `service ${name} is pinned to ${nodeName}, and is down while the node is off`,
+          blocks: false,
+        },
+      ];
+    const taken = records.placementOf(name).replicas.map((replica) => replica.node);
+    if (others.some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0))
+      return [];
+    const next = `Make another node suitable, or run \`robonet service update ${name} --replicas ${String(taken.length - 1)}\`.`;
+    return [
+      { kind: 'service', name, text: `service ${name} cannot move: no other node can take it`, blocks: true, next },
+    ];
+  });
+  const data = folders.flatMap(({ name, path }): Holding[] => {
+    if (records.placementOf(name).dismissed.includes(node)) return [];
+    const definition = records.definitions.local.get(name);
+    const text = `${definition === undefined ? 'the stopped ' : ''}service ${name} has data in ${path} on ${nodeName}, which does not move with it`;
+    const next =
+      definition === undefined || definition.value.spec.on.length === 1
+        ? 'Copy what you need.'
+        : `Copy what you need, or keep it there with \`robonet service update ${name} --on ${nodeName}\`.`;
+    return [{ kind: 'service', name, text, blocks: false, folder: path, next }];
+  });
+  return [...immovable, ...data];
+}
+
+/** Returns the folder's path. */
+export async function dismiss(
+  parts: Parts,
+  name: string,
+  reference: string,
+  by: Principal,
+  dryRun: boolean,
+): Promise<string> {
+  const { platform, records } = parts;
+  const node = platform.members.find(reference);
+  for (;;) {
+    const stored = await records.placements.get(name);
+    records.find(name);
+    const path = records.foldersOn(node.aid).find((folder) => folder.name === name)?.path;
+    if (
+      stored === undefined ||
+      path === undefined ||
+      stored.value.replicas.some((replica) => replica.node === node.aid)
+    )
+      throw refused(`${name} has left no data on ${node.name}`, `See \`robonet service list ${name}\`.`);
+    const value = { ...stored.value, dismissed: [...new Set([...stored.value.dismissed, node.aid])] };
+    const checks = [{ kind: 'revision', key: name, equals: stored.revision }] as const;
+    const writes = [{ kind: 'put', key: name, value }] as const;
+    if ((await records.placements.as(by).transact({ checks, writes, dryRun })).succeeded) return path;
+  }
+}

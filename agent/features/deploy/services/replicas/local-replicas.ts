@@ -1,0 +1,278 @@
+/** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { secretValuesOf } from '../public/containers.ts';
+import type { NodeReport } from '../public/schemas.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { devicesOf } from '../placement/devices.ts';
+import { lacksMemory } from './memory-kills.ts';
+import { isSelected, matches } from '../cluster/nodes.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { assignment, type Assignment } from '../records/records.ts';
+import { Replica } from './replica.ts';
+import type { CursorLine, Supervisor } from './supervisor.ts';
+import { Update } from './update.ts';
+import { PORT_HOLDS } from '#agent/platform/workloads/port-hold.ts';
+import { SavedLogs } from './saved-logs.ts';
+import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { variablesOn } from '../records/node-selectors.ts';
+import { isGlobal } from '../public/versions.ts';
+
+const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
+
+export class LocalReplicas {
+  readonly savedLogs: SavedLogs;
+  readonly #parts: Parts;
+  readonly #secrets: Secrets;
+  readonly #supervisor: Supervisor;
+  readonly #replicas = new Map<string, Replica>();
+  readonly #file: StateFile;
+  /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
+  #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
+  readonly #stoppedForDisk = new Set<string>();
+  #isReady = false;
+  /** Whether the store was current when the replicas were resumed. */
+  #wasCurrent = false;
+
+  constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor) {
+    this.savedLogs = new SavedLogs(parts);
+    this.#parts = parts;
+    this.#secrets = secrets;
+    this.#supervisor = supervisor;
+    const unsubscribe = supervisor.onChange((name) => this.#replicas.get(name)?.onProcessChange());
+    parts.platform.signal.addEventListener('abort', unsubscribe);
+    this.#file = parts.platform.state.file({ name: 'replicas.json', isCache: true });
+    try {
+      this.#saved = this.#file.readJson((json) => savedState.parse(json)).value ?? this.#saved;
+    } catch (error) {
+      parts.platform.log('warning', `${this.#file.path} is unreadable and will be rebuilt: ${messageOf(error)}`);
+    }
+  }
+
+  /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
+  async #startSaved(): Promise<void> {
+    const { store, signal } = this.#parts.platform;
+    const deadline = systemClock.mono() + LIMITS.startupGraceMs;
+    let isCurrent = false;
+    while (!isCurrent && !signal.aborted && systemClock.mono() < deadline) {
+      isCurrent = (await store.list('', { limit: 1 }).catch(() => null)) !== null;
+      if (!isCurrent) await systemClock.sleep(LIMITS.startingCheckMs);
+    }
+    for (const each of this.#saved.assignments) this.#add(each);
+    this.#isReady = true;
+    this.#wasCurrent = isCurrent;
+    this.sync();
+  }
+
+  /** May be repeated after a failure, as when systemd does not answer early in a boot. */
+  async resume(): Promise<void> {
+    const { signal } = this.#parts.platform;
+    if (!this.#isReady) await this.#startSaved();
+    // Units that the file lacks, because it was lost or could not be written.
+    if (this.#wasCurrent && !signal.aborted)
+      for (const name of await this.#supervisor.adopt())
+        if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
+    const engine = this.#parts.platform.workloads.containers;
+    if (engine.isInstalled() && !signal.aborted) {
+      await engine.removeLeftovers(
+        this.report().replicas.flatMap(({ name, state }) => (state === 'stopping' ? [] : name)),
+      );
+      await engine.upgradeFirewalls();
+    }
+  }
+
+  /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
+  sync(): void {
+    const { platform, records, nodes } = this.#parts;
+    if (!this.#isReady || platform.signal.aborted) return;
+    const { self, mesh, state } = platform.node.ownStatus();
+    const isMember = mesh !== null && state !== 'refused';
+    const revision = isMember ? records.revision : 0;
+    if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;
+    const assigned = isMember ? nodes.assignedTo(self.aid) : [];
+    const assignments = new Map(
+      assigned.map((each) => [each.name, { ...each, variables: variablesOn(self, each.spec) }]),
+    );
+    for (const [name, each] of assignments) if (!this.#replicas.has(name)) this.#add(each);
+    for (const [name, replica] of this.#replicas) this.#assign(replica, assignments.get(name));
+    for (const name of this.#stoppedForDisk) {
+      if (this.#parts.diskStops.of(name) !== undefined) continue;
+      this.#stoppedForDisk.delete(name);
+      void this.#replicas.get(name)?.expectRestart(Promise.resolve());
+    }
+    this.#save(mesh?.id ?? null, revision);
+  }
+
+  /** Call before a report, so that a start on another node does not take the stop that it has just ended for its failure. */
+  async refreshDiskStops(): Promise<void> {
+    if (this.#stoppedForDisk.size === 0) return;
+    const read = this.#parts.platform.store.list('', { limit: 1 }).catch(() => null); // it also reports without a quorum
+    await Promise.race([read, systemClock.sleep(LIMITS.startingCheckMs)]);
+    this.sync();
+  }
+
+  onVolumesChange(): void {
+    for (const replica of this.#replicas.values()) replica.onVolumesChange();
+  }
+
+  report(): NodeReport {
+    const { workloads, redactor } = this.#parts.platform;
+    return {
+      refusal: workloads.refusal(),
+      supportsVolumes: true,
+      specFormat: 4,
+      replicas: [...this.#replicas].map(([name, { status }]) => ({
+        name,
+        ...status,
+        detail: status.detail === null ? null : redactor.mask(status.detail),
+      })),
+    };
+  }
+
+  async logs(
+    name: string,
+    lines: number,
+    after: string | undefined,
+    container: string | undefined,
+  ): Promise<readonly CursorLine[]> {
+    const current = this.#replicas.get(name)?.assignment;
+    // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
+    if (current !== undefined && after === undefined) await this.#readSecrets(current);
+    return (await this.savedLogs.read(name, lines, after, container)).map((line) => ({
+      ...line,
+      text: this.#parts.platform.redactor.mask(line.text),
+    }));
+  }
+
+  async restartContainer(name: string, container: string | undefined): Promise<void> {
+    const engine = this.#parts.platform.workloads.containers;
+    const restart = engine.restart(name, container);
+    await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
+  }
+
+  assignments(): readonly Assignment[] {
+    return [...this.#replicas.values()].map((replica) => replica.assignment);
+  }
+
+  isBlocked(name: string): boolean {
+    return this.#replicas.get(name)?.status.isBlocked === true;
+  }
+
+  /** The replica stays assigned, and the stop counts as no failure, so the scheduler does not move it. */
+  async stopInPlace(name: string): Promise<void> {
+    const { services } = this.#parts.platform.workloads;
+    if ((await services.inspect(name)) !== undefined)
+      await this.#replicas.get(name)?.expectRestart(services.stop(name));
+  }
+
+  /** Stops the replicas whose device was unplugged, and starts those whose device is back. */
+  async followDevices(): Promise<void> {
+    const { devices, platform } = this.#parts;
+    for (const [name, replica] of this.#replicas) {
+      if (devicesOf(replica.assignment.spec).length === 0) continue;
+      if (await devices.hasChanged(name)) {
+        await replica.expectRestart(platform.workloads.services.stop(name).then(() => devices.forget(name)));
+      } else if (await devices.hasReturned(name)) {
+        await replica.expectRestart(Promise.resolve());
+      } else if (replica.status.state === 'healthy' && !devices.isRecorded(name)) {
+        // Release 0.3 started it.
+        await devices.record(replica.assignment);
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
+    await this.savedLogs.close(this.report());
+    await this.#supervisor.close();
+  }
+
+  /** A new name or label of the node changes the variables of a global service, which it reads only when it starts. */
+  #assign(replica: Replica, next: Assignment | undefined): void {
+    const { name, version, variables } = replica.assignment;
+    replica.assign(next);
+    if (next?.version !== version || isDeepStrictEqual(next.variables, variables)) return;
+    const loop = this.#parts.platform.health.loop(`restarting ${name} with the labels of its node`);
+    loop.runUntilDone(() => replica.expectRestart(this.#supervisor.stop(name)));
+  }
+
+  #add(first: Assignment): void {
+    const replica = new Replica(first, {
+      supervisor: this.#supervisor,
+      update: new Update(this.#parts, first.name, this.#parts.platform.machine.use(PORT_HOLDS)),
+      signal: this.#parts.platform.signal,
+      admit: (each) => this.#admit(each),
+      readSecrets: (each) => this.#readSecrets(each),
+      attachVolumes: async (each) => {
+        const stop = this.#parts.diskStops.of(each.name);
+        if (stop === undefined) return this.#parts.volumes.attach(each);
+        this.#stoppedForDisk.add(each.name);
+        throw new Error(`it was stopped, because ${stop.cause}`);
+      },
+      deviceObstacle: (each) => this.#parts.devices.obstacle(each),
+      lacksMemory: () => lacksMemory(this.#parts.platform),
+      wasFrozenInLast: (ms) => this.#parts.platform.machine.use(FENCES).wasFrozenSince(first.name, sinceBoot() - ms),
+      onFailing: (detail) => {
+        const { node, redactor } = this.#parts.platform;
+        node.record({
+          code: 'SERVICE_FAILING',
+          severity: 'warning',
+          text: `service ${first.name} is failing: ${redactor.mask(detail)}`,
+        });
+      },
+      onProgress: () => this.#tellLeader(),
+      onStopped: () => {
+        this.#replicas.delete(first.name);
+        this.#parts.devices.forget(first.name);
+        this.sync();
+      },
+    });
+    this.#replicas.set(first.name, replica);
+  }
+
+  /** A leader that misses this, or is too old for it, asks in its next round. */
+  #tellLeader(): void {
+    const { members, rpc } = this.#parts.platform;
+    const leader = members.online().find((node) => node.leader);
+    if (leader !== undefined)
+      rpc.call(leader.aid, 'services.progress', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => undefined);
+  }
+
+  /** Any trusted member can write a placement, so this node checks it again. */
+  #admit({ name, version, spec, author }: Assignment): void {
+    const { platform, records, permissions } = this.#parts;
+    const refusal = platform.workloads.refusal();
+    if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
+    const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
+    const why = isSelected(platform.members.self(), spec)
+      ? permissions.refusal(name, spec, author, isGlobal(spec) ? 1 : count)
+      : 'it is not named by --on';
+    if (isGlobal(spec) && !matches(platform.members.self(), spec)) throw new Error(`this node lacks ${spec.needs}`);
+    if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
+  }
+
+  async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
+    const values: Record<string, string> = {};
+    for (const [variable, secret] of Object.entries(spec.secrets))
+      values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
+    // A missing field must fail the start before the running version stops.
+    for (const value of secretValuesOf(spec)) resolverOf(values)(value);
+    return values;
+  }
+
+  #save(mesh: string | null, revision: number): void {
+    const { health } = this.#parts.platform;
+    health.loop("saving the list of this node's services").runUntilDone(() => {
+      const next = { mesh, revision, assignments: [...this.assignments()] };
+      if (isDeepStrictEqual(next.assignments, this.#saved.assignments)) return;
+      if (next.assignments.length > 0) this.#file.writeJson(next);
+      else this.#file.remove();
+      this.#saved = next;
+    });
+  }
+}

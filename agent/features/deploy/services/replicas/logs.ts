@@ -1,0 +1,50 @@
+/** Merges the logs of a service's replicas. */
+import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { StreamClient } from '#agent/platform/calls/streams.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeLogLine } from '../public/schemas.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+
+interface Source {
+  readonly aid: string;
+  readonly name: string;
+}
+
+/** `sources` is read again each round, so that following continues when a replica moves. */
+export async function* readLogs(
+  streams: StreamClient,
+  { name, container, lines, follow }: ParsedInputOf<Api['services.logs']>,
+  sources: () => readonly Source[],
+  signal: AbortSignal,
+): AsyncGenerator<NodeLogLine> {
+  const cursors = new Map<string, string>();
+  const failed = new Set<string>();
+  const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
+    const after = cursors.get(aid);
+    const query =
+      after === undefined ? { name, container, lines } : { name, container, lines: LIMITS.logLinesMax, after };
+    const found: NodeLogLine[] = [];
+    try {
+      for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, {
+        signal,
+        idleTimeoutMs: 20 * SECOND,
+      })) {
+        cursors.set(aid, cursor);
+        found.push({ ...line, node, isError: false });
+      }
+      failed.delete(aid);
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      if (!failed.has(aid)) found.push({ at: systemClock.wall(), text: error.message, node, isError: true });
+      failed.add(aid);
+    }
+    return found;
+  };
+  for (;;) {
+    yield* (await Promise.all(sources().map(read))).flat().sort((a, b) => a.at - b.at);
+    if (!follow) return;
+    await systemClock.sleep(SECOND, { signal });
+  }
+}

@@ -1,0 +1,438 @@
+/** The controller of one service on this node: it observes, asks `nextStep`, and performs that step. */
+import { ControlLoop } from '#agent/platform/control/control-loop.ts';
+import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { startPeriodOf } from '../public/containers.ts';
+import type { ReplicaStatus } from '../public/schemas.ts';
+import { Health, type RestartRule } from './health.ts';
+import { frontendsWork, sharersOf, whyFrontendIsClosed } from './serving.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { probe } from './probe.ts';
+import type { Assignment } from '../records/records.ts';
+import type { ProcessState, Supervisor } from './supervisor.ts';
+import type { Update } from './update.ts';
+import { assert } from '#core/errors/assert.ts';
+import { type Facts, nextStep, type StartPhase, type Step } from './next-step.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+
+/** The agent has priority for the processor, so on a slow node frequent inspections would starve the replica. */
+const PAUSE_PER_INSPECTION = 8;
+
+const FROZEN = new Wait('lease', 'paused until this node can confirm that it still holds its volumes');
+
+interface Host {
+  readonly supervisor: Supervisor;
+  readonly update: Update;
+  readonly signal: AbortSignal;
+  /** Throws if it may not start here. */
+  admit(assignment: Assignment): void;
+  readSecrets(assignment: Assignment): Promise<Record<string, string>>;
+  attachVolumes(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined>;
+  deviceObstacle?(assignment: Assignment): Promise<string | undefined>;
+  lacksMemory?(): boolean;
+  wasFrozenInLast?(ms: number): boolean;
+  onFailing(detail: string): void;
+  /** Its status has changed in a way on which the scheduler acts. */
+  onProgress?(): void;
+  onStopped(): void;
+}
+
+/** A start that is under way. */
+interface Start {
+  readonly assignment: Assignment;
+  readonly secrets: Record<string, string>;
+  readonly preparedAt: number;
+  phase: Exclude<StartPhase, 'none'>;
+}
+
+/** What one step acts on. `health` is replaced when the assignment changes, which outdates the round. */
+interface Round {
+  readonly assignment: Assignment;
+  readonly health: Health;
+  readonly running: ProcessState | undefined;
+  readonly facts: Facts;
+}
+
+/** The delay before the next step, or what that waits for. */
+type Outcome = number | Wait;
+
+export class Replica {
+  readonly loop: ControlLoop;
+  assignment: Assignment;
+  readonly #host: Host;
+  #isWanted = true;
+  #health: Health;
+  #running: ProcessState | undefined;
+  #start: Start | undefined;
+  /** Only side containers keep it from being healthy. It lasts through their restart. */
+  #isServing = false;
+  /** The containers behind its name have listened since it was assigned, so their ports are not optional. */
+  #hasListened = false;
+  /** Its failures are then kept from the leader, which would stop it for a rollback. */
+  #mayBeMigrating = false;
+  #progress = '';
+  #failureReportedAt = -Infinity;
+  /** The values that the running process got, for its health command. */
+  #secrets: Record<string, string> | undefined;
+  #usage:
+    | {
+        readonly at: number;
+        readonly cpuSeconds: number;
+        readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'>;
+      }
+    | undefined;
+
+  constructor(assignment: Assignment, host: Host) {
+    this.assignment = assignment;
+    this.#host = host;
+    this.#health = new Health(startPeriodOf(assignment.spec));
+    this.loop = new ControlLoop(() => this.#step(), host.signal);
+  }
+
+  get status(): ReplicaStatus {
+    const { version, spec } = this.assignment;
+    const { page } = this.#host.update.pages;
+    const isHealthy = this.#health.status.state === 'healthy';
+    const closedPort = isHealthy ? this.#running && whyFrontendIsClosed(spec, this.#running, page?.port) : undefined;
+    const { version: runningVersion = version, containers, restartsTogether } = this.#running ?? {};
+    return {
+      version,
+      ...(runningVersion !== version && runningVersion !== PARTLY_STOPPED && { runningVersion }),
+      ...this.#health.status,
+      ...(this.#mayBeMigrating && { failures: 0, earlyFailures: 0, isLeftRunning: true }),
+      ...this.#health.waitAt(systemClock.mono()),
+      ...this.#host.update.statusOf(version),
+      ...this.#usage?.figures,
+      ...(this.#isServing && { isServing: true }),
+      ...(closedPort !== undefined && { closedPort }),
+      ...(page && { page: { port: page.port, isTls: page.isTls, rejectsForwardedFor: page.rejectsForwardedFor } }),
+      ...(containers && { containers }),
+      ...(restartsTogether === true && { restartsTogether }),
+      ...(this.#isWanted ? {} : { state: 'stopping' }),
+    };
+  }
+
+  /** Undefined stops it. */
+  assign(next: Assignment | undefined): void {
+    const isSame = next?.version === (this.#isWanted ? this.assignment.version : undefined);
+    this.assignment = next ?? this.assignment;
+    if (isSame) return;
+    this.#isWanted = next !== undefined;
+    this.#startOver();
+  }
+
+  /** A restart that somebody asked for is no failure: the replica is starting, and has its start period again. */
+  async expectRestart(restart: Promise<void>): Promise<void> {
+    this.#startOver();
+    await restart.finally(() => this.#startOver());
+  }
+
+  /** A failing replica keeps its pace, which spaces its restarts and counts its failed checks. */
+  onProcessChange(): void {
+    if (this.#health.status.state !== 'failing') this.loop.wake();
+  }
+
+  onVolumesChange(): void {
+    if (this.#health.isWaiting) this.loop.wake();
+  }
+
+  #startOver(): void {
+    this.#isServing = false;
+    this.#hasListened = false;
+    this.#mayBeMigrating = false;
+    this.#start = undefined;
+    this.#failureReportedAt = -Infinity;
+    this.#health = new Health(startPeriodOf(this.assignment.spec));
+    this.loop.wake();
+  }
+
+  async #step(): Promise<number | null> {
+    const health = this.#health;
+    try {
+      return await (this.#isWanted ? this.#advance(this.assignment, health) : this.#stop());
+    } catch (error) {
+      this.#start = undefined;
+      // If systemd does not respond, the first error is the one to report.
+      const isStopping = await this.#host.supervisor.isSystemStopping().catch(() => false);
+      if (!isStopping && this.#host.update.phase === 'trial') {
+        this.#host.update.onTrialError(messageOf(error));
+        return LIMITS.firstCheckMs;
+      }
+      if (isStopping) health.wait(new Wait('shutdown', 'the node is shutting down'), systemClock.mono());
+      else if (this.#running?.version !== this.assignment.version) health.failToStart(messageOf(error));
+      else health.fail(messageOf(error), this.#isStarved() ? 0 : 1);
+      return Math.max(LIMITS.checkMs, health.backoffMs);
+    } finally {
+      this.#reportFailure();
+      this.#reportProgress();
+    }
+  }
+
+  /** systemd may then respond too late, which says nothing about the running replica. */
+  #isStarved(): boolean {
+    return this.#host.lacksMemory?.() === true;
+  }
+
+  #reportFailure(): void {
+    const { state, detail, isStable } = this.status;
+    if (isStable === true) this.#failureReportedAt = -Infinity;
+    if (
+      state !== 'failing' ||
+      this.#host.signal.aborted ||
+      systemClock.mono() - this.#failureReportedAt < LIMITS.failureEventMs
+    )
+      return;
+    this.#failureReportedAt = systemClock.mono();
+    this.#host.onFailing(detail ?? 'the cause is unknown');
+  }
+
+  #reportProgress(): void {
+    const { version, state, isOnTrial, isRejected } = this.status;
+    const progress = [version, state, isOnTrial, isRejected].join();
+    if (progress !== this.#progress && state !== 'starting') this.#host.onProgress?.();
+    this.#progress = progress;
+  }
+
+  async #advance(assignment: Assignment, health: Health): Promise<number> {
+    const { supervisor, update } = this.#host;
+    const askedAt = systemClock.mono();
+    const running = await supervisor.inspect(assignment.name);
+    const pauseMsMin = Math.min(PAUSE_PER_INSPECTION * (systemClock.mono() - askedAt), 2 * LIMITS.checkMs);
+    this.#measure(running?.usage);
+    this.#running = running;
+    const facts: Facts = {
+      ...(await update.observe(assignment)),
+      process: processOf(running, assignment),
+      start: this.#start?.phase ?? 'none',
+    };
+    if (health !== this.#health) return 0;
+    const isUp = running !== undefined && (facts.process === 'assigned' || facts.process === 'other');
+    this.#isServing &&= isUp && frontendsWork(assignment.spec, running, update.pages.page?.port);
+    const outcome = await this.#perform(nextStep(facts), { assignment, health, running, facts });
+    if (outcome instanceof Wait) {
+      const now = systemClock.mono();
+      health.wait(outcome, now);
+      if (now - (this.#start?.preparedAt ?? now) > LIMITS.preparedMs) this.#start = undefined;
+      return LIMITS.startingCheckMs;
+    }
+    const isUrgent = outcome === 0 || facts.process !== 'assigned' || running?.pid === 0;
+    return isUrgent ? outcome : Math.max(outcome, pauseMsMin);
+  }
+
+  async #perform(step: Step, round: Round): Promise<Outcome> {
+    const { update } = this.#host;
+    switch (step) {
+      case 'prepare':
+        return this.#prepare(round);
+      case 'hold-clients':
+        await update.begin(round.assignment, round.running);
+        return 0;
+      case 'stop-earlier':
+        return this.#stopEarlier();
+      case 'mark-data':
+        return this.#markData(round);
+      case 'start':
+        return this.#launch(round);
+      case 'check':
+      case 'judge':
+        return this.#watch(step, round);
+      case 'resume-trial':
+        update.resumeTrial(round.assignment);
+        return 0;
+      case 'abandon-trial':
+        update.reject();
+        return 0;
+      case 'commit-data':
+        return (await update.commitData()) ?? 0;
+      case 'undo-data':
+        this.#start = undefined;
+        return update.undoData(round.assignment);
+      case 'await-stop':
+        return new Wait('stopping', 'its containers are stopping');
+      case 'await-lease':
+        // Time without a lease does not count against a version.
+        if (update.phase === 'trial') update.beginTrial();
+        return FROZEN;
+      case 'await-rollback':
+        return new Wait('rollback', 'waiting for the earlier version');
+    }
+  }
+
+  async #prepare({ assignment, health, facts }: Round): Promise<Outcome> {
+    if (health.status.state === 'failing') await this.#host.update.admitClients('failing');
+    this.#host.admit(assignment);
+    const obstacle = await this.#host.deviceObstacle?.(assignment);
+    // Only an update of a running version is at fault.
+    if (obstacle !== undefined && facts.process === 'other') throw new Error(obstacle);
+    if (obstacle !== undefined) return this.#block(health, obstacle);
+    const secrets = await this.#host.readSecrets(assignment);
+    await this.#host.supervisor.prepare(assignment);
+    if (health === this.#health)
+      this.#start = { assignment, secrets, preparedAt: systemClock.mono(), phase: 'prepared' };
+    return 0;
+  }
+
+  #prepared(): Start {
+    assert(this.#start?.assignment.version === this.assignment.version, 'the assigned version is prepared');
+    return this.#start;
+  }
+
+  async #stopEarlier(): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const start = this.#prepared();
+    const { assignment, secrets } = start;
+    await update.undoIfUnused(assignment);
+    const replacesData = update.restoreOf(assignment) !== undefined;
+    await (replacesData
+      ? supervisor.stop(assignment.name)
+      : supervisor.stopChanged(assignment, secrets, this.#isServing));
+    this.#running = undefined;
+    start.phase = 'cleared';
+    return 0;
+  }
+
+  async #markData({ assignment, health }: Round): Promise<Outcome> {
+    const start = this.#prepared();
+    try {
+      const wait = await this.#host.update.markData(assignment);
+      if (wait === undefined) start.phase = 'recorded';
+      return wait ?? 0;
+    } catch (error) {
+      return this.#block(health, error);
+    }
+  }
+
+  async #launch({ health, facts }: Round): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const { assignment, secrets } = this.#prepared();
+    let volumes: AttachedVolumes | Wait | undefined;
+    try {
+      await update.holdClients('all');
+      volumes = await this.#host.attachVolumes(assignment);
+    } catch (error) {
+      return this.#block(health, error);
+    }
+    if (volumes instanceof Wait) return volumes;
+    // Attaching reads the record with a quorum, which may reveal a trial.
+    const { dataOnTrial } = await update.observe(assignment);
+    if (health !== this.#health || dataOnTrial !== facts.dataOnTrial) return 0;
+    assert(dataOnTrial === 'none' || update.phase === 'marked', 'only its own trial starts on data that can be undone');
+    this.#host.admit(assignment);
+    this.#start = undefined;
+    update.beginTrial();
+    await supervisor.start(assignment, secrets, volumes);
+    this.#secrets = secrets;
+    health.onStarted();
+    return LIMITS.firstCheckMs;
+  }
+
+  /** Its volumes, its devices or the firewall are unavailable. */
+  #block(health: Health, error: unknown): Outcome {
+    if (health !== this.#health) return 0;
+    this.#start = undefined;
+    health.block(messageOf(error));
+    this.#host.update.onBlocked(messageOf(error));
+    return LIMITS.checkMs;
+  }
+
+  async #watch(step: 'check' | 'judge', round: Round): Promise<Outcome> {
+    const { assignment, health, running } = round;
+    assert(running !== undefined, 'only a running version is checked');
+    const { supervisor, update } = this.#host;
+    const { name } = assignment;
+    const readSecrets = async (): Promise<Record<string, string>> => {
+      this.#secrets ??= await this.#host.readSecrets(assignment);
+      return this.#secrets;
+    };
+    const askedAt = systemClock.mono();
+    const failure = running.pid === 0 ? null : (running.unready ?? (await probe(assignment, supervisor, readSecrets)));
+    await update.pages.refresh(assignment.spec, running);
+    // A move may have stopped the service since it was inspected.
+    const isFirstFailure = failure !== null && health.status.state === 'healthy';
+    if (isFirstFailure && processOf(await supervisor.inspect(name), assignment) !== 'assigned') return 0;
+    if (health !== this.#health) return 0;
+    if (failure !== null && this.#host.wasFrozenInLast?.(systemClock.mono() - askedAt) === true) return FROZEN;
+    health.endWait();
+    if (step === 'check') return this.#check(round, running, failure);
+    const verdict = await update.judge(running, failure);
+    if (verdict?.state === 'passed') health.onPassedTrial(running, systemClock.mono());
+    else if (verdict !== undefined) health.leaveRunning(verdict.detail);
+    return update.phase === 'trial' ? LIMITS.startingCheckMs : 0;
+  }
+
+  /** `ofChecks` is why its health checks fail. Ports and pages only add to the report. */
+  async #check({ assignment, health }: Round, running: ProcessState, ofChecks: string | null): Promise<Outcome> {
+    const { supervisor, update } = this.#host;
+    const { name, spec } = assignment;
+    const { pid, unready, containers = [], notListening = [], hasBrokenDns = false } = running;
+    const regression = await update.regressionOf(assignment, running);
+    if (health !== this.#health) return 0;
+    const now = systemClock.mono();
+    const http = update.pages.page?.port;
+    const awaitedPort = health.awaitsPorts(pid, now, ofChecks === null) ? notListening[0]?.why : undefined;
+    const lostPort = this.#hasListened ? whyFrontendIsClosed(spec, running, http) : undefined;
+    const failure = ofChecks ?? awaitedPort ?? lostPort ?? regression;
+    const rule = ofChecks === null ? 'never' : restartRuleOf(assignment, running, this.#usage?.figures.cpuPercent);
+    const hasFailed = health.observe(running, failure, now, this.#host.lacksMemory?.(), rule);
+    this.#mayBeMigrating = health.status.state === 'failing' && update.mayBeMigrating(assignment, running);
+    const mustStop = hasFailed && !this.#mayBeMigrating;
+
+    const failsAsWhole = hasBrokenDns || (ofChecks !== null && unready === undefined);
+    const hasUnhealthy = containers.some(({ state }) => state === 'unhealthy');
+    const isImpaired = health.status.state === 'failing' || hasUnhealthy || awaitedPort !== undefined;
+    const servesEarly = health.status.state === 'starting' && (update.pages.page?.status ?? 500) < 500;
+    this.#isServing =
+      containers.length > 1 && (isImpaired || servesEarly) && !failsAsWhole && frontendsWork(spec, running, http);
+    this.#hasListened ||= failure === null && containers.length > 0 && frontendsWork(spec, running, http);
+    if (this.#isServing && hasUnhealthy) await update.admitClients('failing');
+    else if (failure === null || health.status.state !== 'starting') await update.admitClients(health.status.state);
+    if (!mustStop) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
+    await supervisor.stopFailing(name, this.#isServing);
+    return health.backoffMs;
+  }
+
+  #measure(usage: ProcessState['usage']): void {
+    const at = systemClock.mono();
+    const last = this.#usage;
+    if (usage === undefined) {
+      this.#usage = undefined;
+      return;
+    }
+    const { cpuSeconds, memoryBytes } = usage;
+    const cpuPercent =
+      last === undefined
+        ? undefined
+        : Math.max(0, Math.round((1e6 * (cpuSeconds - last.cpuSeconds)) / (at - last.at)) / 10);
+    this.#usage = { at, cpuSeconds, figures: { cpuPercent, memoryBytes } };
+  }
+
+  async #stop(): Promise<number | null> {
+    await this.#host.supervisor.stop(this.assignment.name);
+    await this.#host.update.end();
+    if (this.#isWanted) return 0;
+    this.#host.onStopped();
+    return null;
+  }
+}
+
+function processOf(running: ProcessState | undefined, { version }: Assignment): Facts['process'] {
+  if (running === undefined) return 'none';
+  if (running.isStopping === true) return 'stopping';
+  if (running.isFrozen === true) return 'frozen';
+  return running.version === version ? 'assigned' : 'other';
+}
+
+function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: ProcessState, cpuPercent = 0): RestartRule {
+  if (containers === undefined || hasBrokenDns === true) return 'always';
+  const wouldCutOffOthers = containers.some(
+    ({ name, state }) => state === 'unhealthy' && sharersOf(spec, name).length > 0,
+  );
+  return wouldCutOffOthers || cpuPercent >= LIMITS.busyCpuPercent ? 'never' : 'once-passed';
+}
+
+/** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */
+function intervalOf({ status: { state, failures = 0, isLeftRunning = false } }: Health, runsCommand: boolean): number {
+  if (state === 'starting') return runsCommand ? LIMITS.restartMs / 2 : LIMITS.startingCheckMs;
+  return state === 'failing' && failures > 0 && !isLeftRunning ? LIMITS.restartMs * 0.75 : LIMITS.checkMs;
+}

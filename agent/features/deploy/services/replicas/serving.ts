@@ -1,0 +1,57 @@
+/** Which containers serve an app's name, and whether they work. Pure. */
+import type { ProcessState } from '#agent/platform/workloads/workloads.ts';
+import { networkOwnerOf } from '#agent/platform/workloads/container-plan.ts';
+import { httpPortOf } from '../cluster/endpoints.ts';
+import { effectiveContainers } from '../public/containers.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+export interface HttpTarget {
+  /** Of the node. */
+  readonly port: number;
+  /** The container that publishes it. Undefined in the host's network. */
+  readonly container?: string;
+  readonly innerPort: number;
+}
+
+export function targetAt(spec: ServiceSpec, port: number): HttpTarget {
+  for (const [name, { ports = [], network }] of Object.entries(effectiveContainers(spec)))
+    for (const { host = Infinity, container, count = 1, protocol } of network === 'host' ? [] : ports)
+      if (protocol !== 'udp' && host <= port && port < host + count)
+        return { port, container: name, innerPort: container + port - host };
+  return { port, innerPort: port };
+}
+
+/** Without an HTTP port, all containers that clients can reach. */
+function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly string[] {
+  const container = http === undefined ? undefined : targetAt(spec, http).container;
+  if (container !== undefined) return [container];
+  return Object.entries(spec.containers ?? {}).flatMap(([name, { ports = [], network }]) =>
+    ports.length > 0 || network === 'host' ? name : [],
+  );
+}
+
+/** The containers in the network of another, such as a VPN client. */
+export function sharersOf({ containers = {} }: ServiceSpec, owner: string): readonly string[] {
+  return Object.entries(containers).flatMap(([name, each]) => (networkOwnerOf(each) === owner ? name : []));
+}
+
+/** It passes its own check, and listens if it publishes ports. */
+export function isWorking({ containers = [], notListening = [] }: ProcessState, container: string): boolean {
+  const state = containers.find(({ name }) => name === container)?.state;
+  return (state === 'running' || state === 'healthy') && !notListening.some(({ name }) => name === container);
+}
+
+export function whyFrontendIsClosed(
+  spec: ServiceSpec,
+  { notListening = [] }: ProcessState,
+  http?: number,
+): string | undefined {
+  return notListening.find(({ name }) => frontendsOf(spec, http).includes(name))?.why;
+}
+
+export function frontendsWork(spec: ServiceSpec, running: ProcessState, http?: number): boolean {
+  const frontends = frontendsOf(spec, http);
+  const serves = (owner: string): boolean =>
+    [owner, ...sharersOf(spec, owner)].some((name) => isWorking(running, name));
+  return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running, http) === undefined;
+}

@@ -1,0 +1,98 @@
+/** Runs assigned replicas on `platform.workloads`. */
+import type { ContainerGroup } from '#agent/platform/workloads/containers.ts';
+import { containerFingerprints } from './container-changes.ts';
+import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import type {
+  AttachedVolumes,
+  CommandResult,
+  OutputLine,
+  ProcessState as WorkloadState,
+  ServiceWorkload,
+  Workloads,
+} from '#agent/platform/workloads/workloads.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { prepareGroup } from './local-containers.ts';
+import type { Parts } from '../cluster/parts.ts';
+import type { Assignment } from '../records/records.ts';
+import { PeerUpdates } from './peer-updates.ts';
+import { withVariables } from '../records/node-selectors.ts';
+
+export type ProcessState = WorkloadState;
+export type CursorLine = OutputLine;
+type Secrets = Readonly<Record<string, string>>;
+
+export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged' | 'stopFailing'> {
+  /** Call it before `start`, while the earlier version still runs. */
+  prepare(assignment: Assignment): Promise<void>;
+  /** Stops the containers that this version changes, or the whole replica. */
+  stopChanged(assignment: Assignment, secrets: Secrets, keepsServing: boolean): Promise<void>;
+  /** With `keepsServing`, the containers behind its name stay, so their connections are not drained. */
+  stopFailing(name: string, keepsServing: boolean): Promise<void>;
+  start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
+  exec(assignment: Assignment, secrets: Secrets, command: readonly string[], timeoutMs: number): Promise<CommandResult>;
+}
+
+export function supervisorOf(parts: Parts): Supervisor {
+  const { platform, publisher, devices } = parts;
+  const { services } = platform.workloads;
+  const peers = new PeerUpdates(parts);
+  platform.loop('updating the names in containers', { every: LIMITS.checkMs }, () => peers.round());
+  const groups = new WeakMap<Assignment, ContainerGroup>();
+  const prepared = (assignment: Assignment, secrets: Secrets): ServiceWorkload => ({
+    ...workloadOf(withVariables(assignment), secrets),
+    group: groups.get(assignment),
+    fingerprints: containerFingerprints(withVariables(assignment).spec, resolverOf(secrets)),
+  });
+  return {
+    ...services,
+    inspect: async (name) => {
+      const state = await services.inspect(name);
+      peers.observe(name, state?.containers && state.version);
+      return state;
+    },
+    prepare: async (assignment) =>
+      void (
+        assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, withVariables(assignment)))
+      ),
+    start: async (assignment, secrets, volumes) => {
+      // An update keeps the containers that it does not change.
+      if (await devices.hasChanged(assignment.name)) await services.stop(assignment.name);
+      await devices.record(assignment);
+      const workload = prepared(assignment, secrets);
+      const group = workload.group && devices.resolve(workload.group);
+      await services.start({ ...workload, group, volumes, peers: peers.forStart(assignment) });
+    },
+    stopChanged: async (assignment, secrets, keepsServing) => {
+      if (!keepsServing) await publisher.drain(assignment.name);
+      await services.stopChanged(prepared(assignment, secrets));
+    },
+    stopFailing: async (name, keepsServing) => {
+      if (!keepsServing) await publisher.drain(name);
+      await services.stopFailing(name);
+    },
+    stop: async (name) => {
+      await publisher.drain(name);
+      peers.observe(name, undefined);
+      await services.stop(name);
+    },
+    exec: (assignment, secrets, command, timeoutMs) =>
+      services.exec(workloadOf(withVariables(assignment), secrets), command, timeoutMs),
+  };
+}
+
+export function workloadOf({ name, version, spec, author: principal }: Assignment, secrets: Secrets): ServiceWorkload {
+  const { command, env: environment, grant, memoryBytes = null, stopTimeoutMs = LIMITS.stopGraceMs } = spec;
+  return {
+    name,
+    version,
+    principal,
+    command,
+    environment,
+    secrets,
+    grant,
+    memoryBytes,
+    stopTimeoutMs,
+    restartMs: LIMITS.restartMs,
+    processesMax: LIMITS.processesMax,
+  };
+}

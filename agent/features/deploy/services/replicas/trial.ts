@@ -1,0 +1,124 @@
+/** Decides whether a new version of containers works, before clients reach it. Pure. */
+import type { Shortfall } from './baseline.ts';
+import { containerChanges } from './container-changes.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { effectiveContainers, startPeriodOf } from '../public/containers.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { ProcessState } from './supervisor.ts';
+import { describeExit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
+
+/** `overdue`: it is not ready in time, but stopping it could damage data that cannot return. */
+export type Verdict =
+  | { readonly state: 'passed' }
+  | { readonly state: 'waiting' | 'failed' | 'overdue'; readonly detail: string };
+
+const MORE_TIME = 'if it needs more time, raise start_period in x-robonet, or --start-period';
+
+export class Trial {
+  /** A failure returns all of the app's data to the state before the update. */
+  readonly canRestore: boolean;
+  readonly #spec: ServiceSpec;
+  /** The containers that differ from the earlier version. */
+  readonly #changed: readonly string[];
+  readonly #startedAt: number;
+  /** Restarts that the containers had at the first look, which may be from before the update. */
+  #earlierRestarts: number | undefined;
+  #seenExits = 0;
+  /** At the last look, an exit would have been put down to another container's start. */
+  #wasAwaitingOthers = true;
+  #firstExit: { readonly at: number; readonly text: string } | undefined;
+  #ready: { readonly since: number; readonly restarts: number } | undefined;
+
+  constructor(spec: ServiceSpec, earlier: ServiceSpec, now: number, canRestore = true) {
+    const { kept } = containerChanges(earlier, spec);
+    this.canRestore = canRestore;
+    this.#spec = spec;
+    this.#changed = Object.keys(spec.containers ?? {}).filter((name) => !kept.includes(name));
+    this.#startedAt = now;
+  }
+
+  /** `failure` is why the service is not ready, or null. */
+  observe(running: ProcessState, failure: string | null, now: number, shortfalls: readonly Shortfall[] = []): Verdict {
+    const { pid, restarts, exit, containers = [] } = running;
+    const isDown = pid === 0;
+    this.#earlierRestarts ??= restarts;
+    const exits = restarts - this.#earlierRestarts + Number(isDown);
+    const exitText = isDown ? describeExit(exit) : (this.#firstExit?.text ?? 'a container exited');
+    if (exits > 0) this.#firstExit = { at: this.#firstExit?.at ?? now, text: exitText };
+    // Some programs exit once after a migration, and rely on being restarted.
+    const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
+    const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
+    // On a busy node, a container can exit and restart between two looks.
+    const wasMissed = !isDown && exits > this.#seenExits;
+    this.#seenExits = Math.max(this.#seenExits, exits);
+    const isAtFault = !this.#wasAwaitingOthers || this.#failedByItself(running);
+    this.#wasAwaitingOthers = this.#mayAwaitOthers(running, now);
+    if (wasMissed && this.canRestore && exits >= exitsMax && isAtFault)
+      return { state: 'failed', detail: describeExit(exit) };
+    const limitMs = startPeriodOf(this.#spec);
+    const elapsedMs = now - this.#startedAt;
+    const patienceMs = { better: Infinity, unknown: limitMs, same: Math.min(limitMs, LIMITS.trialUptimeMs) };
+    const shortfall = shortfalls.find(({ earlier }) => elapsedMs < patienceMs[earlier]);
+    const problem = isDown ? exitText : (failure ?? shortfall?.detail ?? null);
+    if (problem !== null) this.#ready = undefined;
+    else if (this.#ready?.restarts !== restarts) this.#ready = { since: now, restarts };
+    if (this.#ready !== undefined && now - this.#ready.since >= this.#steadyMs(running, exits))
+      return { state: 'passed' };
+    if (problem === null) return { state: 'waiting', detail: 'checking that the new version stays up' };
+
+    const hasEnded = containers.some(
+      ({ name, state }) => state === 'failed' || (state === 'completed' && this.#hasPorts(name)),
+    );
+    if (!this.canRestore && (this.mayBeMigrating(running) || !(isDown || hasEnded)))
+      return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
+    if (hasEnded) return { state: 'failed', detail: problem };
+    if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
+    // An image's check knows nothing of a long migration, and the owner's start period overrules any check.
+    const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
+    const unhealthy = containers.find(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
+    if (unhealthy !== undefined && this.#spec.startPeriodMs === undefined)
+      return { state: 'failed', detail: `container ${unhealthy.name} is unhealthy; ${MORE_TIME}` };
+    if (elapsedMs >= limitMs)
+      return { state: 'failed', detail: `after ${formatLimit(limitMs)}, ${problem}; ${MORE_TIME}` };
+    return { state: 'waiting', detail: problem };
+  }
+
+  /** A container is not ready, or a changed one that serves clients or can write a host path still runs. */
+  mayBeMigrating({ containers = [], notListening = [] }: ProcessState): boolean {
+    const isBusy = ({ name, state }: (typeof containers)[number]): boolean => {
+      if (state !== 'running' && state !== 'healthy') return state === 'starting' || state === 'unhealthy';
+      const { mounts = [], network } = this.#spec.containers?.[name] ?? {};
+      const writesHost = mounts.some((mount) => mount.type === 'host' && mount.readOnly !== true);
+      return this.#changed.includes(name) && (writesHost || network === 'host' || this.#hasPorts(name));
+    };
+    return notListening.length > 0 || containers.some(isBusy);
+  }
+
+  /** The container that has exited had no other to wait for. */
+  #failedByItself({ containers = [], exit }: ProcessState): boolean {
+    const others = containers.filter(({ name }) => name !== exit?.container);
+    return others.every(({ name, state }) => state !== 'starting' && !this.#changed.includes(name));
+  }
+
+  /** Many containers exit until their database accepts connections. */
+  #mayAwaitOthers({ containers = [] }: ProcessState, now: number): boolean {
+    const isOnlyChange =
+      this.#changed.length === 1 &&
+      containers.some(({ name, state }) => name === this.#changed[0] && state === 'restarting');
+    if (containers.length === 1) return false;
+    const isAnotherStarting = containers.some(({ state }) => state === 'starting');
+    return isAnotherStarting || (!isOnlyChange && now - (this.#firstExit?.at ?? now) < LIMITS.trialExitsMs);
+  }
+
+  /** The less there is to check, the longer it must stay up. */
+  #steadyMs({ containers = [] }: ProcessState, exits: number): number {
+    const unchecked = containers.filter(({ name, state }) => state === 'running' && this.#changed.includes(name));
+    if (exits > 0 || unchecked.some(({ name }) => !this.#hasPorts(name))) return LIMITS.trialUptimeMs;
+    return LIMITS.minUptimeMs;
+  }
+
+  #hasPorts(name: string): boolean {
+    return (effectiveContainers(this.#spec)[name]?.ports?.length ?? 0) > 0;
+  }
+}

@@ -1,0 +1,400 @@
+/**
+ * The steps of one replica's change of version, which `nextStep` orders (docs/internals/updates.md).
+ * No client reaches the service while its volumes are on trial.
+ */
+import type { Volumes } from '#agent/features/deploy/volumes/contract.ts';
+import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import type { Hold, PortHolds } from '#agent/platform/workloads/port-hold.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { effectiveContainers, startPeriodOf } from '../public/containers.ts';
+import type { ReplicaStatus } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { type Assignment, INTERRUPTED_UPDATE, type PlacedReplica } from '../records/records.ts';
+import type { ProcessState } from './supervisor.ts';
+import { Baseline } from './baseline.ts';
+import { usesHostNetwork } from '../cluster/endpoints.ts';
+import { PageFinder } from './web-page.ts';
+import { writtenPathsOf } from './obligations.ts';
+import { Trial, type Verdict } from './trial.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
+import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { UpdateFacts, UpdatePhase } from './next-step.ts';
+
+interface Rejection {
+  readonly detail: string;
+  /** The version was not at fault. */
+  readonly isInterrupted: boolean;
+}
+
+const STOPPED: Rejection = {
+  detail: `${INTERRUPTED_UPDATE}, because its node restarted or its volumes moved`,
+  isInterrupted: true,
+};
+
+const RETURNING = new Wait('rollback', 'returning its data to the state before the update');
+
+interface Attempt {
+  readonly assignment: Assignment;
+  /** The version that returns if this one fails. */
+  readonly earlier: ServiceSpec;
+  readonly baseline: Baseline;
+  /** An error since the trial was last judged. It is the cause if the containers turn out to be gone. */
+  error?: Rejection | undefined;
+  isMarked?: boolean;
+  blockedCount?: number;
+  /** Undefined until the new version starts. */
+  trial?: Trial;
+  detail?: string;
+  /** A hold has succeeded, so this node can hold clients. */
+  hasHeld?: boolean;
+  /** Why clients cannot be held. The data is then never restored, because they may have written to it. */
+  holdFailure?: string;
+  /** Why it has failed. The replica then waits for another version. */
+  rejection?: Rejection;
+}
+
+export class Update {
+  readonly pages: PageFinder;
+  readonly #parts: Parts;
+  readonly #name: string;
+  readonly #hold: PortHolds;
+  #attempt: Attempt | undefined;
+  /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
+  #overdue: Attempt | undefined;
+  /** The last trial that passed, while the firewall counts what reaches it, and the snapshot from before it. */
+  #passed: (Attempt & { readonly snapshot: string; isUndone?: boolean }) | undefined;
+  #volumes: Volumes | undefined;
+  /** The name of its volumes, as of the last `observe`. */
+  #set = '';
+  /** The ports are open again, but the proxies wait until the replica counts as healthy. */
+  #isSettling = false;
+
+  constructor(parts: Parts, name: string, hold: PortHolds) {
+    this.#parts = parts;
+    this.#name = name;
+    this.#hold = hold;
+    this.pages = new PageFinder(parts.platform.workloads, name);
+  }
+
+  get phase(): UpdatePhase {
+    const attempt = this.#attempt;
+    if (attempt === undefined) return 'none';
+    if (attempt.rejection !== undefined) return 'rejected';
+    if (attempt.trial !== undefined) return 'trial';
+    return attempt.isMarked === true ? 'marked' : 'begun';
+  }
+
+  /** What replaces the replica's own status. An older leader acts on the count of failures. */
+  statusOf(version: string): Partial<ReplicaStatus> {
+    const { rejection, trial, detail = null } = this.#attempt?.assignment.version === version ? this.#attempt : {};
+    if (rejection !== undefined)
+      return {
+        state: 'failing',
+        ...rejection,
+        failures: LIMITS.crashLoopFailures,
+        isRejected: true,
+        isUpdating: true,
+      };
+    if (trial !== undefined) return { state: 'starting', detail, isUpdating: true };
+    return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
+  }
+
+  /** Call before each step. It forgets the attempt of another version. */
+  async observe(assignment: Assignment): Promise<UpdateFacts> {
+    const { version } = assignment;
+    this.#volumes = await this.#parts.volumes.featureFor(assignment);
+    this.#set = this.#parts.volumes.setOf(this.#name, assignment.spec);
+    if (this.#attempt?.assignment.version !== version) this.#attempt = undefined;
+    const { id, onTrial } = this.#versions();
+    const current = this.#current();
+    const tried = onTrial === version ? 'assigned' : 'other';
+    return {
+      update: this.phase,
+      dataOnTrial: onTrial === undefined ? 'none' : tried,
+      areClientsHeld: this.#hold.isActive(this.#name),
+      canReturn: this.#earlierOf(assignment) !== undefined,
+      changesVersion: this.#volumes !== undefined && (current === null ? id !== undefined : current !== version),
+    };
+  }
+
+  /** Open connections may finish while the earlier version stops. */
+  async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
+    this.#attempt = this.#attemptOf(assignment);
+    if (running !== undefined) await this.#attempt?.baseline.measure(running, running.version === this.#lastHealthy());
+    if (!this.#hold.isActive(this.#name)) await this.holdClients('new');
+  }
+
+  /** Takes the snapshot to which a failed trial, or a later rollback, returns. */
+  async markData(assignment: Assignment): Promise<Wait | undefined> {
+    const attempt = this.#attempt;
+    const volumes = this.#volumes;
+    assert(volumes !== undefined, 'only volumes are marked');
+    await this.holdClients('all');
+    // The snapshot must contain the volumes that this version adds.
+    const attached = await volumes.attach(this.#set, assignment.spec.volumes ?? {});
+    if (attached instanceof Wait) return attached;
+    // Attaching reads the record with a quorum, so only now is it certainly current.
+    const { id, onTrial } = this.#versions();
+    if (onTrial !== undefined) return RETURNING;
+    const from = this.#current();
+    if (id === undefined || from === assignment.version) return undefined;
+    const isTrial = attempt !== undefined && attempt.holdFailure === undefined;
+    assert(!isTrial || this.#hold.isActive(this.#name), 'clients are held before data goes on trial');
+    await volumes.beginUpdate(this.#set, {
+      from,
+      to: assignment.version,
+      isTrial,
+      restore: this.restoreOf(assignment),
+    });
+    if (attempt !== undefined) attempt.isMarked = true;
+    return undefined;
+  }
+
+  /** Call just before the version starts. */
+  beginTrial(): void {
+    if (this.#passed?.isUndone === true) this.#passed = undefined;
+    const attempt = this.#attempt;
+    if (attempt === undefined) return;
+    const { spec } = attempt.assignment;
+    const hasSnapshot = this.#versions().onTrial !== undefined;
+    attempt.trial = new Trial(spec, attempt.earlier, this.#parts.platform.clock.mono(), canRestore(spec, hasSnapshot));
+  }
+
+  resumeTrial(assignment: Assignment): void {
+    this.#attempt = this.#attemptOf(assignment);
+    this.beginTrial();
+  }
+
+  /** Without a version, that on trial. */
+  async commitData(version?: string): Promise<Wait | undefined> {
+    const { onTrial } = this.#versions();
+    return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#set, version ?? onTrial));
+  }
+
+  async undoData(assignment: Assignment): Promise<Wait> {
+    const wasOnTrial = this.#versions().onTrial === assignment.version;
+    const rejection = this.#attempt?.rejection ?? STOPPED;
+    const wait = await waitOf(this.#volumes?.undoUpdate(this.#set));
+    const attempt = this.#attemptOf(assignment);
+    const isUndone = this.#versions().onTrial === undefined;
+    if (wasOnTrial && isUndone && attempt !== undefined) this.#attempt = { ...attempt, rejection };
+    return wait ?? RETURNING;
+  }
+
+  /** Call if the volumes could not be prepared. The earlier version is down, so the update does not wait for long. */
+  onBlocked(reason: string): void {
+    this.#passed = undefined;
+    const attempt = this.#attempt;
+    if (attempt === undefined) return;
+    attempt.blockedCount = (attempt.blockedCount ?? 0) + 1;
+    if (attempt.blockedCount >= LIMITS.crashLoopFailures)
+      attempt.rejection = { detail: `${INTERRUPTED_UPDATE}: ${reason}`, isInterrupted: true };
+  }
+
+  /** Call in each round of a trial. Returns the verdict once the version is committed, and clients reach it. */
+  async judge(running: ProcessState, failure: string | null): Promise<Verdict | undefined> {
+    const attempt = this.#attempt;
+    assert(attempt?.trial !== undefined, 'only a trial is judged');
+    await this.holdClients('all');
+    attempt.error = undefined;
+    const others = attempt.baseline.withoutImpaired(running);
+    const newFailure = others === undefined ? failure : (others.unready ?? null);
+    const isReady = running.pid !== 0 && newFailure === null;
+    const shortfalls = isReady ? await attempt.baseline.compare(attempt.assignment.spec, running) : [];
+    const verdict = attempt.trial.observe(others ?? running, newFailure, this.#parts.platform.clock.mono(), shortfalls);
+    if (verdict.state === 'failed') this.reject({ detail: verdict.detail, isInterrupted: false });
+    const isKept = verdict.state === 'passed' || verdict.state === 'overdue';
+    const { onTrial, marks = [] } = this.#versions();
+    const snapshot = onTrial && marks.at(-1)?.snapshot;
+    const obstacle = isKept ? await this.commitData(attempt.assignment.version) : verdict;
+    if (obstacle !== undefined) {
+      attempt.detail = obstacle.detail;
+      return undefined;
+    }
+    assert(this.#versions().onTrial === undefined, 'clients reach only committed data');
+    this.#attempt = undefined;
+    this.#overdue = verdict.state === 'overdue' ? attempt : undefined;
+    const mayUndo = snapshot !== undefined && attempt.trial.canRestore && hasOnlyCountedInput(attempt.assignment.spec);
+    this.#passed = mayUndo ? { ...attempt, snapshot } : undefined;
+    if (mayUndo)
+      await this.#hold.countTraffic(this.#name).catch(() => {
+        this.#passed = undefined;
+      });
+    await this.#hold.release(this.#name);
+    return failure === null ? verdict : { state: 'overdue', detail: failure };
+  }
+
+  /** Call before another version stops. If that has failed after its trial but has received nothing, its data returns too. */
+  async undoIfUnused({ version }: Assignment): Promise<void> {
+    const passed = this.#passed;
+    if (passed === undefined || version === passed.assignment.version) return;
+    this.#passed = undefined;
+    const { failed } = this.#parts.records.placementOf(this.#name);
+    // A global app collects its data without clients, and may have failed only on another node.
+    if (isGlobal(passed.earlier)) return;
+    if (version !== versionOf(passed.earlier) || !failed.includes(passed.assignment.version)) return;
+    await this.#applyHold(holdOf(passed, 'all'));
+    if (await this.#hold.isUnused(this.#name)) this.#passed = { ...passed, isUndone: true };
+  }
+
+  /** Whether a rollback or a restart could interrupt a migration of data that cannot return. */
+  mayBeMigrating({ version, spec }: Assignment, running: ProcessState): boolean {
+    const last = this.#lastHealthy() ?? version;
+    const earlier = last === version ? undefined : this.#parts.records.placementOf(this.#name).versions[last];
+    return earlier !== undefined && !canRestore(spec, true) && new Trial(spec, earlier, 0).mayBeMigrating(running);
+  }
+
+  /** How a version whose trial was overdue still responds worse than the earlier one, or null. */
+  async regressionOf({ version, spec }: Assignment, running: ProcessState): Promise<string | null> {
+    if (this.#overdue?.assignment.version !== version) return null;
+    const shortfalls = await this.#overdue.baseline.compare(spec, running);
+    const regression = shortfalls.find(({ earlier }) => earlier === 'better');
+    if (regression === undefined) this.#overdue = undefined;
+    return regression?.detail ?? null;
+  }
+
+  /** A migration can keep the node too busy to inspect it. That must not stop one whose data cannot return. */
+  onTrialError(detail: string): void {
+    const error = { detail, isInterrupted: false };
+    if (this.#attempt?.trial?.canRestore === false) Object.assign(this.#attempt, { error, detail });
+    else this.reject(error);
+  }
+
+  /** Ends the trial, by default because its containers are gone. */
+  reject({ detail, isInterrupted }: Rejection = this.#attempt?.error ?? STOPPED): void {
+    const attempt = this.#attempt;
+    assert(attempt?.trial !== undefined, 'only a trial is rejected');
+    const { committed } = this.#versions();
+    const keepsData = committed === attempt.assignment.version;
+    const why = attempt.holdFailure === undefined ? '' : `, because clients could not be held (${attempt.holdFailure})`;
+    attempt.rejection = { detail: keepsData ? `${detail}; its data was not restored${why}` : detail, isInterrupted };
+  }
+
+  /** Call when a version that is not on trial is ready, or has failed. */
+  async admitClients(state: ReplicaStatus['state']): Promise<void> {
+    if (this.#attempt !== undefined || this.#versions().onTrial !== undefined) return;
+    this.#isSettling = state === 'starting' && (this.#isSettling || this.#hold.isActive(this.#name));
+    await this.#hold.release(this.#name);
+  }
+
+  /** Call when the replica has stopped. If the undo fails, the next start repeats it. */
+  async end(): Promise<void> {
+    this.#passed = undefined;
+    this.#attempt = undefined;
+    await this.#hold.release(this.#name);
+    await waitOf(this.#volumes?.undoUpdate(this.#set));
+  }
+
+  /** Does nothing outside an update that can be undone. Only a node on which no hold succeeds updates without one. */
+  async holdClients(connections: Hold['connections']): Promise<void> {
+    const attempt = this.#attempt;
+    if (attempt === undefined || attempt.holdFailure !== undefined) return;
+    try {
+      await this.#applyHold(holdOf(attempt, connections));
+      attempt.hasHeld = true;
+    } catch (error) {
+      // The rules from before the start still apply, and the next round tries again.
+      if (attempt.trial !== undefined) return;
+      if (attempt.hasHeld === true) throw error;
+      attempt.holdFailure = messageOf(error);
+      this.#parts.platform.log('warning', `the clients of service ${this.#name} cannot be held: ${messageOf(error)}`);
+    }
+  }
+
+  async #applyHold(hold: Hold, triesLeft: number = LIMITS.holdTries): Promise<void> {
+    try {
+      await this.#hold.apply(this.#name, hold);
+    } catch (error) {
+      if (triesLeft === 1) throw error;
+      await this.#parts.platform.clock.sleep(LIMITS.startingCheckMs);
+      await this.#applyHold(hold, triesLeft - 1);
+    }
+  }
+
+  /** The snapshot on which this version starts instead of the present data. */
+  restoreOf({ name, version }: Assignment): string | undefined {
+    if (this.#passed?.isUndone === true && versionOf(this.#passed.earlier) === version) return this.#passed.snapshot;
+    const wanted = this.#parts.records.definitions.local.get(name)?.value;
+    if (wanted === undefined || this.#current() === version) return undefined;
+    const asked = versionOf(wanted.spec) === version ? wanted.restore : undefined;
+    if (!isGlobal(wanted.spec)) return asked;
+    const { marks = [], committed } = this.#versions();
+    if (asked !== undefined) return marks.findLast(({ from }) => from === asked)?.snapshot;
+    const { undone } = this.#ownReplica() ?? {};
+    const mark = marks.at(-1);
+    if (undone?.withData !== true || undone.version !== committed || mark?.to !== committed) return undefined;
+    // A node that was cut off during its stage may have collected data for weeks.
+    const stageMs = startPeriodOf(wanted.spec) + (wanted.spec.updateMonitorMs ?? 0) + LIMITS.probationMs;
+    return this.#parts.platform.clock.wall() - mark.at < stageMs ? mark.snapshot : undefined;
+  }
+
+  #ownReplica(): PlacedReplica | undefined {
+    const { records, platform } = this.#parts;
+    return records.placementOf(this.#name).replicas.find(({ node }) => node === platform.members.self().aid);
+  }
+
+  /** Each node of a global service has its own. */
+  #lastHealthy(): string | undefined {
+    const { records } = this.#parts;
+    if (!records.isGlobal(this.#name)) return records.placementOf(this.#name).proven[0];
+    const own = this.#ownReplica();
+    return own?.isMonitored === true ? (own.earlier ?? own.version) : own?.version;
+  }
+
+  #attemptOf(assignment: Assignment): Attempt | undefined {
+    const earlier = this.#earlierOf(assignment);
+    return earlier && { assignment, earlier, baseline: new Baseline(this.pages, earlier) };
+  }
+
+  #versions(): Partial<NonNullable<ReturnType<Volumes['versionsOf']>>> {
+    return this.#volumes?.versionsOf(this.#set) ?? {};
+  }
+
+  /** The version that clients last reached. */
+  #current(): string | null {
+    return this.#versions().committed ?? this.#lastHealthy() ?? null;
+  }
+
+  /** The last healthy version, if this start is an update of containers that could return to it. */
+  #earlierOf({ name, version, spec }: Assignment): ServiceSpec | undefined {
+    const { records, permissions } = this.#parts;
+    const { versions, authors } = records.placementOf(name);
+    const last = this.#lastHealthy() ?? version;
+    const earlier = versions[last];
+    const isUpdate = last !== version && this.#current() !== version;
+    if (!isUpdate || earlier === undefined || spec.containers === undefined) return undefined;
+    return permissions.refusal(name, earlier, authors[last], 1) === null ? earlier : undefined;
+  }
+}
+
+function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
+  const restoresVolumes = Object.values(spec.volumes ?? {}).every(({ copies }) => hasSnapshot && copies !== 1);
+  return restoresVolumes && writtenPathsOf(spec).length === 0;
+}
+
+/** A global service has its own rule for its data. */
+function hasOnlyCountedInput(spec: ServiceSpec): boolean {
+  const containers = Object.values(effectiveContainers(spec));
+  const readsDevices = containers.some(({ devices = [], privileged = false }) => privileged || devices.length > 0);
+  return !readsDevices && !usesHostNetwork(spec) && !isGlobal(spec);
+}
+
+function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['connections']): Hold {
+  const published = [earlier, spec].flatMap((each) => publishedPorts(effectiveContainers(each)));
+  return { connections, published, usesHostNetwork: [earlier, spec].some(usesHostNetwork), probedPort: spec.port };
+}
+
+/** A missing quorum or a busy volume says nothing about the version. */
+async function waitOf(work: Promise<void> | undefined): Promise<Wait | undefined> {
+  try {
+    await work;
+    return undefined;
+  } catch (error) {
+    if (isFault(error)) return new Wait('quorum', error.message);
+    throw error;
+  }
+}

@@ -1,0 +1,93 @@
+/** Finds the port of an app that serves its web page, by asking its containers. */
+import { HTTP_PORT, HTTPS_PORT } from '#agent/features/deploy/ingress/public/publication.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import type { ProcessState, Workloads } from '#agent/platform/workloads/workloads.ts';
+import { httpPortsOf, mayHavePageOnHost, NOT_HTTP } from '../cluster/endpoints.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { type HttpTarget, targetAt } from './serving.ts';
+
+/** What forward proxies, WebSocket servers and the like respond to `GET /`. */
+const NO_PAGE = [400, 405, 407, 426, 501];
+
+export interface Page extends HttpTarget {
+  readonly status: number;
+  readonly isTls: boolean;
+  readonly rejectsForwardedFor: boolean;
+}
+
+/** The ports in the host's network have no order that says which is the main one. */
+export const isPage = ({ status, container }: Page): boolean =>
+  !NO_PAGE.includes(status) && (status !== 404 || container !== undefined);
+
+export class PageFinder {
+  /** The last one that `refresh` has found. */
+  page: Page | undefined;
+  readonly #workloads: Workloads;
+  readonly #service: string;
+  #search = { signs: '', since: 0, nextAt: 0 };
+
+  constructor(workloads: Workloads, service: string) {
+    this.#workloads = workloads;
+    this.#service = service;
+  }
+
+  /** Asks when the containers change, and at growing intervals while a better port may still open. */
+  async refresh(spec: ServiceSpec, { version, pid, containers, notListening }: ProcessState): Promise<void> {
+    if (spec.publish === undefined || containers === undefined) return;
+    const now = systemClock.mono();
+    const signs = JSON.stringify([spec.publish, version, pid, containers, notListening]);
+    if (signs !== this.#search.signs) this.#search = { signs, since: now, nextAt: now };
+    if (now < this.#search.nextAt) return;
+    const targets = await this.targetsOf(spec);
+    const found = await this.find(spec, targets);
+    this.page = found ?? (targets.some(({ port }) => port === this.page?.port) ? this.page : undefined);
+    const isFinal = found !== undefined && isPage(found) && found.port === httpPortsOf(spec)[0];
+    this.#search.nextAt = isFinal ? Infinity : now + (now - this.#search.since) / 2 + LIMITS.restartMs;
+  }
+
+  /** In the order of preference. */
+  async targetsOf(spec: ServiceSpec): Promise<readonly HttpTarget[]> {
+    // A failure is no fault of the app, and the next search asks again.
+    const open = mayHavePageOnHost(spec)
+      ? await this.#workloads.containers.hostPorts(this.#service).catch(() => [])
+      : [];
+    const web = open.filter((port) => port === HTTP_PORT || port === HTTPS_PORT);
+    const ofHost = web.length > 0 ? web : open.filter((port) => !NOT_HTTP.has(port));
+    return [...httpPortsOf(spec), ...ofHost].slice(0, LIMITS.pagePortsMax).map((port) => targetAt(spec, port));
+  }
+
+  /** The first target with a page, or else the first that speaks HTTP. */
+  async find(
+    spec: ServiceSpec,
+    targets: readonly HttpTarget[],
+    timeoutMs: number = LIMITS.responseMsMax,
+  ): Promise<Page | undefined> {
+    let fallback: Page | undefined;
+    for (const target of targets) {
+      const page = await this.#request(spec, target, timeoutMs).catch(() => undefined);
+      if (page !== undefined && isPage(page)) return page;
+      fallback ??= page;
+    }
+    return fallback;
+  }
+
+  /** At the container's own address, which the hold on clients leaves open. */
+  async #request({ publish }: ServiceSpec, target: HttpTarget, timeoutMs: number): Promise<Page | undefined> {
+    const { containers, services } = this.#workloads;
+    const { container, innerPort: port } = target;
+    const host = container === undefined ? '127.0.0.1' : await containers.addressOf(this.#service, container);
+    if (host === undefined) return undefined;
+    const get = async (isTls: boolean, isForwarded = publish?.forwarded_for !== false): Promise<number | undefined> => {
+      const http = { path: '/', host: `${publish?.name ?? this.#service}.local`, isTls, isForwarded };
+      return (await services.probe({ host, port, http, timeoutMs })).status;
+    };
+    const plain = await get(false);
+    // A TLS server drops plain HTTP, refuses it as nginx does, or redirects it as Syncthing does.
+    const secure = plain === undefined || plain === 400 || plain === 307 ? await get(true) : undefined;
+    const isTls = secure !== undefined;
+    const forwarded = secure ?? plain;
+    const status = forwarded === 400 ? await get(isTls, false) : forwarded;
+    return status === undefined ? undefined : { ...target, status, isTls, rejectsForwardedFor: status !== forwarded };
+  }
+}

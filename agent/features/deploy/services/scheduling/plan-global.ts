@@ -1,0 +1,206 @@
+/** One step for a global service, whose replicas never move. Pure; docs/internals/services.md explains the rules. */
+import {
+  isConvincing,
+  isHealthyFor,
+  isRelapsing,
+  nextStage,
+  type ObservedReplica,
+  type Plan,
+  type Situation,
+  withFirst,
+  starting,
+} from '../placement/plan.ts';
+import type { Policy } from '../public/versions.ts';
+import { hasFailedOn, type PlacedReplica } from '../records/records.ts';
+
+/** A placement holds one reason for each node. */
+const REASON_CHARACTERS_MAX = 200;
+
+type Replica = ObservedReplica & PlacedReplica;
+
+export interface GlobalSituation extends Situation {
+  readonly policy: Policy;
+  readonly attempt: number;
+  /** In the order in which they are updated. */
+  readonly replicas: readonly Replica[];
+  /** Whether that version is meant for the node. */
+  matches(node: string, version: string): boolean;
+  /** Whether that version is still known and approved. */
+  mayRun(version: string): boolean;
+}
+
+export interface GlobalPlan extends Plan {
+  readonly replicas: readonly PlacedReplica[];
+  readonly awaited?: readonly string[];
+}
+
+const isUp = ({ standing }: Replica): boolean => standing === 'up';
+const hasFailed = (replica: Replica): boolean =>
+  replica.rejection !== undefined || replica.condition === 'looping' || isRelapsing(replica);
+
+export function planGlobal(situation: GlobalSituation): GlobalPlan {
+  const step = new Step(situation);
+  step.judgeReplicas();
+  step.judgeVersion();
+  step.removeUnmatched();
+  step.roll();
+  step.addMatching();
+  return step.result();
+}
+
+class Step {
+  readonly #situation: GlobalSituation;
+  #replicas: readonly Replica[];
+  #proven: readonly string[];
+  #failed: readonly string[];
+  #awaited: readonly Replica[] = [];
+
+  constructor(situation: GlobalSituation) {
+    this.#situation = situation;
+    this.#replicas = situation.replicas.filter(({ standing }) => standing !== 'forbidden' && situation.count > 0);
+    this.#proven = situation.proven;
+    this.#failed = situation.failed;
+  }
+
+  /** What the nodes should run: the wanted version, or the last good one if that has failed. */
+  get #target(): string {
+    const { version } = this.#situation;
+    return this.#failed.includes(version) ? (this.#proven[0] ?? version) : version;
+  }
+
+  judgeReplicas(): void {
+    this.#replicas = this.#replicas.map((replica) => {
+      const { isMonitored = false, earlier, standing, condition, earlyFailures } = replica;
+      if (!isMonitored && earlier === undefined) return replica;
+      if (hasFailed(replica)) return this.#undone(replica, replica.detail ?? 'it kept failing');
+      if (!isMonitored) {
+        const isPastProbation = standing === 'lost' || (condition === 'stable' && earlyFailures === undefined);
+        return isPastProbation ? { ...replica, earlier: undefined } : replica;
+      }
+      const hasPassed = isHealthyFor(replica, this.#situation.policy.updateMonitorMs);
+      return hasPassed ? { ...replica, isMonitored: undefined, undone: undefined } : replica;
+    });
+  }
+
+  /** A failure stops a rollout, and ends the rest of its stage. A proven version fails only once no node runs it. */
+  judgeVersion(): void {
+    const { version, attempt, policy } = this.#situation;
+    const { updateFailureAction, updateMaxFailureRatio = 0 } = policy;
+    const others = this.#replicas.filter((replica) => !hasFailedOn(replica, version, attempt));
+    const failures = this.#replicas.length - others.length;
+    const isTolerant = this.#proven[0] === version || updateFailureAction === 'continue';
+    const hasTooMany = !isTolerant && failures > updateMaxFailureRatio * this.#replicas.length;
+    const isHopeless = failures > 0 && !others.some((replica) => isUp(replica) || replica.version === version);
+    if ((hasTooMany || isHopeless) && this.#proven.some((other) => other !== version)) {
+      this.#failed = withFirst(version, this.#failed);
+      if (this.#proven[0] === version) this.#proven = this.#proven.slice(1);
+    }
+    this.#replicas = this.#replicas.map((replica) => {
+      const isAbandoned = isUp(replica) && replica.isMonitored === true && this.#failed.includes(replica.version);
+      return isAbandoned && !hasFailed(replica) ? this.#undone(replica, undefined) : replica;
+    });
+  }
+
+  /** A version that is meant for fewer nodes stops the others only once it is proven. */
+  removeUnmatched(): void {
+    const versions = [this.#target, ...this.#proven.slice(0, 1)];
+    this.#replicas = this.#replicas.filter(({ node }) => versions.some((each) => this.#situation.matches(node, each)));
+  }
+
+  /** Only a version that may replace a good one goes out in stages. */
+  roll(): void {
+    const { version: wanted, attempt, policy } = this.#situation;
+    const target = this.#target;
+    const untried = this.#replicas.filter((replica) => !hasFailedOn(replica, target, attempt));
+    const updated = untried.filter(({ version }) => version === target);
+    const isPaused = target !== wanted && policy.updateFailureAction !== 'rollback';
+    const outdated = untried.filter((replica) => this.#canUpdate(replica) && !(isPaused && replica.version === wanted));
+    if (this.#proven.length === 0 && updated.some(isConvincing)) this.#proven = [target];
+    if ((this.#proven[0] ?? target) === target) return this.#update(outdated);
+
+    const hasPassed = updated.some(({ isMonitored }) => isMonitored !== true);
+    // The version may be why its first nodes are gone.
+    const first = updated.length > 0 ? updated : untried.filter(({ isCanary }) => isCanary);
+    const isAvailable = (replica: Replica): boolean =>
+      updated.length > 0 ? isUp(replica) : outdated.includes(replica);
+    if (!hasPassed && !first.some(isAvailable)) this.#awaited = first;
+    if (this.#awaited.length > 0) return;
+    // A replica that fails anyway says nothing about the version, so it follows once that is proven.
+    const telling = outdated.filter(
+      ({ condition, isCanary }) => isCanary === true || !['failing', 'looping'].includes(condition),
+    );
+    const pending = telling.length > 0 || hasPassed ? telling : outdated;
+    const present = updated.filter(({ standing }) => standing !== 'lost');
+    if (pending.length > 0) this.#update(nextStage([...present, ...pending], target, policy));
+    else if (hasPassed && present.every(({ isMonitored }) => isMonitored !== true))
+      this.#proven = withFirst(target, this.#proven);
+  }
+
+  /** A new node starts with the last good version, unless no node could prove a newer one. */
+  addMatching(): void {
+    const [good] = this.#proven;
+    if (this.#situation.count === 0) return;
+    this.#add(good ?? this.#target);
+    const canProve = this.#replicas.some((each) => isUp(each) && this.#situation.matches(each.node, this.#target));
+    if (!canProve && this.#awaited.length === 0) this.#add(this.#target, true);
+  }
+
+  result(): GlobalPlan {
+    const replicas = this.#replicas.map(({ node, version, earlier, isMonitored, undone }) => ({
+      node,
+      version,
+      ...(earlier !== undefined && { earlier }),
+      ...(isMonitored === true && { isMonitored }),
+      ...(undone && { undone }),
+    }));
+    return {
+      replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)),
+      proven: this.#proven,
+      isProvisional: this.#replicas.some(({ earlier, standing }) => earlier !== undefined && standing !== 'lost'),
+      failed: this.#failed,
+      awaited: this.#awaited.map(({ node }) => node),
+    };
+  }
+
+  #canUpdate(replica: Replica): boolean {
+    const { node, version, undone, condition } = replica;
+    // A node must have returned from a version before it tries that again.
+    const isReturning = undone?.version === this.#target && condition === 'unknown';
+    const isCandidate = this.#situation.candidates(this.#target).includes(node);
+    return version !== this.#target && isUp(replica) && isCandidate && !isReturning;
+  }
+
+  #add(version: string, isMonitored = false): void {
+    const nodes = this.#situation
+      .candidates(version)
+      .filter(
+        (node) => this.#situation.matches(node, this.#target) && !this.#replicas.some((each) => each.node === node),
+      );
+    this.#replicas = [...this.#replicas, ...nodes.map((node) => ({ ...starting(node, version), isMonitored }))];
+  }
+
+  #update(due: readonly Replica[]): void {
+    const version = this.#target;
+    this.#replicas = this.#replicas.map((replica) => {
+      if (!due.includes(replica)) return replica;
+      const earlier = replica.isMonitored === true ? replica.earlier : replica.version;
+      const undone = replica.undone?.version === version ? undefined : replica.undone;
+      const canReturn = this.#proven.length > 0 && earlier !== version;
+      return { ...starting(replica.node, version), undone, ...(canReturn && { earlier, isMonitored: true }) };
+    });
+  }
+
+  /** Without a reason, it has failed on another node. A node that was only interrupted tries a proven version again. */
+  #undone(replica: Replica, reason: string | undefined): Replica {
+    const { node, version, earlier, isMonitored = false, rejection } = replica;
+    const isExcused = reason === undefined || (rejection?.isInterrupted === true && this.#proven[0] === version);
+    const undone = {
+      version,
+      reason: reason?.slice(0, REASON_CHARACTERS_MAX) ?? '',
+      withData: isMonitored,
+      ...(!isExcused && { attempt: this.#situation.attempt }),
+    };
+    if (earlier !== undefined && this.#situation.mayRun(earlier)) return { ...starting(node, earlier), undone };
+    return replica.undone?.version === version ? replica : { ...replica, undone };
+  }
+}

@@ -1,0 +1,294 @@
+/** The leader's controller: it assigns replicas and ends deployments. Every write is a compare-and-swap. */
+import { isDeepStrictEqual } from 'node:util';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import { refusalOf, type Reports, isSelected, matches } from '../cluster/nodes.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { conditionOf, type ObservedReplica, plan, type Standing } from '../placement/plan.ts';
+import { rankNodes } from '../cluster/rank-nodes.ts';
+import {
+  type Assignment,
+  type Definition,
+  KEYS,
+  type Placement,
+  putPlacement,
+  type PlacedReplica,
+} from '../records/records.ts';
+import { versionOf, isGlobal } from '../public/versions.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { assert } from '#core/errors/assert.ts';
+import type { NodeReport, ReplicaStatus } from '../public/schemas.ts';
+import { endFallback, recordOutcome } from '../deployment/outcomes.ts';
+import type { Placed } from '../cluster/layouts.ts';
+import { MemoryUse } from './memory-use.ts';
+import type { Registry } from '../deployment/registry.ts';
+import { type GlobalPlan, type GlobalSituation, planGlobal } from './plan-global.ts';
+import { canariesOf, selects } from '../records/node-selectors.ts';
+
+const REASON_CHARACTERS_MAX = 500;
+
+/** The nodes that were asked. Undefined for one that did not respond. */
+type Responses = ReadonlyMap<string, NodeReport | undefined>;
+
+export class Scheduler {
+  readonly #parts: Parts;
+  readonly #registry: Registry;
+  readonly #memory = new MemoryUse();
+  /** A decision must see the ports and the memory that the one before it has taken. */
+  readonly #decisions = new Semaphore(1);
+  /** The services that ran as defined under these layouts, and needed no step. */
+  readonly #settled = new WeakMap<Placed, Set<string>>();
+  /** When each node was last seen online. */
+  readonly #seenAt = new Map<string, number>();
+  readonly #startedAt = systemClock.mono();
+  /** When this node last reached too few voters. After an outage of the network, the others return one by one. */
+  #cutOffAt = -Infinity;
+
+  constructor(parts: Parts, registry: Registry) {
+    this.#parts = parts;
+    this.#registry = registry;
+  }
+
+  /** Neither one service's error nor its silent node keeps the others from being scheduled. */
+  async round(): Promise<void> {
+    const { platform, records, nodes, volumes, layouts, permissions } = this.#parts;
+    if (records.all().length === 0) return;
+    await volumes.connect();
+    const online = platform.members.online();
+    for (const { aid } of online) this.#seenAt.set(aid, systemClock.mono());
+    const quorum = platform.node.ownStatus().mesh?.quorum ?? 0;
+    if (online.filter(({ voter }) => voter).length < quorum) this.#cutOffAt = systemClock.mono();
+    if (!online.some(({ self, leader }) => self && leader)) return;
+    const placed = layouts.current();
+    const marking = this.#settled.has(placed) ? [] : [permissions.addMissingMarks()];
+    const settled = this.#settled.get(placed) ?? new Set();
+    this.#settled.set(placed, settled);
+    const reports = nodes.reports();
+    const steps = records.all().map((entry) => this.#step(entry, reports, settled));
+    for (const result of await Promise.allSettled([...steps, ...marking]))
+      if (result.status === 'rejected') throw result.reason;
+  }
+
+  async #step(entry: Entry<Definition>, reports: Reports, settled: Set<string>): Promise<void> {
+    const { key: name, value } = entry;
+    const responses = new Map<string, NodeReport | undefined>();
+    const ask = (nodes: readonly string[]): Promise<unknown> =>
+      Promise.all(nodes.map(async (node) => responses.set(node, await reports(node))));
+    const { replicas } = this.#parts.records.placementOf(name);
+    await ask(replicas.map(({ node }) => node));
+    const isStable = ({ node }: { readonly node: string }): boolean => {
+      const report = responses.get(node);
+      return report?.refusal === null && conditionOf(statusIn(report, name, versionOf(value.spec))) === 'stable';
+    };
+    const isSteady = (isGlobal(value.spec) || replicas.length === value.spec.replicas) && replicas.every(isStable);
+    if (isSteady && settled.has(name)) return;
+
+    let unasked: readonly string[] = [];
+    do {
+      await ask(unasked);
+      unasked = await this.#decisions.run(() => this.#assign(entry, responses));
+    } while (unasked.length > 0);
+    await recordOutcome(this.#parts, this.#registry, name);
+    await endFallback(this.#parts, entry);
+    if (isSteady) settled.add(name);
+  }
+
+  /** Writes nothing if a node would get a replica without having been asked, and returns those nodes. */
+  async #assign(entry: Entry<Definition>, responses: Responses): Promise<readonly string[]> {
+    const { records, permissions, layouts, volumes } = this.#parts;
+    const { key: name } = entry;
+    const { spec, author } = entry.value;
+    if (records.definitions.local.get(name)?.revision !== entry.revision) return [];
+    const before = records.placementOf(name);
+    const wanted = versionOf(spec);
+    const known = new Map<string, Assignment>(
+      Object.entries(before.versions).map(([version, earlier]) => [
+        version,
+        { name, version, spec: earlier, author: before.authors[version] },
+      ]),
+    ).set(wanted, { name, version: wanted, spec, author });
+    const hasReplica = (node: string): boolean => before.replicas.some((replica) => replica.node === node);
+    const isWilling = (node: string): boolean =>
+      hasReplica(node) || !responses.has(node) || refusalOf(responses.get(node), spec) === null;
+    const order = layouts.replicaOrderOf(name);
+    const nodesFor = (each: Assignment): readonly string[] => {
+      const refusal = permissions.refusal(name, each.spec, each.author, Math.min(spec.replicas, each.spec.replicas));
+      return refusal === null ? rankNodes(this.#parts, name, each.spec, order).filter(isWilling) : [];
+    };
+    const fitting = new Map(Array.from(known, ([version, each]) => [version, nodesFor(each)]));
+    const observed = before.replicas.map((each) => ({
+      ...this.#observe(each, known.get(each.version), responses.get(each.node)),
+      isCanary: canariesOf(spec).some((selector) => selects(selector, this.#parts.nodes.find(each.node))),
+    }));
+    const situation = {
+      ...before,
+      count: spec.replicas,
+      version: wanted,
+      replicas: observed,
+      policy: spec,
+      attempt: before.attempt ?? 0,
+      candidates: (version: string) => fitting.get(version) ?? [],
+    };
+    const planned = isGlobal(spec) ? this.#planGlobal(situation, known) : plan(situation);
+    const hosts = planned.replicas.map(({ node }) => node);
+    const unasked = hosts.filter((node) => !responses.has(node));
+    if (unasked.length > 0) return unasked;
+    const holder = volumes.holderOf(name, spec)?.node;
+    assert(
+      hosts.every((node) => hasReplica(node) || node === (holder ?? node)),
+      'a new replica goes to the holder of its volumes',
+    );
+
+    const statuses = before.replicas.flatMap(({ node, version }) => statusIn(responses.get(node), name, version) ?? []);
+    const memoryBytes = this.#memory.toRecord(name, before.memoryBytes, statuses, systemClock.mono());
+    const next = {
+      ...placementAfter(before, planned, observed, known),
+      ...(memoryBytes !== undefined && { memoryBytes }),
+    };
+    if (!isDeepStrictEqual(next, before)) await this.#write(entry, before, next);
+    return [];
+  }
+
+  #planGlobal(
+    situation: Omit<GlobalSituation, 'matches' | 'mayRun'>,
+    known: ReadonlyMap<string, Assignment>,
+  ): GlobalPlan {
+    const { nodes, permissions } = this.#parts;
+    // As for settings, the nodes that the mesh depends on go last.
+    const rank = ({ node }: ObservedReplica): number =>
+      Number(nodes.find(node)?.voter) + Number(nodes.find(node)?.leader);
+    return planGlobal({
+      ...situation,
+      replicas: situation.replicas.toSorted((a, b) => rank(a) - rank(b)),
+      matches: (id, version) => {
+        const node = nodes.find(id);
+        const spec = known.get(version)?.spec;
+        return node?.capabilities == null || spec === undefined || matches(node, spec);
+      },
+      mayRun: (version) => {
+        const each = known.get(version);
+        return each !== undefined && permissions.refusal(each.name, each.spec, each.author, 1) === null;
+      },
+    });
+  }
+
+  async #write({ key: name, revision }: Entry<Definition>, before: Placement, next: Placement): Promise<void> {
+    const { platform, records } = this.#parts;
+    const stored = records.placements.local.get(name);
+    const { succeeded } = await platform.store.transact({
+      checks: [
+        { kind: 'revision', key: KEYS.definitions + name, equals: revision },
+        { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
+      ],
+      writes: [putPlacement(name, next)],
+    });
+    if (succeeded && this.#describe(next) !== this.#describe(before))
+      platform.node.record({
+        code: 'SERVICE_PLACED',
+        severity: 'info',
+        text: `service ${name} is placed on ${this.#describe(next)}`,
+      });
+  }
+
+  #describe({ replicas }: Placement): string {
+    return (
+      replicas.map(({ node, version }) => `${this.#parts.nodes.nameOf(node)} (${version.slice(0, 7)})`).join(', ') ||
+      'no node'
+    );
+  }
+
+  #observe(
+    replica: Placement['replicas'][number],
+    running: Assignment | undefined,
+    report: NodeReport | undefined,
+  ): ObservedReplica {
+    if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
+    const status = statusIn(report, running.name, running.version);
+    const { isRejected, isInterrupted } = status ?? {};
+    const isRefusing = report !== undefined && report.refusal !== null;
+    const standing = isRefusing ? 'forbidden' : this.#standing(replica.node, running);
+    const detail = status?.detail?.slice(0, REASON_CHARACTERS_MAX);
+    return {
+      ...replica,
+      standing: standing === 'up' && report === undefined && isGlobal(running.spec) ? 'away' : standing,
+      healthyMs: status?.healthyMs,
+      detail,
+      condition: conditionOf(status),
+      rejection:
+        isRejected === true
+          ? { reason: detail ?? '', ...(isInterrupted !== undefined && { isInterrupted }) }
+          : undefined,
+      earlyFailures: status?.earlyFailures,
+      hasData: this.#parts.records.hasFolder(replica.node, running.name),
+    };
+  }
+
+  #standing(id: string, { name, spec, author }: Assignment): Standing {
+    const { platform, records, nodes, permissions, volumes } = this.#parts;
+    const node = nodes.find(id);
+    if ((volumes.holderOf(name, spec)?.node ?? id) !== id) return 'forbidden';
+    if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
+    if (nodes.isOnline(id)) {
+      if (node.capabilities === null) return 'away';
+      return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
+    }
+    if (systemClock.mono() - this.#cutOffAt < LIMITS.startupGraceMs) return 'away';
+    const wanted = records.find(name).value.spec;
+    if (wanted.failover === 'manual' && !isGlobal(wanted) && isSelected(node, wanted)) return 'away';
+    const seenAt = this.#seenAt.get(id);
+    const unseenMs = this.#parts.records.hasFolder(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
+    const graceMs = Math.max(
+      node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0,
+      seenAt === undefined ? unseenMs : 0,
+    );
+    const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
+    return isUncertain || systemClock.mono() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
+  }
+}
+
+function statusIn(report: NodeReport | undefined, name: string, version: string): ReplicaStatus | undefined {
+  return report?.replicas.find((each) => each.name === name && each.version === version);
+}
+
+/** Adds to a plan the definitions that it needs, and why its versions failed. */
+function placementAfter(
+  before: Placement,
+  planned: GlobalPlan,
+  observed: readonly ObservedReplica[],
+  known: ReadonlyMap<string, Assignment>,
+): Placement {
+  const isLost = ({ node }: PlacedReplica): boolean =>
+    observed.some((each) => each.node === node && each.standing === 'lost');
+  const used = planned.replicas
+    .toSorted((a, b) => Number(isLost(a)) - Number(isLost(b)))
+    .flatMap(({ version, earlier = version }) => [version, earlier]);
+  const needed = [...new Set([...planned.proven.slice(0, 2), ...used])].flatMap((version) => known.get(version) ?? []);
+  // Nodes that went offline at different times could need more versions than one value of the store holds.
+  let bytes = 0;
+  const kept = needed.filter(({ spec }) => {
+    bytes += isGlobal(spec) ? Math.min(JSON.stringify(spec).length, LIMITS.storedSpecBytesMax) : 0;
+    return bytes <= 3 * LIMITS.storedSpecBytesMax;
+  });
+  const [rejection] = observed.flatMap((each) =>
+    each.rejection === undefined ? [] : [{ version: each.version, ...each.rejection }],
+  );
+  const [failure] = observed.flatMap(({ version, condition, detail: reason }) => {
+    const hasJustFailed = planned.failed.includes(version) && !before.failed.includes(version);
+    return hasJustFailed && condition === 'looping' && reason !== undefined ? [{ version, reason }] : [];
+  });
+  const next: Placement = {
+    ...before,
+    ...(rejection && { rejection }),
+    ...(failure && { failure }),
+    ...planned,
+    versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
+    authors: Object.fromEntries(
+      kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]])),
+    ),
+    dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
+  };
+  if (!planned.failed.includes(next.rejection?.version ?? '')) delete next.rejection;
+  if (!planned.failed.includes(next.failure?.version ?? '')) delete next.failure;
+  return next;
+}

@@ -1,0 +1,102 @@
+/** Makes the moves that even out the nodes' memory, one app at a time. */
+import { resultOf } from '#agent/features/cluster/operations/public/client.ts';
+import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { awaitHealth } from '../status/await-health.ts';
+import { type Move, needsCopy, spread } from '../placement/capacity.ts';
+import { type SpreadMove, spreadMove } from '../public/schemas.ts';
+import { refusalOf } from '../cluster/nodes.ts';
+import type { Parts } from '../cluster/parts.ts';
+import type { App } from '../placement/place.ts';
+import { errors } from '../public/errors.ts';
+import { type PlannedMove, spreading } from '../public/operations.ts';
+import { versionOf } from '../public/versions.ts';
+import { KEYS, putPlacement } from '../records/records.ts';
+import { conflict } from '../deployment/registry.ts';
+import { listServices } from '../status/views.ts';
+import { hasVolumes } from '../data/volume-link.ts';
+
+type Caller = Pick<ApiContext, 'principal' | 'signal'>;
+
+/** For a client that has not signed an operation itself. The moves go on if it leaves. */
+export async function* spreadApps(
+  parts: Parts,
+  dryRun: boolean,
+  { principal, signal }: Caller,
+): AsyncGenerator<SpreadMove, void> {
+  const { platform, nodes, permissions } = parts;
+  const moves = (await planMoves(parts)).map((move) => ({
+    name: move.app.name,
+    from: nodes.nameOf(move.from.id),
+    to: nodes.nameOf(move.to.id),
+    fromId: move.from.id,
+    toId: move.to.id,
+    needsCopy: needsCopy(move),
+  }));
+  platform.policy.check(
+    principal,
+    moves.map(({ name }) => permissions.touchOf(name, 'move it')),
+  );
+  if (dryRun || moves.length === 0) return yield* moves.map((move): SpreadMove => ({ ...move, state: 'planned' }));
+  const operations = await platform.use('operations');
+  const { id } = await operations.start({ kind: spreading.name, input: { moves } }, principal);
+  for await (const item of operations.follow(id, signal)) {
+    if (item.kind === 'data') yield spreadMove.parse(item.data);
+    if (item.kind === 'state' && item.operation.state !== 'running') resultOf(item.operation);
+  }
+}
+
+/** Only healthy apps move, and only to nodes that accept them. */
+async function planMoves(parts: Parts): Promise<readonly Move[]> {
+  await parts.volumes.connect();
+  const views = await listServices(parts, undefined);
+  const reports = parts.nodes.reports();
+  const { hosts, apps } = parts.layouts.cluster();
+  const restrict = async (app: App): Promise<App> => {
+    const view = views.find(({ name }) => name === app.name);
+    if (view?.state !== 'healthy') return { ...app, candidates: [] };
+    const responses = await Promise.all(app.candidates.map(reports));
+    return { ...app, candidates: app.candidates.filter((_, index) => refusalOf(responses[index], view.spec) === null) };
+  };
+  return spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
+}
+
+/** It can be repeated. */
+export async function moveApp(parts: Parts, move: PlannedMove, { principal, signal }: Caller): Promise<void> {
+  const { platform, records, permissions } = parts;
+  const { name, to, toId } = move;
+  await records.definitions.get(name);
+  const { spec } = records.find(name).value;
+  const version = versionOf(spec);
+  // The operation's input may be a member's own.
+  platform.policy.check(principal, [permissions.touchOf(name, 'move it')]);
+  if (hasVolumes(spec)) await platform.as(principal).api.call('volumes.move', { volume: name, to: toId }, { signal });
+  else await reassign(parts, move);
+  const cause = await awaitHealth(parts, name, version, signal);
+  if (cause !== null)
+    throw new Fault(errors['RN-SERVICE-003'], `${name} does not run after its move to ${to}: ${cause}`, {
+      effect: 'No further app was moved.',
+      next: `Read \`robonet service logs ${name}\`.`,
+    });
+}
+
+/** The scheduler leaves a replica on any node that can run it. */
+async function reassign({ platform, records }: Parts, { name, from, fromId, toId }: PlannedMove): Promise<void> {
+  const stored = await records.placements.get(name);
+  const hosts = stored?.value.replicas.map(({ node }) => node) ?? [];
+  if (hosts.includes(toId) && !hosts.includes(fromId)) return;
+  // The published list of folders can be minutes old.
+  const folders = await platform.rpc.call(fromId, 'services.folders', {});
+  if (stored === undefined || !hosts.includes(fromId) || hosts.includes(toId)) throw conflict(name);
+  if (folders.some((folder) => folder.name === name))
+    throw new Fault(errors['RN-SERVICE-002'], `${name} has begun to keep data outside a volume on ${from}`, {
+      effect: 'It stays there, and no further app was moved.',
+      next: 'Run `robonet app spread` again.',
+    });
+  const replicas = stored.value.replicas.map((each) => (each.node === fromId ? { ...each, node: toId } : each));
+  const { succeeded } = await platform.store.transact({
+    checks: [{ kind: 'revision', key: KEYS.placements + name, equals: stored.revision }],
+    writes: [putPlacement(name, { ...stored.value, replicas })],
+  });
+  if (!succeeded) throw conflict(name);
+}

@@ -1,0 +1,20 @@
+/** The services' figure in `robonet status`. */
+import { serviceState } from '#agent/features/cluster/status/public/verdict.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Parts } from '../cluster/parts.ts';
+
+const WORDS = { met: 'healthy', pending: 'starting', failed: 'degraded', unknown: 'unknown' } as const;
+
+/** Accounts for every service, because one that is starting or stopped is neither healthy nor a problem. */
+export async function overviewOf({ platform, records }: Parts): Promise<readonly OverviewItem[]> {
+  const entries = records.all();
+  if (entries.length === 0) return [];
+  const obligations = await (await platform.use('status')).obligations();
+  const { healthy = [], ...others } = Object.groupBy(entries, ({ key, value }) =>
+    value.spec.replicas === 0 ? 'stopped' : WORDS[serviceState(obligations, key)],
+  );
+  const total = `${entries.length} ${entries.length === 1 ? 'service' : 'services'}`;
+  const otherCounts = Object.entries(others).map(([state, { length }]) => `${length} ${state}`);
+  const text = [`${healthy.length} of ${total} healthy`, ...otherCounts].join(', ');
+  return [{ name: 'services', value: entries.length, text }];
+}

@@ -1,0 +1,370 @@
+/** What services add to the mesh-wide list of problems. */
+import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isUneven } from '../placement/capacity.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import type { Obligations } from '../replicas/obligations.ts';
+import { unapprovedUlimits } from '#agent/platform/workloads/container-spec.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import type { NodeReport } from '../public/schemas.ts';
+import { leftBehind, nextStepFor } from '../replicas/left-data.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { Parts } from '../cluster/parts.ts';
+import type { Definition } from '../records/records.ts';
+import { isPrivileged, versionOf } from '../public/versions.ts';
+import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
+import { absenceOf } from '../cluster/local-devices.ts';
+import { diskStopProblem } from '../disk-guard/disk-problems.ts';
+import { describeFailures, isMissingOn, whyUpdateWaits } from '../cluster/global-services.ts';
+
+const logsOf = (name: string): Remedy =>
+  remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
+const detailsOf = (name: string): Remedy => remedy('reads', `service list ${name}`, ['services.list', { name }]);
+const adoption = (name: string): Remedy =>
+  remedy(
+    'repairs',
+    `service update ${name} --adopt`,
+    ['services.deploy', { name, adopt: true, target: { kind: 'start' } }],
+    { role: 'admin-key' },
+  );
+
+const roleFor = ({ permissions }: Parts, name: string): Remedy['role'] =>
+  permissions.isProtected(name) ? 'admin-key' : 'admin';
+
+/** After an update was undone, a rollback only ends the report. */
+const keeping = (parts: Parts, name: string): Remedy =>
+  remedy('dismisses', `app rollback ${name}`, ['services.deploy', { name, target: { kind: 'rollback' } }], {
+    role: roleFor(parts, name),
+  });
+
+/** Why a definition is not being rolled out, and what to do. */
+export function stallOf(
+  parts: Parts,
+  { key: name, value: { spec, author } }: Entry<Definition>,
+): { why: string; advice: Advice } | null {
+  const { records, permissions } = parts;
+  if (spec.replicas === 0) return null;
+  const refusal = permissions.refusal(name, spec, author, spec.replicas);
+  if (refusal !== null) return { why: `it may not run: ${refusal}`, advice: advise`Run ${adoption(name)}.` };
+  const { failed, proven } = records.placementOf(name);
+  const version = versionOf(spec);
+  const options = { role: roleFor(parts, name) };
+  const rollback = remedy('repairs', `service update ${name} --rollback`, ['services.rollback', { name }], options);
+  const failures = describeFailures(parts, name, version);
+  if (failures !== '') {
+    const retry = remedy(
+      'repairs',
+      `service update ${name}`,
+      ['services.deploy', { name, target: { kind: 'start' } }],
+      options,
+    );
+    const advice = advise`Read ${logsOf(name)}. Then correct the service, try again with ${retry}, or run ${rollback}.`;
+    return { why: `version ${version.slice(0, 7)} failed ${failures}`, advice };
+  }
+  if (!failed.includes(version)) return null;
+  return {
+    why: `version ${version.slice(0, 7)} kept failing, so the last healthy version ${proven[0]?.slice(0, 7) ?? ''} took its place`,
+    advice: advise`Read ${logsOf(name)}. Then correct the service, or run ${rollback}.`,
+  };
+}
+
+export class Problems {
+  readonly #parts: Parts;
+  readonly #obligations: Obligations;
+  /** Since when each service has lacked replicas. */
+  #shortSince = new Map<string, number>();
+
+  constructor(parts: Parts, obligations: Obligations) {
+    this.#obligations = obligations;
+    this.#parts = parts;
+  }
+
+  list({ replicas }: NodeReport): readonly Problem[] {
+    const entries = this.#parts.records.all();
+    const ofMesh = [
+      ...this.#degraded(entries),
+      ...this.#uneven(),
+      ...entries.flatMap((entry) =>
+        [
+          ...this.#ofDefinition(entry),
+          ...this.#ofRevokedDevice(entry),
+          ...this.#leftData(entry),
+          ...ulimits(entry),
+        ].map((problem) => ({ ...problem, service: entry.key })),
+      ),
+    ];
+    const ofNode = replicas.flatMap((replica) => {
+      const { name, state } = replica;
+      const ofDisk =
+        diskStopProblem(this.#parts, name, roleFor(this.#parts, name)) ?? this.#obligations.pathProblem(replica);
+      const device = replica.isBlocked === true ? this.#parts.devices.awaited.get(name) : undefined;
+      const problem =
+        missingDevice(name, device) ??
+        ofDisk ??
+        failing(replica, this.#restoreOf(replica))[0] ??
+        this.#afterCrashLoop(replica)[0];
+      if (problem === undefined) return [];
+      const isDown = state === 'failing' || replica.isServing === true || problem.severity === 'critical';
+      const links = isDown && {
+        explains: [fact('serving', name)],
+        dependsOn: [fact('storing', this.#parts.volumes.setOf(name))],
+      };
+      return [{ ...problem, subject: name, service: name, ...links }];
+    });
+    return [
+      ...ofNode,
+      ...entries.flatMap((entry) => this.#missingHere(entry)),
+      ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' })),
+    ];
+  }
+
+  /** Each node reports this for itself, since only it knows whether it runs services at all. */
+  #missingHere({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
+    const { platform, nodes } = this.#parts;
+    const self = platform.members.self();
+    const isExpected = isMissingOn(this.#parts, self, name, spec) && platform.workloads.refusal() === null;
+    const obstacles = isExpected ? nodes.obstacles(self, name, spec) : [];
+    const wait = self.leader ? whyUpdateWaits(this.#parts, name) : null;
+    const why = obstacles.length > 0 ? `its present version cannot start here: ${obstacles.join(', ')}` : wait;
+    if (why === null) return [];
+    const text = `service ${name} is incomplete: ${why}`;
+    const advice = advise`Remove that cause, or choose other nodes. See ${detailsOf(name)}.`;
+    return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, text, ...advice }];
+  }
+
+  /** Apps do not return by themselves after a failover, because each move restarts one. */
+  #uneven(): readonly Problem[] {
+    const { platform, layouts } = this.#parts;
+    const code = 'SERVICES_UNEVEN';
+    if (!platform.members.self().leader || acceptedRisks(platform, code).length > 0 || !isUneven(layouts.cluster()))
+      return [];
+    // After the missing node's return, the apps would have to move again.
+    if (platform.members.list().some(isMissing)) return [];
+    const spread = remedy('repairs', 'app spread', ['services.spread', {}], { role: 'admin-key' });
+    const advice = advise`Run ${spread}, which restarts those that move, or accept it with ${acceptance(code)}.`;
+    const text = 'the apps are spread unevenly over the nodes';
+    return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];
+  }
+
+  /** The volumes feature watches only replicated volumes. A lost local one shows as a replica that cannot start. */
+  #restoreOf({ name, isBlocked }: NodeReport['replicas'][number]): Advice | string {
+    const { platform, records, volumes } = this.#parts;
+    const spec = isBlocked === true ? records.definitions.local.get(name)?.value.spec : undefined;
+    const hasLocalVolume = spec !== undefined && volumes.holderOf(name, spec)?.canMove === false;
+    const restore = hasLocalVolume ? platform.restoreAdvice(name, 'lost') : undefined;
+    return restore === undefined ? '' : advise` If its data is lost, ${restore}.`;
+  }
+
+  /** A replica that moves because of a crash loop counts its failures anew, and looks healthy until it crashes again. */
+  #afterCrashLoop({ name, isStable }: NodeReport['replicas'][number]): readonly Problem[] {
+    const { platform, records, nodes } = this.#parts;
+    const { aid } = platform.members.self();
+    const { tried } = records.placementOf(name).replicas.find(({ node }) => node === aid) ?? {};
+    if (tried === undefined || isStable === true) return [];
+    const names = tried.map((node) => nodes.nameOf(node)).join(', ');
+    const text = `service ${name} kept failing on ${names}, and is not stable here yet`;
+    return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text, ...advise`Read ${logsOf(name)}.` }];
+  }
+
+  /** A replica that its node cannot update counts as missing. */
+  #degraded(entries: readonly Entry<Definition>[]): readonly Problem[] {
+    const { platform, nodes } = this.#parts;
+    const now = platform.clock.now().mono;
+    const earlier = this.#shortSince;
+    this.#shortSince = new Map();
+    return entries.flatMap(({ key: name, value: { spec } }): Problem[] => {
+      const replicas = nodes.replicasOf(name);
+      const placed = replicas.filter(({ node }) => nodes.isOnline(node));
+      const isSettled = placed.length >= spec.replicas && placed.every(({ version }) => version === versionOf(spec));
+      if (isSettled) return [];
+      const common = { service: name, ...advise`See ${detailsOf(name)}.` };
+      if (placed.length >= spec.replicas) {
+        const fitting = platform.members.online().filter((node) => nodes.obstacles(node, name, spec).length === 0);
+        const updated = placed.filter(
+          ({ node, version }) => version === versionOf(spec) && !fitting.some(({ aid }) => aid === node),
+        );
+        const text = `service ${name} is stalled: too few nodes can run its new version`;
+        return fitting.length + updated.length < spec.replicas
+          ? [{ code: 'SERVICE_STALLED', severity: 'warning', subject: `${name} nodes`, text, ...common }]
+          : [];
+      }
+      const since = earlier.get(name) ?? now;
+      this.#shortSince.set(name, since);
+      const severity = placed.length === 0 && now - since >= LIMITS.outageGraceMs ? 'critical' : 'warning';
+      const summary = `${String(placed.length)} of ${String(spec.replicas)} replicas on reachable nodes`;
+      const possibleHosts = spec.on.length > 0 ? spec.on : platform.members.list().map(({ aid }) => aid);
+      const hosts = [...replicas.map(({ node }) => node), ...possibleHosts].filter((node) => !nodes.isOnline(node));
+      const links = {
+        explains: [fact('serving', name)],
+        dependsOn: [fact('storing', name), ...hosts.slice(0, 4).map((node) => fact('online', node))],
+      };
+      const isAbsent = (device: string): boolean =>
+        platform.members.online().every((node) => lackedDevices(node, spec).includes(device));
+      const ofDevice = missingDevice(name, followedDevicesOf(spec).find(isAbsent));
+      if (ofDevice !== undefined) return [{ ...ofDevice, severity, service: name, explains: links.explains }];
+      return [
+        {
+          code: 'SERVICE_DEGRADED',
+          severity,
+          subject: name,
+          text: `service ${name} has ${summary}`,
+          summary,
+          ...links,
+          ...common,
+        },
+      ];
+    });
+  }
+
+  #ofDefinition(entry: Entry<Definition>): readonly Problem[] {
+    const { key: name, value } = entry;
+    const stall = stallOf(this.#parts, entry);
+    if (stall !== null)
+      return [
+        {
+          code: 'SERVICE_STALLED',
+          severity: 'critical',
+          subject: name,
+          text: `service ${name} is stalled: ${stall.why}`,
+          ...stall.advice,
+        },
+      ];
+    const undone = this.#parts.records.undoneTo(name, value.spec);
+    if (undone?.undo !== undefined)
+      return [
+        {
+          code: 'SERVICE_STALLED',
+          severity: 'warning',
+          subject: name,
+          text: `the update of ${name} to version ${undone.version.slice(0, 7)} was undone: ${undone.undo.reason}`,
+          dependsOn: [fact('storing', name), fact('serving', name)],
+          ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,
+        },
+      ];
+    if (value.author !== undefined || !isPrivileged(value.spec)) return [];
+    const text = `service ${name} has a grant or a secret, but no recorded author`;
+    return [
+      {
+        code: 'SERVICE_UNADOPTED',
+        severity: 'notice',
+        subject: name,
+        text,
+        ...advise`Run ${adoption(name)}.`,
+      },
+    ];
+  }
+
+  #ofRevokedDevice({ key: name, value }: Entry<Definition>): readonly Problem[] {
+    const { permissions } = this.#parts;
+    const device = permissions.revokedAuthor(name, value);
+    if (device === undefined || permissions.revocation(name, value.spec, value.author) !== null) return [];
+    const text = `${name} was last changed from the device ${device.name}, which is revoked`;
+    const history = remedy('reads', `app history ${name}`, ['services.history', { name }]);
+    const advice = advise`Check ${history}. If that change was yours, run ${adoption(name)}.`;
+    return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, ...advice }];
+  }
+
+  #leftData({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
+    return leftBehind(this.#parts, name).map(({ node: id, path }) => {
+      const node = this.#parts.nodes.nameOf(id);
+      const text = `service ${name} runs without the data that it left in ${path} on ${node}`;
+      const isExcluded = spec.on.length > 0 && !spec.on.includes(id);
+      const next = nextStepFor(name, node, isExcluded);
+      const role = roleFor(this.#parts, name);
+      const place = { name, target: { kind: 'place', node } } as const;
+      const remedies = [
+        ...(isExcluded
+          ? []
+          : [remedy('repairs', `service update ${name} --on ${node}`, ['services.deploy', place], { role })]),
+        remedy('dismisses', `service dismiss ${name} --on ${node}`, ['services.dismiss', { name, node }], { role }),
+      ];
+      return {
+        code: 'SERVICE_DATA_LEFT',
+        severity: 'critical',
+        subject: `${name} on ${node}`,
+        text,
+        next,
+        remedies,
+        dependsOn: [fact('online', id)],
+      };
+    });
+  }
+}
+
+function missingDevice(name: string, device: string | undefined): Problem | undefined {
+  if (device === undefined) return undefined;
+  const summary = absenceOf(device);
+  const text = `service ${name} does not run: ${summary}`;
+  const next =
+    'Plug it in; the service then starts by itself. If you have replaced the device, name the new one in the app.';
+  return { code: 'SERVICE_FAILING', severity: 'critical', subject: name, text, summary, next };
+}
+
+function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
+  const limits = [...new Set(Object.values(spec.containers ?? {}).flatMap(unapprovedUlimits))];
+  if (limits.length === 0) return [];
+  const text = `service ${name} starts without its raised ulimits (${limits.join(', ')}) until they are approved`;
+  const next = 'Run `robonet app up` in its folder. Without a Compose file, set `hasGrantedUlimits` in its containers.';
+  return [{ code: 'SERVICE_ULIMITS_UNAPPROVED', severity: 'warning', subject: name, text, next }];
+}
+
+function failing(
+  {
+    name,
+    state,
+    detail,
+    failures = 0,
+    recoveries = 0,
+    isBlocked = false,
+    failedToStart = false,
+    isLeftRunning = false,
+    isServing = false,
+    closedPort,
+    containers = [],
+  }: NodeReport['replicas'][number],
+  restore: Advice | string,
+): readonly Problem[] {
+  const isLooping = failures >= LIMITS.crashLoopFailures;
+  const isPartlyDown = isServing && containers.some((each) => each.state === 'unhealthy');
+  if (state !== 'failing' && !isLooping && !isPartlyDown) {
+    if (closedPort !== undefined) {
+      const advice = advise`Read ${logsOf(name)}. Correct the port, or remove it if it is unused.`;
+      return [
+        { code: 'SERVICE_FAILING', severity: 'warning', text: `service ${name} runs, but ${closedPort}`, ...advice },
+      ];
+    }
+    if (recoveries < LIMITS.recoveriesMax) return [];
+    const restart = remedy('dismisses', `service update ${name} --restart`, ['services.restart', { name }], {
+      role: 'admin-key',
+    });
+    return [
+      {
+        code: 'SERVICE_FAILING',
+        severity: 'warning',
+        subject: name,
+        text: `service ${name} failed ${String(recoveries)} times in 24 hours`,
+        ...advise`Read ${logsOf(name)}. Once the cause is gone, ${restart} resets the count.`,
+      },
+    ];
+  }
+  const text = `service ${name} is failing${isServing ? ' in part' : ''}: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
+  return [
+    {
+      code: 'SERVICE_FAILING',
+      severity: isLooping || isBlocked || (isLeftRunning && !isServing) ? 'critical' : 'warning',
+      subject: name,
+      text,
+      summary: isBlocked ? 'cannot start without the volumes' : undefined,
+      // A replica that has not started has written no log.
+      ...(isBlocked || failedToStart
+        ? advise`Remove that cause; ${detailsOf(name)} shows the next attempt.${restore}`
+        : advise`Read ${logsOf(name)}.`),
+    },
+  ];
+}
+
+function isMissing({ self, liveness, capabilities }: NodeView): boolean {
+  return !self && liveness !== 'up' && liveness !== 'left' && capabilities?.sleeps !== true;
+}
