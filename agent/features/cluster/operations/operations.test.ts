@@ -32,6 +32,7 @@ const kind = {
 };
 const open = { ...kind, name: 'trial.open', needsAdmin: false };
 const local = { ...kind, name: 'trial.local', isLocal: true };
+const strict = { ...kind, name: 'trial.strict', runsOn: () => aidOf(a), needsSignature: () => true };
 const stepsOf = (each) => ({
   kind: each,
   checkpoint: z.int(),
@@ -62,7 +63,7 @@ const trial = {
   service: async () => ({
     start: () => ({ rpc: { 'trial.whoami': (_, { principal }) => `${principal.name} ${principal.role}` } }),
   }),
-  operationKinds: async () => ({ operations: [kind, open, local].map(stepsOf) }),
+  operationKinds: async () => ({ operations: [kind, open, local, strict].map(stepsOf) }),
 };
 
 let mesh;
@@ -164,6 +165,24 @@ describe('one signature', () => {
     wait.pass();
     await reaches(id, 'done', c);
     expect(await ask({ permitted: true })).toBe('b user');
+  });
+
+  test('gives the rights of an operation that cannot move only to its node', async () => {
+    const { id } = await begin('pinned', [gate()], { of: strict });
+    const ask = (agent) => asOperation(agent, id).rpc.call('c', 'trial.whoami', { permitted: true });
+    expect([await ask(a), await ask(b)]).toEqual(['kim admin', 'b user']);
+  });
+
+  test('leaves a permitted request open if its kind wants a signature for it', async () => {
+    const drills = mesh.agents.map(aidOf);
+    const drill = ({ callApproved }) => callApproved('drill', { nodes: drills });
+    const { id } = await begin('undetermined', [drill], { of: strict, drills });
+    const kinds = [];
+    for await (const item of apiOf(kim).stream('operations.follow', { id })) {
+      kinds.push(item.kind);
+      if (item.kind === 'sign') break;
+    }
+    expect(kinds.at(-1)).toBe('sign');
   });
 
   test('does not cover a call of the running node that does not follow from it', async () => {
@@ -326,6 +345,13 @@ test('a newer operation cancels the stopped one that it replaces', async () => {
   await reaches(old.id, 'stopped');
   await begin('newer', [], { lock: 'app wiki' });
   await reaches(old.id, 'cancelled');
+});
+
+test('an operation on one app leaves a stopped one on all apps', async () => {
+  const whole = await begin('whole', [() => Promise.reject(new Fault('RN-CLI-001', 'no'))], { lock: 'app *' });
+  await reaches(whole.id, 'stopped');
+  await reaches((await begin('part', [], { lock: 'app wiki' })).id, 'done');
+  expect((await find(whole.id, a)).state).toBe('stopped');
 });
 
 test('a step that a node does not answer is repeated, and reported once it is stuck', async () => {
