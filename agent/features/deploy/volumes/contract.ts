@@ -755,8 +755,8 @@ export const contract = {
       output: z.string(),
     },
     'volumes.verify-here': {
-      summary: "Read this node's copy, and tell whether it is intact.",
-      access: 'work',
+      summary: "For the holder: read this node's copy, and tell whether it is intact.",
+      access: 'member',
       touches: 'unprotected',
       input: ofService,
       output: z.boolean(),
@@ -809,6 +809,13 @@ export const contract = {
       access: 'member',
       touches: 'unprotected',
       input: ofService.extend({ snapshot: snapshotId, parent: snapshotId.optional() }),
+      output: 'bytes',
+    },
+    'volumes.send-file': {
+      summary: 'For the holder: one file of a snapshot as a tar archive.',
+      access: 'member',
+      touches: 'unprotected',
+      input: ofVolume.extend({ snapshot: snapshotId, path: entryPath }),
       output: 'bytes',
     },
     'volumes.hand-over': {

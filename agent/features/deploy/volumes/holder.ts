@@ -407,7 +407,12 @@ export class Holder {
     if (fence.isStopping) return;
     await parts.platform.rpc
       .call(node, 'volumes.verify-here', { service }, { timeoutMs: LIMITS.verifyBeforeMoveMs })
-      .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+      .catch((error: unknown) =>
+        parts.platform.log(
+          'info',
+          `${nameOf(parts, node)} has not verified its copy of ${service}: ${messageOf(error)}`,
+        ),
+      );
   }
 
   async #findNested(): Promise<readonly string[]> {

@@ -136,10 +136,15 @@ export class Receiver {
     await this.#set.recheckDamage();
   }
 
+  requireHolder(node: string): void {
+    const { parts, record, service } = this.#set;
+    if (record.holder !== node) throw refused(`${nameOf(parts, node)} does not hold the volumes of ${service}`);
+  }
+
   /** For a restore on the holder. */
   send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
-    const { parts, copy, record, service } = this.#set;
-    if (record.holder !== to) throw refused(`${nameOf(parts, to)} does not hold the volumes of ${service}`);
+    const { copy } = this.#set;
+    this.requireHolder(to);
     return this.#afterReplay(snapshot, () =>
       copy.send(
         snapshot,

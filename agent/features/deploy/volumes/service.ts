@@ -201,7 +201,11 @@ export function start(platform: Platform): Service<'volumes'> {
       'volumes.swap': ({ service, ...replacement }, { from }) => swapFor(parts, from, service, replacement),
       'volumes.snapshot': ({ service }) => local.holder(service).checkpoint(),
       'volumes.fingerprint-here': ({ service }) => fingerprintOf(local.get(service).set),
-      'volumes.verify-here': ({ service }) => integrity.isIntact(local.get(service).set),
+      'volumes.verify-here': ({ service }, { from }) => {
+        const { set, standby } = local.get(service);
+        standby.receiver.requireHolder(from);
+        return integrity.isIntact(set);
+      },
       'volumes.has-lost': ({ service }) => {
         const sides = local.find(service);
         return sides?.holder !== undefined && hasLostVolume(sides.set);
@@ -216,6 +220,11 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       async *'volumes.send'({ service, snapshot, parent }, { from }) {
         yield* local.get(service).standby.receiver.send(from, snapshot, parent);
+      },
+      async *'volumes.send-file'({ service, name, snapshot, path }, { from }) {
+        const { receiver } = local.get(service).standby;
+        receiver.requireHolder(from);
+        yield* receiver.pack(name, snapshot, path);
       },
       async *'volumes.hand-over'({ service, to }) {
         await local.holder(service).handOver(members.find(to).aid);
