@@ -277,6 +277,13 @@ const handlers: Partial<ApiHandlers> = {
     view = { ...view, nodes: view.nodes.map((node) => (node.aid === request.node ? { ...node, voter: false } : node)) };
     return note('remove-voter', request, { request: command.id, value: named });
   },
+  'operations.start': (request) => {
+    view = { ...view, closed: [{ ...closed, aid: request.input.node }] };
+    return note('operations.start', request, { id: 'a1'.repeat(6) });
+  },
+  async *'operations.follow'() {
+    yield { kind: 'state', operation: { id: 'a1'.repeat(6), state: 'done', result: null } };
+  },
   settle: (request) => note('settle', request, { request: command.id, value: null }),
   drill: (request) => note('drill', request, { request: command.id, value: null }),
   drain: (request) => {
@@ -773,10 +780,12 @@ describe('closed identities', () => {
       capabilities: null,
     };
     view = { ...member, nodes: [self, { ...cellar, voter: true }], requests: [machine] };
-    await robonet('approve', 'cccc cccc cccc cccc', '--replaces', cellar.fingerprint);
-    expect(calls.slice(-3)).toEqual([
-      ['remove-voter', { node: cellar.aid }],
-      ['close', { node: cellar.aid, replacedBy: machine.aid }],
+    expect(await robonet('approve', 'cccc cccc cccc cccc', '--replaces', cellar.fingerprint)).toMatchObject({
+      code: 0,
+      err: '',
+    });
+    expect(calls).toMatchObject([
+      ['operations.start', { kind: 'members.remove', input: { node: cellar.aid, close: { replacedBy: machine.aid } } }],
       ['approve', { fingerprint: 'cccc cccc cccc cccc' }],
     ]);
     view = member;

@@ -4,10 +4,15 @@ import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { removeVote } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
 import type { Acceptance } from './public/only-copies.ts';
 import { type Removal, removal } from './public/removal.ts';
+
+const POLL_MS = 200;
+const CATCH_UP_MS = 10_000;
 
 export async function forgetForGood(
   client: AgentClient,
@@ -26,11 +31,22 @@ export async function closeForGood(
   context: VerbContext,
 ): Promise<ClosedView> {
   const { replacedBy, ...acceptance } = input;
-  if (await removeVoter(client, node, { replacedBy }, acceptance, context)) {
-    const closed = (await client.call('status', {})).closed.find(({ aid }) => aid === node.aid);
-    if (closed !== undefined) return closed;
-  }
+  if (await removeVoter(client, node, { replacedBy }, acceptance, context)) return closedView(client, node, context);
   return approved(client, await client.call('close', { node: node.aid, ...input }), context);
+}
+
+/** The operation may have run on a node that learnt of the closing sooner. */
+async function closedView(client: AgentClient, node: NodeView, { signal }: VerbContext): Promise<ClosedView> {
+  const deadline = systemClock.mono() + CATCH_UP_MS;
+  do {
+    const closed = (await client.call('status', {}, { signal })).closed.find(({ aid }) => aid === node.aid);
+    if (closed !== undefined) return closed;
+    await systemClock.sleep(POLL_MS, { signal });
+  } while (systemClock.mono() < deadline);
+  throw new Fault('RN-MESH-023', `${node.name} was removed, but this node does not list it as closed`, {
+    effect: 'It is no longer a member.',
+    next: 'Check `robonet nodes`.',
+  });
 }
 
 /** A voter needs two requests, so an operation removes it. False if one request is left to make. */

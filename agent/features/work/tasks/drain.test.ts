@@ -60,5 +60,5 @@ test('a node is safe to unplug only after its pool job, and its folders are name
 test('forgetting an offline node names its folders', async () => {
   await shed.stop();
   expect((await attic.robonet(['node', 'forget', 'shed', '--dry-run'])).out).toContain(FOLDER);
-  expect((await attic.robonet(['node', 'forget', 'shed'])).out).toContain(FOLDER);
+  expect((await attic.robonet(['node', 'forget', 'shed', '--yes'])).out).toContain(FOLDER);
 });
