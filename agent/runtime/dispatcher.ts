@@ -51,18 +51,25 @@ export class Dispatcher {
   /** For an admitted call. It is recorded first, so that the timeline and Sentinel also see a refused one. */
   dispatch(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
     const { timeline, isFrequent } = method.spec;
-    const { principal, from } = context;
+    const { principal } = context;
     if (timeline != null) this.#parts.calls.record(timeline, input, principal, isFrequent);
-    if (method.section === 'api')
-      return timeline !== undefined && principal.key !== undefined
-        ? requestingAs(principal.name, () => this.#run(method, service, input as Input, context))
-        : this.#run(method, service, input as Input, context);
-    const kind = method.spec.activity;
-    if (kind === undefined || from === undefined) return this.#run(method, service, input as Input, context);
+    const isOperatorsChange = method.section === 'api' && timeline !== undefined && principal.key !== undefined;
+    const isActivity = method.section !== 'api' && method.spec.activity !== undefined;
+    return isOperatorsChange || isActivity
+      ? this.#runAttributed(method, service, input as Input, context)
+      : this.#run(method, service, input as Input, context);
+  }
+
+  /** Apart from `dispatch`, because a function with a closure allocates on every call. */
+  #runAttributed(method: Method, service: AnyService, input: Input, context: CallContext): unknown {
+    const { principal, from } = context;
+    const run = (): unknown => this.#run(method, service, input, context);
+    const kind = method.section === 'api' ? undefined : method.spec.activity;
+    if (kind === undefined || from === undefined) return requestingAs(principal.name, run);
     const { activity } = this.#parts;
     const details = accountedTo(principal);
     activity.record(from, kind, details);
-    return activity.watch(from, details, () => this.#run(method, service, input as Input, context));
+    return activity.watch(from, details, run);
   }
 
   /** What an admitted call would lose. Throws if the caller may not make it. */

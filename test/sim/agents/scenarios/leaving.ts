@@ -43,7 +43,9 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('service update app1 --on d --yes');
     await world.must('node rename d attic');
     world.faults.begin(world.members);
-    const { request } = await world.machines[0].api('bar', { node: 'attic', reason: 'stolen' });
+    const input = { node: 'attic', reason: 'stolen' };
+    const { losses } = await world.machines[0].api('approvals.losses', { method: 'bar', input });
+    const { request } = await world.machines[0].api('bar', { ...input, acceptLosses: losses.map(({ id }) => id) });
     const warning = /attic has data that may exist nowhere else: .*app1/;
     assert.match((await world.machines[0].api('request', { request })).what, warning);
     assert.match((await world.robonet('do ban attic --dry-run')).err, warning);
