@@ -13,8 +13,6 @@ interface WithStore {
 /** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
 export const PROTECTED_KEYS = 'trusted/protected/';
 
-export { USE_ADMIN_KEY };
-
 /** The volumes `SERVICE@NODE` share the mark of their service. */
 const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service.replace(/@.*/, '')}`;
 

@@ -37,6 +37,15 @@ test('each command that removes a node names its only copies, and a sentence ref
     expect((await founder.robonet(['node', command, 'attic', '--dry-run'])).err).toContain(volume.text);
   const { code, err } = await founder.robonet(['do', 'remove attic from the mesh', '--yes']);
   expect([code, err, attic.node.status().state]).toEqual([1, expect.stringContaining(volume.text), 'member']);
+
+  // A ban is urgent, so both accept what they have named.
+  const bar = vi.spyOn(founder.node, 'bar').mockResolvedValue({ request: null, value: attic.node.status().self });
+  for (const line of [
+    ['node', 'bar', 'attic'],
+    ['do', 'ban attic', '--yes'],
+  ])
+    expect((await founder.robonet(line)).err).toContain(volume.text);
+  expect(bar).toHaveBeenCalledTimes(2);
 });
 
 test('stored files count only while no other node has them', async () => {

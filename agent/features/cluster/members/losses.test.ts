@@ -44,17 +44,6 @@ test('a script needs --yes, and reads the list in the error', async () => {
   expect([code, JSON.parse(out).error.losses]).toEqual([1, losses]);
 });
 
-test('the command and the sentence for a ban name the losses, and accept them', async () => {
-  const bar = vi.spyOn(a.node, 'bar').mockResolvedValue({ request: null, value: lost });
-  for (const line of [
-    ['node', 'bar', 'c'],
-    ['do', 'ban c', '--yes'],
-  ])
-    expect((await a.robonet(line)).err).toContain(volume.text);
-  expect(bar).toHaveBeenCalledTimes(2);
-  bar.mockRestore();
-});
-
 test('a viewer cannot list the losses of a call that they may not make', async () => {
   const { api } = a.platform('members').as((await addOperator(mesh, 'vic', 'viewer')).principalOn(0));
   await expect(api.call('approvals.losses', { method: 'forget', input: { node: 'c' } })).rejects.toThrow('role admin');

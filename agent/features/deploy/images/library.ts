@@ -3,7 +3,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { systemName } from '#agent/features/storage/objects/public/store-types.ts';
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';

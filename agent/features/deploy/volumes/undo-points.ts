@@ -2,7 +2,7 @@
 import { refused } from './public/errors.ts';
 import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { isInSpan, withPoint } from '#agent/platform/definitions/undo-points.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport, type RevertReport, type RevertRequest } from '#agent/platform/contract/revert.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { type Prepare, UndoLog } from '#agent/platform/definitions/undo-log.ts';
 import type { Feature, Platform, UndoableKeys } from '#agent/platform/feature.ts';
 import type { Requester } from '#agent/platform/store/requesters.ts';

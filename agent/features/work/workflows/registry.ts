@@ -1,7 +1,7 @@
 /** Accepts definitions, and manages the saved workflows. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
-import { USE_ADMIN_KEY } from '#agent/platform/definitions/protected-services.ts';
+import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
