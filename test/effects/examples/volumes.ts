@@ -2,6 +2,7 @@ import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { archiveOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { sleep } from '#test/sim/agents/os/time.ts';
 import { example, type Examples, onApps } from '../example.ts';
+import { PLANTED_FILE } from '../scene.ts';
 import { composeTarget, deploy, deployOnlyCopy } from '../set-up.ts';
 
 const ofApp = (_scene, app) => ({ volume: app });
@@ -135,7 +136,7 @@ export const peer: Examples = {
   'volumes.snapshot': onApps(ofService, { to: holder }),
   'volumes.fingerprint-here': onApps(ofService, { to: holder }),
   'volumes.has-lost': onApps(ofService, { to: holder }),
-  'volumes.verify-here': onApps(ofService, { to: standby }),
+  'volumes.verify-here': onApps(ofService, fromHolder),
   'volumes.edit-undo-points': onApps((_scene, app) => ({ service: app, edit: { kind: 'data' } }), { to: holder }),
   'volumes.take-over': [
     ...onApps(async (scene, app) => ({ service: app, epoch: await epochOf(scene, app), isHolderOff: true }), {
@@ -155,6 +156,15 @@ export const peer: Examples = {
   ),
   'volumes.send': onApps(
     async (scene, app) => ({ service: app, snapshot: await replicatedSnapshot(scene, app) }),
+    fromHolder,
+  ),
+  'volumes.send-file': onApps(
+    async (scene, app) => ({
+      service: app,
+      name: 'data',
+      snapshot: await replicatedSnapshot(scene, app),
+      path: PLANTED_FILE,
+    }),
     fromHolder,
   ),
   'volumes.hand-over': onApps((scene, app) => ({ service: app, to: scene.standby(app) }), { to: holder }),

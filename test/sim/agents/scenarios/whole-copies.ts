@@ -189,6 +189,12 @@ export const scenarios: Record<string, Scenario> = {
     const standby = world.members.find(({ name }) => name === copies[0].node);
     filesOn(holder).write('photo', 'on all');
     await sleep(5_000);
+    const request = { service: 'app1', name: 'files', snapshot: newestOn(standby).name, path: 'photo' };
+    await standby.inAgent(async ({ host }) => {
+      const { rpc, streams } = host.platformFor(feature);
+      await assert.rejects(Array.fromAsync(streams.open(standby.name, 'volumes.send-file', request)), /does not hold/);
+      await assert.rejects(rpc.call(standby.name, 'volumes.verify-here', request), /does not hold/);
+    });
     rot(standby.disk.medium, 'on all');
     await moveTo(world, app, standby);
     assert.equal(filesOn(standby).read('photo'), 'on all');
