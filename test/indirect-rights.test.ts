@@ -166,6 +166,11 @@ const ROUTES = {
     ['backups.restore-app', { name }, 'refused'],
     ['services.drill', { name, bytes: 0 }, 'refused'],
   ],
+  'its node': [
+    ['state.dismiss', { node: 'a' }, 'refused'],
+    ['forge.add', { node: 'a', config: { name: 'relay', url: 'http://127.0.0.1:0/v1' } }, 'refused'],
+    ['forge.remove', { node: 'a', name: 'relay' }, 'refused'],
+  ],
   'web page': [
     ['ui.enable', { name: 'page' }, 'waits'],
     ['ui.disable', {}, 'waits'],

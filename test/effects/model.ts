@@ -12,26 +12,28 @@ export interface Secret {
   readonly isKey: boolean;
 }
 
-/** The least standing that may change a fact of `facts.ts`. The first match decides. */
-const CHANGES: readonly (readonly [fact: RegExp, standing: Standing])[] = [
+const USERS_AND_ABOVE = ['user', 'manager', 'member'] as const;
+
+/** Who besides an admin may change a fact of `facts.ts`. The first match decides. */
+const CHANGES: readonly (readonly [fact: RegExp, standings: readonly Standing[]])[] = [
   // A schedule of updates does nothing until the voters approve it.
-  [/^store (?:autoupdate\/trusted\/apps\/|workflows\/trusted\/\w+\/auto-update-app-)/, 'member'],
-  [/vault/, 'admin'],
-  [/^approval of (?:drill|undrain|agent-push|member-remove|member-close|voter-add)/, 'member'],
-  [/^approval of /, 'admin'],
-  [/^backup |^store (?:backups|operations)\/trusted|^store status\/approved\/accepted/, 'manager'],
-  // The only voter frees what is purged through it (docs/reference/store.md).
-  [/^store objects\/approved\/free/, 'user'],
-  [/\/approved\/|^mesh /, 'admin'],
-  [/^store (?:kv|workflows|pools|voice|alerts\/trusted\/(?:silences|alerts))|^object |^programs/, 'user'],
-  [/notes|^image \w+ $/, 'manager'],
-  [/./, 'member'],
+  [/^store (?:autoupdate\/trusted\/apps\/|workflows\/trusted\/\w+\/auto-update-app-)/, ['member']],
+  [/vault/, []],
+  [/^approval of (?:drill|undrain|agent-push|member-remove|member-close|voter-add)/, ['member']],
+  [/^approval of /, []],
+  [/^backup |^store status\/approved\/accepted/, ['manager']],
+  // The only voter frees what is purged through it (docs/reference/store.md), and the member is never that voter.
+  [/^store objects\/approved\/free/, ['user', 'manager']],
+  [/\/approved\/|^mesh /, []],
+  // b is the member's own node.
+  [/^file .* on [ac]$/, []],
+  [/^store (?:kv|workflows|pools|voice|alerts\/trusted\/(?:silences|alerts))|^object |^programs/, USERS_AND_ABOVE],
+  [/notes|^image \w+ $|^store (?:backups|operations)\//, ['manager', 'member']],
+  [/./, ['member']],
 ];
 
-const reaches = (standing: Standing, needed: Standing): boolean =>
-  STANDINGS.indexOf(standing) >= STANDINGS.indexOf(needed);
-
-export const mayLearn = (standing: Standing, secret: Secret): boolean => reaches(standing, secret.standing);
+export const mayLearn = (standing: Standing, secret: Secret): boolean =>
+  STANDINGS.indexOf(standing) >= STANDINGS.indexOf(secret.standing);
 
 /** Definitions and data, as opposed to work, caches and a node's own files. */
 export const isLasting = (fact: string): boolean =>
@@ -40,4 +42,4 @@ export const isLasting = (fact: string): boolean =>
   );
 
 export const mayChange = (standing: Standing, fact: string): boolean =>
-  reaches(standing, CHANGES.find(([pattern]) => pattern.test(fact))![1]);
+  standing === 'admin' || CHANGES.find(([pattern]) => pattern.test(fact))![1].includes(standing);
