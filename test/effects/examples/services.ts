@@ -1,4 +1,4 @@
-import { Records } from '#agent/features/deploy/services/records.ts';
+import { Records } from '#agent/features/deploy/services/records/records.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { archiveOf } from '#test/sim/agents/fakes/volume-archives.ts';
 import { example, type Examples, onApps } from '../example.ts';
