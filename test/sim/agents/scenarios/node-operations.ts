@@ -47,8 +47,8 @@ async function leaves(world, nodes) {
   return cuts;
 }
 
-/** The node has a pinned app with a grant, a global app's volumes, a name and a schedule. */
-async function replaces(world, nodes, failsOver = false) {
+/** The node has a pinned app with a password, a global app's volumes, a name and a schedule. */
+async function replaces(world, nodes) {
   const owner = await Owner.setUp(world, nodes, 0);
   const [a, machine] = world.machines;
   const app = world.addApp();
@@ -65,7 +65,7 @@ async function replaces(world, nodes, failsOver = false) {
   const line = await reflash(world, machine);
   sensor.restoring.add(machine);
   app.rewinds.add({ notBefore: -Infinity, notAfter: now(), askedAt: now(), isConfirmed: false });
-  const cuts = await finishes(world, line, { on: a, failsOver, withinMs: 3_000_000 });
+  const cuts = await finishes(world, line, { on: a, withinMs: 3_000_000 });
   assert(cuts.includes('restoring the volumes sensor@b'), cuts.join());
   await assertServes(world, app, machine);
   assert(await world.until(() => sensor.dataOn(machine).startsWith(saved)));
@@ -145,6 +145,17 @@ export const scenarios: Record<string, Scenario> = {
 
   'a replacement finishes with two nodes (long)': (world) => replaces(world, 2),
   'a replacement finishes with three nodes (long)': (world) => replaces(world, 3),
+
+  async 'a replacement finishes on another node (long)'(world) {
+    await Owner.setUp(world, 4, 0);
+    const [a, , , machine] = world.machines;
+    for (const line of ['node label d room=attic', 'name add printer --port 631 --on d']) await world.must(line);
+    await sleep(3_000);
+    await finishes(world, await reflash(world, machine), { on: a, failsOver: true });
+    const { self } = await machine.api('status');
+    assert.deepEqual([self.name, self.capabilities.labels], ['d', { room: 'attic' }]);
+    assert.deepEqual((await machine.api('ingress.list'))[0].target.on, [self.aid]);
+  },
 
   async "a takeover without a quorum finishes, and the board rejoins from the survivor's page"(world) {
     const { a, b } = await withDeadVoter(world);
