@@ -8,6 +8,7 @@ import { runChecked } from './lab/command.ts';
 import { LAB_DIRECTORY } from './lab/outer-namespace.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { blankNode, provision, sh, siteHosts, startS3 } from './stage/backup-site.ts';
+import { closeAfterConfirmation } from './stage/closed-tab.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
 import { launchPhone } from './stage/phone.ts';
@@ -48,6 +49,10 @@ x-casaos: {title: Notes, tagline: '${MARKUP}', port_map: '8081', category: Offic
 const eventually = async (what, look) => (await waitFor(what, { withinMs: 180_000, everyMs: 1_000 }, look)).value;
 /** The device in hand. */
 let page;
+/** On three nodes, the owner closes the tab after each confirmation. */
+let closesTab = false;
+/** The message of the action whose tab is closing. */
+let unwatched;
 const dialog = () => page.getByRole('dialog');
 const click = (name, within = page) => within.getByRole('button', { name, exact: true }).first().click();
 const follow = (name) => page.getByRole('link', { name }).first().click();
@@ -73,14 +78,23 @@ async function inspect(name) {
     .toBeLessThanOrEqual(page.viewportSize().width);
 }
 
-async function confirmPlan(button, name = button) {
-  await dialog().getByRole('group', { name: 'Plan' }).waitFor();
-  expect.soft(await dialog().innerText()).not.toMatch(/`|\d{13}|services\.\w/);
-  await inspect(`plan-${name}`);
+async function confirm(button) {
+  if (closesTab) unwatched = closeAfterConfirmation(page);
   await click(button, dialog());
 }
 
+/** With `staysOpen`, the owner has more to do in the tab. */
+async function confirmPlan(button, name = button, { staysOpen = false } = {}) {
+  await dialog().getByRole('group', { name: 'Plan' }).waitFor();
+  expect.soft(await dialog().innerText()).not.toMatch(/`|\d{13}|services\.\w/);
+  await inspect(`plan-${name}`);
+  await (staysOpen ? click(button, dialog()) : confirm(button));
+}
+
 async function reports(text) {
+  const message = await unwatched;
+  unwatched = undefined;
+  if (message !== undefined) return expect(message).toMatch(text);
   const outcome = page.locator('.toast .notice:not(.active)');
   expect(await outcome.innerText({ timeout: 240_000 })).toMatch(text);
   await click('Dismiss', outcome);
@@ -116,6 +130,7 @@ describe.each([
   const lan = useLan(
     () => [...siteHosts(), ...nodes.map(blankNode)],
     async () => {
+      closesTab = !isAlone;
       const laptop = lan.host('laptop');
       await provision(laptop, 'home', nodes.map(lan.host));
       for (const tag of [1, 2])
@@ -134,6 +149,7 @@ describe.each([
     process.stderr.write(
       `${task.result.errors[0].message}\nThe page shows:\n${await page.locator('body').innerText()}\n`,
     );
+    unwatched = undefined;
     await useDevice(page, new URL(page.url()).hash.slice(2));
   });
   afterAll(async () => {
@@ -177,7 +193,7 @@ describe.each([
     await page.getByLabel('Role').selectOption(role);
     await click('Show the plan');
     const device = await signIn(await dialog().locator('.copyable').innerText());
-    await confirmPlan('Pair');
+    await confirmPlan('Pair', 'Pair', { staysOpen: true });
     await reports(`${name} is paired`);
     await device.getByRole('heading', { name: 'Apps' }).waitFor();
     return device;
@@ -247,7 +263,7 @@ describe.each([
     expect(server.stdout()).toContain('test notification');
     await click('Print a sign-in code');
     printedCode = await dialog().locator('.copyable').innerText();
-    await confirmPlan('I have saved it');
+    await confirmPlan('I have saved it', 'code', { staysOpen: true });
     await reports('The code works');
     await inspect('checklist-done');
   });
@@ -332,7 +348,7 @@ describe.each([
   test('a drill reports its result, and an app is restored from the backup', async () => {
     await visit('backups');
     await click(/^Run a drill/);
-    await click('Run a drill', dialog());
+    await confirm('Run a drill');
     await reports('notes passed the drill');
     await read('notes.local/cgi-bin/mistake');
     await click('Restore notes');
@@ -359,6 +375,19 @@ describe.each([
     await serves(password, 'notes.local/password');
   });
 
+  test("an admin's phone changes the app's password, and changes it back", async () => {
+    await useDevice(admin, 'apps/notes');
+    for (const value of ['Quince2031x', password]) {
+      await click('Variables');
+      await fill({ ADMIN_PASSWORD: value });
+      await click('Show the plan');
+      await confirmPlan('Apply', 'password');
+      await reports('notes is running');
+      await serves(value, 'notes.local/password');
+    }
+    await useDevice(manager, 'apps');
+  });
+
   test("a pasted Compose file with a grant waits for the admin's phone", async () => {
     await click('Paste a Compose file');
     await fill({
@@ -366,13 +395,13 @@ describe.each([
       'compose.yaml': "services: {web: {image: 'localhost/tiny:1', cap_add: [NET_ADMIN], ports: ['8083:8080']}}",
     });
     await click('Show the plan');
-    await confirmPlan('Install', 'grant');
+    await confirmPlan('Install', 'grant', { staysOpen: true });
     await shows("waits for an admin's approval");
     await useDevice(admin, 'approvals');
     await shows('ben');
     await inspect('approvals');
     await click(/^Approve the request from /);
-    await click('Approve', dialog());
+    await confirm('Approve');
     await reports('approved');
     await serves('1', 'photos.local');
   });
@@ -450,7 +479,7 @@ describe.each([
     await reports('ada is revoked');
     await useDevice(manager, 'backups');
     await click(/^Back up now ./);
-    await click('Back up now', dialog());
+    await confirm('Back up now');
     await reports('has finished');
   });
 
@@ -486,7 +515,7 @@ describe.each([
     await serves('hello');
     await useDevice(manager, 'backups');
     await click(/^Back up now ./);
-    await click('Back up now', dialog());
+    await confirm('Back up now');
     await reports('has finished');
   });
 
@@ -499,7 +528,7 @@ describe.each([
     await inspect('power-cut');
     await follow('Files');
     await click('Delete holiday.mp4');
-    await click('Delete', dialog());
+    await confirm('Delete');
     await reports('holiday.mp4 is deleted');
     await serves('hello');
   });
