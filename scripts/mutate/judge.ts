@@ -5,8 +5,9 @@ import { isRealFailure, type TestResult, type Trial } from './protocol.ts';
 
 export type Verdict =
   | { readonly outcome: 'noticed'; readonly testFile: string; readonly test: string; readonly error: string }
-  /** `crash-or-timeout` also covers a failure that did not depend on the guard. */
-  | { readonly outcome: 'never-fires' | 'tests-pass' | 'crash-or-timeout' };
+  /** This also covers a failure that did not depend on the guard. */
+  | { readonly outcome: 'crash-or-timeout'; readonly error: string }
+  | { readonly outcome: 'never-fires' | 'tests-pass' };
 
 export interface Judging {
   readonly firings: Pick<Firings, 'trialsFor' | 'passingTests'>;
@@ -50,8 +51,8 @@ export async function judge(
       const ended = results.get(trial);
       const failure = ended?.find(({ errors }) => isRealFailure(errors));
       if (failure !== undefined) failures.set(trial, failure);
-      if (ended?.every(({ errors }) => errors.length === 0) !== true)
-        verdicts.set(trial.removed ?? '', { outcome: 'crash-or-timeout' });
+      const [error] = ended?.flatMap(({ errors }) => errors) ?? ['its process hung or ended'];
+      if (error !== undefined) verdicts.set(trial.removed ?? '', { outcome: 'crash-or-timeout', error });
     }
     const controls = controlsOf([...failures.keys()]);
     const controlResults = await run([...new Set(controls.values())]);

@@ -27,7 +27,8 @@ export function guardReport({ id, area, kind, file, line, text }: Guard, verdict
 
 export function describeGuard(guard: GuardReport): string {
   const result = guard.outcome === 'noticed' ? `noticed by ${guard.testFile} > ${guard.test}` : REASONS[guard.outcome];
-  return `${guard.id}  ${guard.file}:${guard.line}\n  if (${guard.condition})\n  ${result}\n`;
+  const error = 'error' in guard ? `  ${guard.error.split('\n')[0] ?? ''}\n` : '';
+  return `${guard.id}  ${guard.file}:${guard.line}\n  if (${guard.condition})\n  ${result}\n${error}`;
 }
 
 /** A draw lists only its survivors. */

@@ -8,8 +8,10 @@ import { createInterface } from 'node:readline';
 import { type Condition, instrument } from './conditions.ts';
 import { EVENT_PREFIX, type RunEvent, type TestResult, type Trial, TRIALS_FILE } from './protocol.ts';
 
-/** Longer than the timeout of a unit test, which cannot end a synchronous endless loop. */
-const SILENCE_MS_MAX = 300_000;
+/** A test's timeout cannot end a synchronous endless loop, so a run is killed once it has been silent for this much longer. */
+const SILENCE_MARGIN_MS = 60_000;
+/** Of a unit test in `vitest.config.ts`. */
+const TIMEOUT_MS_DEFAULT = 180_000;
 
 const CACHE_HOME = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
 
@@ -108,7 +110,8 @@ export class Sandbox implements Disposable {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       diagnostics = (diagnostics + text).slice(-4000);
     });
-    const watchdog = setTimeout(() => this.#kill(), SILENCE_MS_MAX);
+    const timeoutMs = Math.max(...trials.values().map((trial) => trial.timeoutMs ?? TIMEOUT_MS_DEFAULT));
+    const watchdog = setTimeout(() => this.#kill(), timeoutMs + SILENCE_MARGIN_MS);
     for await (const line of createInterface({ input: child.stdout })) {
       if (!line.startsWith(EVENT_PREFIX)) continue;
       watchdog.refresh();

@@ -1,5 +1,4 @@
 /** Reads a secret's value from a file, a pipe or a prompt without echo. */
-import { isUtf8 } from 'node:buffer';
 import { createInterface } from 'node:readline/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
@@ -28,7 +27,6 @@ async function fromPipe(): Promise<string> {
     bytes = Buffer.concat([bytes, chunk as Buffer]);
     if (bytes.length > SECRET_BYTES_MAX) throw refusal('the value is too long');
   }
-  if (!isUtf8(bytes)) throw refusal('the value is not text');
   return new TextDecoder().decode(bytes);
 }
 

@@ -33,7 +33,11 @@ function setUp({
   const history = stub({ resume: () => ACCEPTED });
   const checks = new HandshakeChecks(
     node,
-    deps({ history, admission: stub({ mayAdmit }), joining: stub({ joiner: null, ...joining }) }),
+    deps({
+      history,
+      admission: stub({ mayAdmit, judgeApplicant: () => ACCEPTED }),
+      joining: stub({ joiner: null, ...joining }),
+    }),
   );
   return { checks, session, said };
 }

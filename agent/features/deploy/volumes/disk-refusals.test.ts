@@ -3,13 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
+import { Copy } from './copy.ts';
 import { linuxLogs } from './disk/linux-logs.ts';
+import { packFolder } from './folders.ts';
 import { LocalVolumes } from './local-volumes.ts';
+import { Nesting } from './nesting.ts';
 import { Pool } from './pool.ts';
 import { archiveOf, extractEntry } from './public/archive.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { Recovery } from './recovery.ts';
 import { relocationOf } from './relocation.ts';
+import { StreamLog } from './stream-log.ts';
+import { TakeoverGuard } from './takeover-guard.ts';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'robonet-volumes-')));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -88,7 +93,12 @@ describe('a node', () => {
       store: stub({ at: () => ({ local: { list: () => ({ entries: removed }) } }), ...writing }),
       workloads: { services: { hasSystemd: () => true } },
     });
-    const disk = stub({ findData: async () => found, load: async () => [] }, calls, 'disk');
+    const remove = async () => calls.push('remove');
+    const disk = stub(
+      { remove, findData: async () => found, load: async () => [], readLog: async () => Buffer.alloc(0) },
+      calls,
+      'disk',
+    );
     const pool = stub({ isMoving: false, isUsed: true, exists: false, folder: () => '/pool', disk, ...poolFields });
     const sets = {
       ...{ ...writing, put: writing.transact, get: async () => stored && { value: stored, revision: 1 } },
@@ -196,4 +206,49 @@ describe('an archive', () => {
       'a link',
     );
   });
+});
+
+test('an export of a file that the snapshot lacks packs nothing', async () => {
+  const disk = { hasEntry: async () => false, pack: () => ['the whole volume'] };
+  await expect(Array.fromAsync(packFolder(disk, '/snapshot', 'file'))).rejects.toThrow('has no file or folder');
+});
+
+test('nothing is deleted on the disk without something to delete', async () => {
+  const calls = [];
+  const disk = stub({ drop: async () => calls.push('drop') }, calls);
+  const copy = new Copy({ disk }, 'db');
+  await copy.drop([]);
+  await copy.dropStaged();
+  await new StreamLog(disk, '/log').clear();
+  new TakeoverGuard(
+    { platform: { runDirectory: root, state: { file: () => stub({ isInUse: false }, calls) } } },
+    ID,
+  ).forget();
+  expect(calls).toEqual([]);
+});
+
+test.each([
+  ['is unused', {}, false, 1],
+  ['is in use', { hasUnusedWhole: false }, false, 0],
+  ['is not loaded', { isLoaded: false }, false, 0],
+  ['is on a failed pool', {}, true, 0],
+])('a whole copy that %s is deleted only if it is known to be unused', async (_, state, hasFailed, deletions) => {
+  const copy = { isLoaded: true, hasUnusedWhole: true, snapshots: [], nested: [], dropUnusedWhole: vi.fn(), ...state };
+  await new Nesting().round([
+    { copy, record: {}, self: 'a', disk: { run: (work) => work() }, parts: { pool: { hasFailed } } },
+  ]);
+  expect(copy.dropUnusedWhole).toHaveBeenCalledTimes(deletions);
+});
+
+test('the search for space pauses after it has found nothing to delete', async () => {
+  let now = 0;
+  const pool = { space: { isCrowded: true, freeBytes: 1, reserveBytes: 1e8 }, disk: { mountState: () => 'rw' } };
+  const all = vi.fn(() => {
+    now += 1_000;
+    return [];
+  });
+  const reclaimer = new Reclaimer({ platform: { clock: { mono: () => now, wall: () => 0 } }, pool }, { all }, stub());
+  await reclaimer.makeRoom();
+  await reclaimer.makeRoom();
+  expect(all).toHaveBeenCalledOnce();
 });

@@ -42,7 +42,20 @@ function setOf({ record: fields = {}, copy = {}, disk = {}, rpc = async () => ({
   const set = stub({
     ...{ service: 'db', id: '1', self: 'a', record, entry: { value: record, revision: 1 } },
     parts: { platform, pool, plans: new Map() },
-    copy: stub({ load: vi.fn(), snapshots: ['1-9-0'], lives: [2], isLoaded: true, ...paths, ...copy }, calls, 'copy'),
+    copy: stub(
+      {
+        load: vi.fn(),
+        snapshots: ['1-9-0'],
+        nested: [],
+        findNested: async () => [],
+        lives: [2],
+        isLoaded: true,
+        ...paths,
+        ...copy,
+      },
+      calls,
+      'copy',
+    ),
     lease: stub({ hasWritten: () => true, mayStart: () => true }),
     guard: stub({ awaited: () => [] }),
     fence: stub({ isStopping: false, unit: 'fence' }, calls, 'fence'),
@@ -100,6 +113,7 @@ describe('a holder whose epoch has ended', () => {
     const holder = new Holder(set);
     vi.spyOn(holder.replicator, 'round').mockImplementation(async () => void calls.push('round'));
     vi.spyOn(holder.replicator, 'snapshot').mockImplementation(async () => `${calls.push('snapshot')}`);
+    vi.spyOn(holder.replicator, 'hold').mockReturnValue(vi.fn());
     record.epoch = 3;
     return { holder, calls };
   }
@@ -231,16 +245,31 @@ test('volumes that were removed and created again are not taken for the earlier 
   expect(() => localSet({ ...RECORD, id: '2' }).record).toThrow('the volumes of db were removed');
 });
 
-function localSet(value) {
+test('a holder that a standby has superseded does not write its record', async () => {
+  const set = localSet(RECORD);
+  vi.spyOn(set.guard, 'supersededBy').mockReturnValue('b');
+  await expect(set.write((record) => record)).rejects.toThrow('the volumes of db were taken over');
+});
+
+test('the file of a pin changes only with the pin', () => {
+  const calls = [];
+  const set = localSet(RECORD, calls);
+  set.applyLease();
+  set.forget();
+  expect(calls).toEqual([]);
+});
+
+function localSet(value, calls = []) {
   const platform = stub({
     members: { self: () => members[0], list: () => members },
-    state: { file: () => stub({ isInUse: false }) },
+    state: { file: () => stub({ isInUse: false }, calls) },
     runDirectory: '/run/robonet',
     machine: { use: () => stub() },
   });
-  return new LocalSet(
+  const set = new LocalSet(
     { platform, leases: stub(), sets: { local: new Map([['db', { value, revision: 1 }]]) } },
     'db',
     '1',
   );
+  return Object.assign(set, { swap: async () => 2 });
 }

@@ -41,7 +41,14 @@ function partsWith({ sets = { db: {} }, offline = [], plain = [], plan = {}, sna
   const plans = new Map(
     entries.map(({ key }) => [key, { candidates: ['a', 'b', 'c'], volumes: { data: {} }, ...plan }]),
   );
-  return { parts: { platform, plans, sets: { list: vi.fn(), get, local: { get, list } } }, sent };
+  return {
+    parts: {
+      platform,
+      plans,
+      sets: { list: vi.fn(), as: () => ({ transact: async () => ({ succeeded: true }) }), get, local: { get, list } },
+    },
+    sent,
+  };
 }
 
 const db = (fields) => ({ sets: { db: fields } });
@@ -71,10 +78,13 @@ test.each([
   ['checkpoint', 'a local volume', { volume: 'db' }, db(LOCAL), 'is local'],
   ['export', 'two times', { volume: 'db', at: NOW, snapshot: '1-1-10' }, {}, 'not both'],
   ['export', 'a file of a local volume', { volume: 'db', path: 'file', dryRun: true }, db(LOCAL), 'is local'],
+  ['dismiss', 'a loss that was not reported', { volume: 'db' }, db({ loss: null }), 'no loss is reported'],
   ['remove', 'from an offline holder', { volume: 'db/logs' }, { ...db(TWO), offline: ['a'] }, 'is offline'],
 ])('a request to %s %s is refused', async (method, _, input, situation, message) => {
   const { parts, sent } = partsWith(situation);
-  const result = [new Requests(parts, {}), new Removals(parts)].find((each) => method in each)[method](input);
+  const result = [new Requests(parts, { principal: {} }), new Removals(parts)]
+    .find((each) => method in each)
+    [method](input);
   await expect(method === 'export' ? Array.fromAsync(result) : result).rejects.toThrow(message);
   expect(sent).toEqual([]);
 });

@@ -30,6 +30,7 @@ describe('opening a backup', () => {
 
   const folderWith = ({ vanished = [], versions = [] }) => ({
     ...{ path: '/backup', numbers: async () => [], vanished: async () => vanished, readGeneration: async () => ({}) },
+    storage: { name: '/backup' },
     data: { versions: async () => versions },
   });
 
@@ -137,7 +138,7 @@ describe('a node', () => {
     ['has a running rival', {}, order, [{ id: '2', request: order.request }], 'is under way'],
   ])('starts no restore that %s', async (_, plan, planned, all, message) => {
     const calls = [];
-    const plans = { find: () => plan, orderOf: () => planned };
+    const plans = stub({ find: () => plan, orderOf: () => planned });
     const restores = stub({ all: () => all, isRunning: () => true }, calls);
     const acting = stub({ use: async () => ({ plans, restores }) });
     await expect(restoreSteps.check(order, acting)).rejects.toThrow(message);

@@ -174,9 +174,9 @@ describe('a schedule', () => {
   });
 
   test('does not run while a restore reads its folder', async () => {
-    const registry = stub({ schedules: () => [schedule], whyEnded: () => null });
+    const registry = stub({ schedules: () => [schedule], whyEnded: () => null, record: async () => undefined });
     const parts = { registry, restores: { isReading: () => true }, operations: stub({ list: () => [] }) };
-    const platform = stub({ members, clock: { mono: () => 0, wall: () => 0 } });
+    const platform = stub({ members, clock: { mono: () => 0, wall: () => 0, now: () => ({ mono: 0, wall: 0 }) } });
     const scheduler = new Scheduler(platform, parts);
     vi.spyOn(scheduler, 'check').mockResolvedValue();
     await expect(scheduler.runNow('/backup', false, false)).rejects.toThrow('a restore is reading /backup');

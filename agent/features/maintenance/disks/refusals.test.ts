@@ -27,8 +27,13 @@ const MOVE = {
 function platformWith({ dataDisk = {}, volumes = {}, port = {}, disks = [] } = {}) {
   const calls = [];
   const loops = {};
-  const relocation = stub({ heldServices: () => [], whileStopped: (copy, commit) => copy().then(commit), ...volumes });
-  const objects = stub({ beginMove: () => stub({ finish: (work) => work() }) });
+  const relocation = stub({
+    heldServices: () => [],
+    copyPool: async () => [],
+    whileStopped: (copy, commit) => copy().then(commit),
+    ...volumes,
+  });
+  const objects = stub({ list: () => [], beginMove: () => stub({ finish: (work) => work() }) });
   const reads = { describe: async () => disks, size: async () => 0, mayMoveImages: () => false };
   const place = { choice: null, move: null, isPresent: () => true, folder: () => '/old/x', folderOn: () => '/new/x' };
   const platform = stub({
@@ -126,8 +131,46 @@ describe('a move', () => {
     const { platform, calls } = platformWith({ dataDisk: { move: { ...MOVE, vacated: [] } } });
     const mover = new Mover(platform, new Mounts(platform));
     await expect(mover.begin({ path: null, replace: false })).rejects.toThrow('already moving');
+    const onCancel = vi.spyOn(mover, 'onCancel');
     await expect(mover.cancel()).rejects.toThrow('no move is left to cancel');
+    expect(onCancel).not.toHaveBeenCalled();
     expect(calls).toEqual([]);
+  });
+
+  test('does not switch while a file of a volume cannot be read', async () => {
+    const copy = vi.fn(async () => 'copied').mockResolvedValueOnce('unreadable');
+    const { platform, calls } = platformWith({ port: { copy }, volumes: { folder: () => '/old/volumes' } });
+    await expect(copyAndSwitch(platform, MOVE, stub(), new AbortController().signal, vi.fn())).rejects.toThrow(
+      'cannot be read',
+    );
+    expect(calls).not.toContain('saveMove');
+  });
+
+  test('keeps the images that it has copied', async () => {
+    const { platform, calls } = platformWith({ port: { copy: async () => 'copied' } });
+    platform.workloads.services = stub({ adopt: async () => [] });
+    await copyAndSwitch(
+      platform,
+      { ...MOVE, to: { ...MOVE.to, hasImages: true } },
+      stub(),
+      new AbortController().signal,
+      vi.fn(),
+    );
+    expect(calls).toEqual(['saveMove']);
+  });
+
+  test('that switched while it was being cancelled is not reported as cancelled', async () => {
+    const { platform } = platformWith({ dataDisk: { move: MOVE } });
+    const mover = new Mover(platform, new Mounts(platform));
+    vi.spyOn(mover, 'onCancel').mockResolvedValue();
+    await expect(mover.cancel()).rejects.toThrow('no move is left to cancel');
+  });
+
+  test('whose operation is gone is reported as cancelled', async () => {
+    const { platform } = platformWith({ dataDisk: { move: MOVE } });
+    const mover = new Mover(platform, new Mounts(platform));
+    await mover.resume();
+    expect(mover.progress().failure).toBe('it was cancelled');
   });
 
   test.each([

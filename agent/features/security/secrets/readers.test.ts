@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
+import { kinds } from './backup.ts';
 import { collectReaders } from './readers.ts';
 import { start } from './service.ts';
 
@@ -31,4 +32,16 @@ test('a secret is not sealed for nobody', async () => {
   platform.health = { loop: () => stub() };
   const readers = start(platform).api['secrets.readers']({ name: 'token', nodes: [], all: false });
   await expect(readers).rejects.toThrow('say which nodes need token');
+});
+
+test('a backup does not get another version of a secret than it asked for', async () => {
+  const stored = new Map([['token', { value: { ephemeralKey: 'new' } }]]);
+  const platform = stub({
+    use: async () => ({ read: async () => 'value' }),
+    store: { at: () => ({ local: stored }) },
+    members: { self: () => node({}) },
+  });
+  const read = (version) => Array.fromAsync(kinds[0].readBlob(platform, `token ${version}`), String);
+  expect(await read('new')).toEqual(['value']);
+  await expect(read('old')).rejects.toThrow('attic has another version of it');
 });

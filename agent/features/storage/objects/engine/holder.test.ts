@@ -1,7 +1,7 @@
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate as turn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
 import { Database, MIGRATIONS } from './database.ts';
 import { FreeLists } from './free-lists.ts';
@@ -95,4 +95,10 @@ test('an approved list frees its versions once', async () => {
   await lists.carryOut();
   await lists.carryOut();
   expect(freed).toEqual(['a', 'b']);
+});
+
+test('a node without unrecorded chunks does not ask for the open writes', async () => {
+  const openWrites = vi.fn(async () => []);
+  await nodeWith().holder.dropAbandoned(openWrites);
+  expect(openWrites).not.toHaveBeenCalled();
 });

@@ -1,0 +1,34 @@
+import { expect, test, vi } from 'vitest';
+import { stub } from '#test/kit/stub.ts';
+import { approveSteps } from './approver.ts';
+import { resultOf } from './public/client.ts';
+
+test.each([
+  ['an open request of a trusted member', {}, true],
+  ['nothing as a member without a vote', { voter: false }, false],
+  ['nothing if two admins must sign', { admins: 2 }, false],
+  ['no request that has ended', { phase: 'vetoed' }, false],
+  ['no request of a member that may not start work', { work: false }, false],
+])(
+  'a voter looks at the signature for %s',
+  async (_, { voter = true, admins = 1, phase = 'open', work = true }, looks) => {
+    const view = { id: '1', phase, decisions: [], by: { aid: 'b' } };
+    const platform = {
+      node: { policy: () => ({ admins }), highRiskRequest: () => view },
+      members: { self: () => ({ aid: 'a', voter }), get: () => ({ access: { rights: { work } } }) },
+    };
+    const records = { list: () => [{ id: '1', progress: { state: 'running', request: { id: '1' } } }] };
+    const mandates = stub({ signed: vi.fn() });
+    await approveSteps({ platform, records, mandates });
+    expect(mandates.signed).toHaveBeenCalledTimes(looks ? 1 : 0);
+  },
+);
+
+test.each([
+  ['cancelled', 'the backup was cancelled'],
+  ['running', 'the backup has not finished'],
+  ['stopped', 'the disk is full'],
+])('an operation that is %s has no result', (state, message) => {
+  const error = { code: 'RN-OPERATION-002', message: 'the disk is full' };
+  expect(() => resultOf({ id: '1', title: 'the backup', state, error })).toThrow(message);
+});
