@@ -10,7 +10,7 @@ if (role === 'provision') void import('#provisioner/commands/program.ts').then((
 else if (role === 'proxy')
   void import('#agent/features/deploy/ingress/interim-proxy.ts').then(({ serveInterim }) => serveInterim());
 else if (role === 'backup-worker')
-  void import('#agent/features/maintenance/backups/worker.ts').then(({ runWorkerProcess }) =>
+  void import('#agent/features/maintenance/backups/worker/main.ts').then(({ runWorkerProcess }) =>
     runWorkerProcess(async () => (await import('./features.ts')).features),
   );
 else if (binding === undefined) void loadProgram(processArguments()[0]).then(runProcess);

@@ -13,7 +13,7 @@ import { digestOf, plainManifest } from '#agent/features/deploy/images/manifests
 import { Permissions } from '#agent/features/deploy/services/cluster/permissions.ts';
 import { Records } from '#agent/features/deploy/services/records/records.ts';
 import { DEVICE_METHODS } from '#agent/features/interfaces/ui/device-roles.ts';
-import { Scheduler } from '#agent/features/maintenance/backups/scheduler.ts';
+import { Scheduler } from '#agent/features/maintenance/backups/operations/scheduler.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { pack } from '#agent/platform/codec/payload.ts';

@@ -10,7 +10,7 @@ const problemsOf = (...chain) =>
     new Map(chain.map((path, index) => [path, index + 1 < chain.length ? `import '#${chain[index + 1]}';` : ''])),
   ).problems;
 
-test.each(['feature.ts', 'worker.ts'])('finds the types behind a helper of %s', (root) => {
+test.each(['feature.ts', 'worker/main.ts'])('finds the types behind a helper of %s', (root) => {
   expect(problemsOf(`${FEATURE}/${root}`, `${FEATURE}/helper.ts`, VERB)).toEqual([
     expect.stringContaining(`${root} → ${FEATURE}/helper.ts → ${VERB}`),
   ]);

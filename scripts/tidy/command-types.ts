@@ -4,7 +4,7 @@ import { type Finding, isTest, type SourceTree, typescriptOf } from './source-tr
 
 const COMMAND_TYPES = /^core\/node\/command-line\/(?:invocation|output|verb|run)\.ts$/;
 /** The agent, each feature with all that it declares for the agent, and worker processes. */
-const AGENT_CODE = /^agent\/(?:(?:api|lib|platform|runtime)\/|features\/[^/]+\/[^/]+\/(?:feature|worker)\.ts$)/;
+const AGENT_CODE = /^agent\/(?:(?:api|lib|platform|runtime)\/|features\/[^/]+\/[^/]+\/(?:feature|worker\/main)\.ts$)/;
 const COMMAND = /(?:-command|\/commands|\/options)\.ts$/;
 /** They declare a feature's commands beside its service. Only the command line loads those. */
 const DECLARATION = /^agent\/(?:platform|features\/[^/]+\/[^/]+)\/feature\.ts$/;

@@ -5,7 +5,7 @@ import { features } from '#agent/features.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
-import { BACKUP_DISK } from '#agent/features/maintenance/backups/backup-disk.ts';
+import { BACKUP_DISK } from '#agent/features/maintenance/backups/target/backup-disk.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { createMachine, type Port } from '#agent/platform/machine/machine.ts';
 import { INTERIM_PROXY } from '#agent/features/deploy/ingress/interim-proxy.ts';

@@ -3,7 +3,7 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { startUi } from '#test/kit/ui.ts';
 import { startWebhook } from '#test/kit/webhook.ts';
 import { readFacts } from './apps/facts.ts';
-import { targetFields } from '#agent/features/maintenance/backups/target-form.ts';
+import { targetFields } from '#agent/features/maintenance/backups/page/target-form.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
 
 const route = { panel: 'apps' };

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { scheduleSettings } from './contract.ts';
-import { ANY_NODE, SCHEDULES, secretOf } from './keys.ts';
-import { keyOf, Registry, toStored } from './registry.ts';
+import { scheduleSettings } from './model/schemas.ts';
+import { ANY_NODE, SCHEDULES, secretOf } from './model/keys.ts';
+import { keyOf, Registry, toStored } from './records/registry.ts';
 import { BACKUP_SCHEDULE } from './state/manifest.ts';
 import { isRemoteAddress } from './storage/address.ts';
 

@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
 import { startAgents } from '#test/kit/agents.ts';
-import { BackupFolder } from './backup-folder.ts';
-import { DataFiles } from './data-files.ts';
-import { lockFolder } from './disk.ts';
+import { BackupFolder } from './format/backup-folder.ts';
+import { DataFiles } from './format/data-files.ts';
+import { lockFolder } from './target/disk.ts';
 
 let mesh, a, key;
 beforeAll(async () => {

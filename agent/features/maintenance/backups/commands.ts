@@ -109,7 +109,7 @@ const backup: VerbSpec = {
     agentSilent,
     notApproved,
   ],
-  run: async (invocation, context) => (await import('./schedule-command.ts')).backupOrSchedule(invocation, context),
+  run: async (invocation, context) => (await import('./cli/schedule-command.ts')).backupOrSchedule(invocation, context),
 };
 
 const list: VerbSpec = {
@@ -122,7 +122,7 @@ const list: VerbSpec = {
     ['robonet backup list /mnt/usb/backup', 'its generations'],
   ],
   exits: [agentSilent],
-  run: async (invocation, context) => (await import('./list-command.ts')).list(invocation, context),
+  run: async (invocation, context) => (await import('./cli/list-command.ts')).list(invocation, context),
 };
 
 const drill: VerbSpec = {
@@ -143,7 +143,7 @@ const drill: VerbSpec = {
     ['robonet backup drill /mnt/usb/backup --app notes', 'check one, from a disk on this computer'],
   ],
   exits: [[EXIT.partlyFailed, 'an app did not become healthy'], agentSilent],
-  run: async (invocation, context) => (await import('./drill-command.ts')).drill(invocation, context),
+  run: async (invocation, context) => (await import('./cli/drill-command.ts')).drill(invocation, context),
 };
 
 const recoveryKey: VerbSpec = {
@@ -159,7 +159,7 @@ const recoveryKey: VerbSpec = {
     ['robonet backup key --key-file /media/usb/recovery.key', 'check a copy'],
   ],
   exits: [[EXIT.failed, 'it is not the key of this mesh'], agentSilent, notApproved],
-  run: async (invocation, context) => (await import('./key-command.ts')).recoveryKey(invocation, context),
+  run: async (invocation, context) => (await import('./cli/key-command.ts')).recoveryKey(invocation, context),
 };
 
 const storeKey: VerbSpec = {
@@ -169,7 +169,7 @@ const storeKey: VerbSpec = {
   options: [{ flags: '--import <file>', text: 'give the key to this node, after all nodes that had it were lost' }],
   examples: [['robonet store key', 'print it, to save it in a password manager']],
   exits: [agentSilent],
-  run: async (invocation, context) => (await import('./store-key-command.ts')).key(invocation, context),
+  run: async (invocation, context) => (await import('./cli/store-key-command.ts')).key(invocation, context),
 };
 
 const restoreOptions: readonly OptionSpec[] = [
@@ -241,8 +241,8 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
     if (typed.text('files') === '') throw new Fault('RN-CLI-001', '--files needs the name of a file or folder');
     const invocation = typed.with([typed.text('files')], { app: named ?? typed.text('app') });
     if (invocation.flag('dismiss') || invocation.flag('cancel'))
-      return (await import('./dismiss-command.ts')).dismiss(invocation, context);
-    const { restoreBackup, resume } = await import('./restore-command.ts');
+      return (await import('./cli/dismiss-command.ts')).dismiss(invocation, context);
+    const { restoreBackup, resume } = await import('./cli/restore-command.ts');
     return invocation.flag('resume')
       ? resume(invocation, context)
       : restoreBackup(features, 'backup restore', invocation, context);
@@ -270,9 +270,9 @@ const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   ],
   exits: [notFound, someFailed, agentSilent, tooFew],
   run: async (invocation, context) => {
-    if (invocation.flag('dismiss')) return (await import('./dismiss-command.ts')).dismiss(invocation, context);
+    if (invocation.flag('dismiss')) return (await import('./cli/dismiss-command.ts')).dismiss(invocation, context);
     if (invocation.text('from') !== undefined)
-      return (await import('./restore-command.ts')).restoreBackup(features, 'store restore', invocation, context);
+      return (await import('./cli/restore-command.ts')).restoreBackup(features, 'store restore', invocation, context);
     if (
       invocation.number('generation') !== undefined ||
       invocation.flag('missing') ||
@@ -304,7 +304,7 @@ const ls: VerbSpec = {
   options: [...browseOptions, { flags: '--dates', text: 'list the times that --as-of can choose' }],
   examples: [['robonet backup ls photos/library/2025 --as-of 7d', 'a folder as it was a week ago']],
   exits: [notFound, agentSilent],
-  run: async (invocation, context) => (await import('./files-command.ts')).listBackedUp(invocation, context),
+  run: async (invocation, context) => (await import('./cli/files-command.ts')).listBackedUp(invocation, context),
 };
 
 const get: VerbSpec = {
@@ -322,7 +322,7 @@ const get: VerbSpec = {
     ['robonet backup get photos/library --from /media/usb/backup --key-file recovery.key', 'without a mesh'],
   ],
   exits: [notFound, agentSilent],
-  run: async (invocation, context) => (await import('./files-command.ts')).getBackedUp(invocation, context),
+  run: async (invocation, context) => (await import('./cli/files-command.ts')).getBackedUp(invocation, context),
 };
 
 const run: VerbSpec = {
@@ -332,7 +332,7 @@ const run: VerbSpec = {
     form: '[target]',
     text: `${text} (default: the scheduled one)`,
   })),
-  run: async (invocation, context) => (await import('./schedule-command.ts')).runBackup(invocation, context),
+  run: async (invocation, context) => (await import('./cli/schedule-command.ts')).runBackup(invocation, context),
 };
 
 const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
@@ -350,7 +350,8 @@ const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
     [EXIT.failed, 'the rollout was reverted'],
     [EXIT.partlyFailed, 'something is not back'],
   ],
-  run: async (invocation, context) => (await import('./node-command.ts')).restoreNode(features, invocation, context),
+  run: async (invocation, context) =>
+    (await import('./cli/node-command.ts')).restoreNode(features, invocation, context),
 });
 
 export const commandsFor = (features: LoadFeatures): readonly CommandGroup[] => [

@@ -5,162 +5,28 @@ import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { credentialsSchema } from './storage/credentials.ts';
 import { errors } from './storage/errors.ts';
 import { setName } from '#agent/features/deploy/volumes/contract.ts';
-import { bucket } from './generations.ts';
-import { periods } from './history.ts';
-import { loss } from './holds.ts';
-import { space } from './space.ts';
-import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { bucket } from './model/generations.ts';
+import { periods } from './model/history.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
-import { backupJob, excludes, job } from './restic/job.ts';
+import { backupJob, job } from './restic/job.ts';
 import { restoreContract } from './restore-contract.ts';
-import { isRemoteAddress, parseAddress } from './storage/address.ts';
-
-export const VERSIONS_PER_CALL = 1_000;
-
-const isAddress = (text: string): boolean => parseAddress(text)?.text === text;
-const count = z.int().min(0);
-/** The client may run on Windows. */
-const path = z
-  .string()
-  .min(1)
-  .max(4_096)
-  .refine((text) => !isRemoteAddress(text, true) || isAddress(text), {
-    error: 'expected a folder, or an address such as s3://BUCKET/FOLDER without a password',
-  });
-const time = z.number().describe('milliseconds since 1970');
-const hostPath = z
-  .string()
-  .max(200)
-  .refine((text) => /^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u.test(text) || isAddress(text), {
-    error: 'expected an absolute path such as /mnt/usb/backup, without "..", or a remote address',
-  })
-  .refine((text) => !/^(?:\/var)?\/tmp(?:\/|$)/.test(text), {
-    error: 'a temporary folder cannot hold a scheduled backup',
-  });
-
-const place = z.strictObject({
+import {
+  VERSIONS_PER_CALL,
+  appBackup,
+  asArchive,
+  count,
+  destination,
+  fileListing,
+  fileRequest,
+  lastRestore,
+  outcome,
   path,
-  computer: z.string().max(255).optional().describe("the client's host name, unless it runs on this node"),
-});
-export type Place = z.infer<typeof place>;
-
-const losses = z
-  .array(loss)
-  .readonly()
-  .optional()
-  .describe('sudden losses of data, for which the backup holds a generation');
-
-export const good = z.object({
-  mountPoint: path,
-  generation: count,
-  objects: count,
-  volumes: count.optional(),
-  bytes: count,
-  keep: count.optional().describe('the generations that the backup keeps'),
-  apps: z.array(z.string()).readonly().optional().describe('the apps and services that can be restored from it'),
-  partialApps: z.array(z.string()).readonly().optional().describe('those with a part in `omitted`'),
-  reach: z.record(z.string(), time).optional().describe('by app, the date of its oldest generation'),
-  losses,
-  space: space.optional().describe("of the target's disk; absent for a remote target"),
-  omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
-  sample: z.string().max(32).optional().describe('the version of one of its objects'),
-  lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
-  sealedTo: z.string().max(100).nullish().describe('the public recovery key of its secrets; null without secrets'),
-  withoutRestic: z
-    .object({ cause: z.string(), next: z.string() })
-    .optional()
-    .describe('files were copied as one archive'),
-  lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
-  lostVersions: count
-    .default(0)
-    .describe('versions in older generations that neither the backup nor the store has intact'),
-  repaired: count
-    .default(0)
-    .describe('damaged or missing files that were copied again, since the last run that a person started'),
-  vanished: count
-    .default(0)
-    .describe('generations whose files were gone, at or after the last run that a person started'),
-  wasEmptied: z
-    .boolean()
-    .default(false)
-    .describe('the folder was found empty, at or after the last run that a person started'),
-});
-export const failure = z.object({
-  cause: z.string(),
-  next: z.string(),
-  service: z.string().max(100).optional().describe('whose volumes could not be read'),
-  losses,
-});
-export type Failure = z.infer<typeof failure>;
-const outcome = z.union([z.strictObject({ good }), z.strictObject({ failure })]);
-export type Outcome = z.infer<typeof outcome>;
-
-export const scheduleOptions = z.object({
-  periods: periods.optional(),
-  parts: optionalParts.readonly().optional(),
-  excludes: excludes.optional().describe('paths inside volumes and host paths that are left out'),
-  bytesPerSecond: count.optional().describe('for a remote target; 0 is no limit'),
-  drillEveryMs: count.optional().describe('a drill follows the first good run after this time; 0 is never'),
-});
-
-export const scheduleSettings = z.object({
-  path: hostPath,
-  everyMs: z.int().min(LIMITS.everyMsMin, { error: 'expected at least one minute' }),
-  keep: z.int().min(1).max(LIMITS.keepMax),
-  systemDisk: z.boolean(),
-  ...scheduleOptions.shape,
-});
-
-export const drill = z.object({ at: time, ok: z.boolean(), text: z.string(), target: z.string() });
-export type Drill = z.infer<typeof drill>;
-
-export const lastRestore = z.object({
-  from: path,
-  isSuccessor: z.boolean().describe('this mesh was restored from another, so it may back up to the same targets'),
-  isFinished: z.boolean(),
-  missing: z.array(z.string().max(100)).max(LIMITS.missingNamesMax).describe('the first items that did not return'),
-  more: count.describe('the number of the others'),
-});
-export type LastRestore = z.infer<typeof lastRestore>;
-
-const appBackup = z.strictObject({
-  name: z.string(),
-  hasData: z.boolean().describe('it has volumes or host paths'),
-  backedUpAt: time.nullable(),
-  since: time.nullable().describe('of its oldest generation in any backup'),
-  target: z.string().nullable().describe('of that backup'),
-  isPartial: z.boolean().describe('that backup leaves out a part of it, such as a host path'),
-  drill: drill.nullable(),
-});
-export type AppBackup = z.infer<typeof appBackup>;
-
-export const destination = z.strictObject({
-  host: z
-    .string()
-    .describe('the node or computer that has the disk; for a remote target, `any node` unless one was chosen'),
-  path: z.string(),
-  schedule: z
-    .strictObject({
-      everyMs: count,
-      keep: count,
-      ...scheduleOptions.shape,
-      systemDisk: z.boolean().optional(),
-      hasFormerDefault: z
-        .boolean()
-        .optional()
-        .describe('it is from before schedules kept weekly and monthly generations'),
-      author: z.string(),
-      since: time,
-      ended: z.string().nullable().describe('why its author may no longer run it'),
-    })
-    .nullable(),
-  lastGood: good
-    .extend({ at: time, needsFormerKey: z.boolean().optional().describe('the recovery key was replaced since') })
-    .nullable(),
-  lastFailure: failure.extend({ at: time }).nullable().describe('null if the last run was good'),
-});
-export type Destination = z.infer<typeof destination>;
+  place,
+  scheduleSettings,
+  selection,
+  time,
+} from './model/schemas.ts';
 
 const dryRun = z.boolean().default(false);
 const withDrill = z.boolean().default(false).describe('then start each app from the backup');
@@ -171,25 +37,6 @@ const backupFile = z.object({
   name: z.string().max(100).optional(),
   range: z.object({ offset: count, length: count }).optional(),
 });
-const selection = {
-  target: path.optional().describe('a known backup; default: the newest that an online node can read'),
-  path: z.string().max(4_096).default('').describe('APP/VOLUME/PATH, or the full path inside a host path'),
-  asOf: time.optional(),
-};
-const asArchive = z.boolean().optional().describe('a file comes as a tar archive too');
-const fileRequest = z.object({ ...selection, asArchive, isListing: z.boolean() });
-export type FileRequest = z.infer<typeof fileRequest>;
-
-const fileType = z.enum(['file', 'folder', 'link', 'other']);
-export const fileListing = z.object({
-  time: time.describe('when these files were copied'),
-  times: z.array(time).describe('of all copies of the volume or host path, oldest first'),
-  type: fileType.describe('of the path'),
-  entries: z.array(z.object({ name: z.string(), type: fileType, bytes: count, modifiedAt: time })),
-  more: count.describe('the number of the other entries'),
-});
-export type FileListing = z.infer<typeof fileListing>;
-
 const running = z.object({
   isRunning: z.boolean(),
   operation: z.object({ id: z.string(), node: z.string() }).optional().describe('of that run, for `operations.follow`'),

@@ -1,11 +1,11 @@
 import { createCipheriv, hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
-import { chunksOf } from './archive-chunks.ts';
-import { whyUnmounted } from './disk.ts';
-import { dueForVerification, keepOfSchedule } from './generations.ts';
+import { chunksOf } from './format/archive-chunks.ts';
+import { whyUnmounted } from './target/disk.ts';
+import { dueForVerification, keepOfSchedule } from './model/generations.ts';
 import { isRemoteAddress } from './storage/address.ts';
-import { problemOf } from './report.ts';
+import { problemOf } from './reports/report.ts';
 
 const FSTAB =
   '# UUID=1 /srv/old ext4\nPARTUUID=2 / ext4 defaults 0 1\r\n  UUID=3\t/srv/my\\040disk/ ext4 nofail 0 2\n/data /srv/bound none bind 0 0\n/swap none swap sw\n';

@@ -1,18 +1,8 @@
 /** What the backup commands print with `--json`, and what the API returns. `backup run` itself prints `store-transfer`. */
 import * as z from 'zod';
 import { defineOutputs, requestId } from '#agent/platform/documents/outputs.ts';
-import { count, documentOf, wall } from '#agent/platform/documents/shared.ts';
-import { destination, fileListing } from './contract.ts';
-
-const generation = z.strictObject({
-  number: count,
-  time: wall.nullable(),
-  state: z.enum(['complete', 'incomplete', 'damaged']),
-  objects: count,
-  missing: count.describe('objects whose content the backup does not have'),
-  bytes: count,
-});
-export type GenerationView = z.infer<typeof generation>;
+import { documentOf, wall } from '#agent/platform/documents/shared.ts';
+import { destination, fileListing, generationView as generation } from './model/schemas.ts';
 
 const volumeGeneration = generation.omit({ objects: true, missing: true }).extend({ volumes: z.array(z.string()) });
 

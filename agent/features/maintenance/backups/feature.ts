@@ -1,7 +1,7 @@
 /** Encrypted backups of the whole mesh to a disk or a remote target, by hand or on a schedule. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commandsFor } from './commands.ts';
-import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './keys.ts';
+import { ANY_NODE, SCHEDULES, secretOf, SERVICE_DEFINITIONS } from './model/keys.ts';
 
 export const backups: Feature = {
   name: 'backups',

@@ -1,7 +1,7 @@
 import type { OperationSteps } from '#agent/platform/feature.ts';
-import { scheduledRunSteps, singleRunSteps } from './backup-steps.ts';
+import { scheduledRunSteps, singleRunSteps } from './operations/backup-steps.ts';
 import { replacementSteps } from './replacement/steps.ts';
-import { restoreSteps } from './restore-steps.ts';
+import { restoreSteps } from './operations/restore-steps.ts';
 
 export const operations: readonly OperationSteps[] = [
   scheduledRunSteps,

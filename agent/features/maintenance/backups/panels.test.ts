@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
-import { DEFAULT_PERIODS } from './history.ts';
+import { DEFAULT_PERIODS } from './model/history.ts';
 import { panels } from './panels.ts';
-import { runWorker } from './start-worker.ts';
+import { runWorker } from './worker/start-worker.ts';
 
 // A real run needs root. test/lan/phone.test.ts has one.
-vi.mock('./start-worker.ts', () => ({ runWorker: vi.fn(async () => 'was killed') }));
+vi.mock('./worker/start-worker.ts', () => ({ runWorker: vi.fn(async () => 'was killed') }));
 
 const path = '/mnt/usb/backup';
 const good = { mountPoint: '/mnt/usb', generation: 1, objects: 1, bytes: 1, apps: ['notes'] };

@@ -13,14 +13,14 @@ import type {
   Row,
 } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { problemOf } from './report.ts';
-import type { AppBackup, Destination } from './contract.ts';
-import { filesPanel } from './files-panel.ts';
-import { describePolicy } from './history.ts';
-import { scheduleByTime } from './history-report.ts';
+import { problemOf } from './reports/report.ts';
+import type { AppBackup, Destination } from './model/schemas.ts';
+import { filesPanel } from './page/files-panel.ts';
+import { describePolicy } from './model/history.ts';
+import { scheduleByTime } from './reports/history-report.ts';
 import { runNow } from './public/run-now.ts';
-import { restoreMeshAction, resumeAction } from './restore-actions.ts';
-import { keyAction, scheduleAction } from './set-up-actions.ts';
+import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
+import { keyAction, scheduleAction } from './page/set-up-actions.ts';
 
 const NEVER: Cell = { text: 'never', tone: 'warning' };
 const MISSING: Cell = { text: 'not yet', tone: 'warning' };

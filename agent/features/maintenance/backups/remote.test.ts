@@ -19,13 +19,13 @@ import { Fault } from '#core/errors/fault.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { errors } from './storage/errors.ts';
 import { Rclone } from './storage/rclone.ts';
-import { withLock } from './target-lock.ts';
+import { withLock } from './target/target-lock.ts';
 
 // A process would load the whole source again.
-vi.mock('./start-worker.ts', () => ({
+vi.mock('./worker/start-worker.ts', () => ({
   runWorker: ({ authority, features }, { task, by, signal }, onEvent) =>
     authority.withToken(by, async (token) => {
-      const { work } = await import('./worker.ts');
+      const { work } = await import('./worker/main.ts');
       await work({ socket: a.client.path, token, task }, async () => features, onEvent, signal);
     }),
 }));

@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { access, loss, onDelete, onPut, type WriteRule } from '#agent/platform/contract/request-text.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import { describePolicy } from './history.ts';
-import { inheritance } from './inheritance.ts';
-import { ANY_NODE, INHERITANCE, RECOVERY_KEY, SCHEDULES } from './keys.ts';
-import { fromStored, keyOf, RESULTS, schedule } from './registry.ts';
+import { describePolicy } from './model/history.ts';
+import { inheritance } from './records/inheritance.ts';
+import { ANY_NODE, INHERITANCE, RECOVERY_KEY, SCHEDULES } from './model/keys.ts';
+import { fromStored, keyOf, RESULTS, schedule } from './records/registry.ts';
 
 export const rules: readonly WriteRule[] = [
   onPut(SCHEDULES, schedule, (key, value, { nameOf }) => {

@@ -8,7 +8,7 @@ import { DAY, MINUTE } from '#core/time/time.ts';
 import { singleRun } from './public/backup-kinds.ts';
 import { restoreKind } from './public/restore-kind.ts';
 import { signedWritesOf } from './public/signed-writes.ts';
-import { nextStep } from './restore-steps.ts';
+import { nextStep } from './operations/restore-steps.ts';
 
 const spec = serviceSpec.parse({ command: ['notes'], on: ['attic'], secrets: { TOKEN: 'token' } });
 const asRoot = { ...spec, grant: { user: 'root' } };

@@ -5,11 +5,11 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Problem, Service } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { ANY_NODE } from './keys.ts';
-import type { Parts } from './parts.ts';
-import { shellWord } from './report.ts';
+import { ANY_NODE } from './model/keys.ts';
+import type { Parts } from './operations/parts.ts';
+import { shellWord } from './reports/report.ts';
 import type { restoreContract } from './restore-contract.ts';
-import { faultIn } from './restore-attempt.ts';
+import { faultIn } from './operations/restore-attempt.ts';
 import {
   describeRestore,
   parseLines,
@@ -18,7 +18,7 @@ import {
   restoreRequest,
   subjectOf,
 } from './public/restore.ts';
-import { followRestoreHere, planRestoreHere, startRestoreHere } from './restore-requests.ts';
+import { followRestoreHere, planRestoreHere, startRestoreHere } from './operations/restore-requests.ts';
 import { isRemoteAddress } from './storage/address.ts';
 import { errors } from './storage/errors.ts';
 

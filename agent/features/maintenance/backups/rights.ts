@@ -3,10 +3,10 @@ import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { isProtected, protectedServices } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform, Touches } from '#agent/platform/feature.ts';
-import type { Destination, Outcome, Place } from './contract.ts';
-import { restoreProblem } from './coverage.ts';
-import { secretOf } from './keys.ts';
-import type { Location, Registry } from './registry.ts';
+import type { Destination, Outcome, Place } from './model/schemas.ts';
+import { restoreProblem } from './reports/coverage.ts';
+import { secretOf } from './model/keys.ts';
+import type { Location, Registry } from './records/registry.ts';
 import { type ExportPolicy, isHostBlob } from './state/exporter.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
@@ -36,7 +36,7 @@ export function touchesOf({ platform, registry, policy, whereOf, serviceKeys }: 
   };
   /** An app that is gone may have been protected. The empty path shows only the names of volumes and host paths. */
   const ofPath = async ({ path: typed }: { readonly path: string }): Promise<readonly Touch[]> => {
-    const path = (await import('./browse.ts')).normalPath(typed);
+    const path = (await import('./browse/browse.ts')).normalPath(typed);
     const [name = ''] = path.split('/');
     if (path === '') return [];
     if (serviceKeys().includes(name)) return [{ kind: 'app', name, action: 'read its backup' }];

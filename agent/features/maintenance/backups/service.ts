@@ -15,24 +15,24 @@ import {
   type Outcome,
   type Place,
   scheduleSettings,
-} from './contract.ts';
-import { ANY_NODE, RECOVERY_KEY, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './keys.ts';
+} from './model/schemas.ts';
+import { ANY_NODE, RECOVERY_KEY, secretOf, SERVICE_DEFINITIONS as DEFINITIONS } from './model/keys.ts';
 import { errors } from './storage/errors.ts';
-import { restoreApp } from './app-restore.ts';
-import { readDisk } from './backup-disk.ts';
-import type { Bucket } from './generations.ts';
-import { describeLoss, historyProblems, newLosses } from './history-report.ts';
-import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './inheritance.ts';
-import { type Location, Registry } from './registry.ts';
-import { ageOf, archiveProblem, overviewOf, problemOf } from './report.ts';
+import { restoreApp } from './operations/app-restore.ts';
+import { readDisk } from './target/backup-disk.ts';
+import type { Bucket } from './model/generations.ts';
+import { describeLoss, historyProblems, newLosses } from './reports/history-report.ts';
+import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './records/inheritance.ts';
+import { type Location, Registry } from './records/registry.ts';
+import { ageOf, archiveProblem, overviewOf, problemOf } from './reports/report.ts';
 import { acceptedOutcome, touchesOf } from './rights.ts';
 import { subjectOf } from './public/restore.ts';
-import { EarlierRestores } from './earlier-restores.ts';
-import type { Parts } from './parts.ts';
-import { RestoreList } from './restore-list.ts';
-import { RestorePlans } from './restore-plans.ts';
+import { EarlierRestores } from './operations/earlier-restores.ts';
+import type { Parts } from './operations/parts.ts';
+import { RestoreList } from './operations/restore-list.ts';
+import { RestorePlans } from './operations/restore-plans.ts';
 import { restoreHandlers, restoreProblems, restoreScheduled } from './restore-service.ts';
-import { Scheduler } from './scheduler.ts';
+import { Scheduler } from './operations/scheduler.ts';
 import {
   appBackupOf,
   coverageOf,
@@ -40,13 +40,13 @@ import {
   lostFilesProblem,
   restoreAdviceFor,
   restoreProblem,
-} from './coverage.ts';
-import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './obligations.ts';
+} from './reports/coverage.ts';
+import { BACKUP_MISSING, backupObligations, FILES, type Holdings, missingProblem } from './reports/obligations.ts';
 import { acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type ExportPolicy, listState, readBlob, readBlobHere } from './state/exporter.ts';
 import { isRemoteAddress } from './storage/address.ts';
-import { holdLock } from './target-lock.ts';
+import { holdLock } from './target/target-lock.ts';
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
@@ -178,11 +178,11 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         yield* (await import('./restic-jobs.ts')).runJob(platform, job, context);
       },
       'backups.files': async (input, context) => {
-        const { browse } = await import('./browse-service.ts');
+        const { browse } = await import('./browse/browse-service.ts');
         return fileListing.parse(await json(browse(platform, registry, { ...input, isListing: true }, context)));
       },
       async *'backups.fetch'(input, context) {
-        yield* (await import('./browse-service.ts')).browse(
+        yield* (await import('./browse/browse-service.ts')).browse(
           platform,
           registry,
           { ...input, isListing: false },
@@ -206,7 +206,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.may-browse': () => null,
       'backups.set-up': async (input, { principal }) =>
-        (await import('./set-up.ts')).setUp(platform.as(principal), input),
+        (await import('./records/set-up.ts')).setUp(platform.as(principal), input),
       'backups.key': (_, { principal }) => backupKeyOf(platform.as(principal)),
       'backups.inherit': (input) => requestInheritance(platform, input),
       'backups.credentials': ({ path }) => {
@@ -242,12 +242,12 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.buckets': async () => {
         const objects = await (await platform.use('objects')).openIfCreated();
-        return objects === undefined ? [] : (await import('./buckets.ts')).listBuckets(objects);
+        return objects === undefined ? [] : (await import('./objects/buckets.ts')).listBuckets(objects);
       },
       'backups.restore-bucket': async ({ dryRun, ...bucket }, { principal }) => {
         if (!dryRun)
           await (
-            await import('./buckets.ts')
+            await import('./objects/buckets.ts')
           ).restoreBucket(await (await platform.use('objects')).open(authorOf(principal)), bucket as Bucket);
         return null;
       },
@@ -300,7 +300,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
         yield* (await import('./restic-jobs.ts')).runJobHere(platform, policy, job, context);
       },
       async *'backups.browse-here'(request, context) {
-        yield* (await import('./browse-service.ts')).browseHere(platform, registry, request, context);
+        yield* (await import('./browse/browse-service.ts')).browseHere(platform, registry, request, context);
       },
       'backups.blob-here': (blob) => readBlobHere(platform, policy, blob),
     },

@@ -14,14 +14,14 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { tinyImage } from '#test/lan/stage/container-image.ts';
 import { replaceBuiltins } from '#test/kit/builtins.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
-import { BackupFolder } from './backup-folder.ts';
-import { checkNeeds } from './drill-needs.ts';
+import { BackupFolder } from './format/backup-folder.ts';
+import { checkNeeds } from './drill/drill-needs.ts';
 import { coversRequest, signedWritesOf } from './public/signed-writes.ts';
-import { findApp, substitutesOf } from './restore-plan.ts';
-import { SavedState } from './saved-state.ts';
-import { Scheduler } from './scheduler.ts';
+import { findApp, substitutesOf } from './restore/restore-plan.ts';
+import { SavedState } from './format/saved-state.ts';
+import { Scheduler } from './operations/scheduler.ts';
 import { LocalStorage } from './storage/local-storage.ts';
-import { VolumeBackup } from './volume-backup.ts';
+import { VolumeBackup } from './run/volume-backup.ts';
 
 vi.mock('./public/signed-writes.ts', { spy: true });
 

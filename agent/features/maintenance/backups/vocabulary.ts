@@ -19,9 +19,9 @@ import {
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { MINUTE } from '#core/time/time.ts';
-import { appsAnswer } from './apps-answer.ts';
-import type { Destination } from './contract.ts';
-import { isOverdue, problemOf } from './report.ts';
+import { appsAnswer } from './reports/apps-answer.ts';
+import type { Destination } from './model/schemas.ts';
+import { isOverdue, problemOf } from './reports/report.ts';
 
 const FOLDER: NameType = {
   nouns: 'folder, directory, disk, usb disk, drive, usb drive',

@@ -1,7 +1,7 @@
 /** The `BACKUP_DISK` port on the machine's own files, where the command line writes a backup. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { BackupDisk } from '#agent/features/maintenance/backups/backup-disk.ts';
+import type { BackupDisk } from '#agent/features/maintenance/backups/target/backup-disk.ts';
 import type { FakeHost } from './host.ts';
 
 export function fakeBackupDisk(host: Pick<FakeHost, 'call'>): BackupDisk {

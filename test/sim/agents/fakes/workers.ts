@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 import { features } from '#agent/features.ts';
-import { work } from '#agent/features/maintenance/backups/worker.ts';
+import { work } from '#agent/features/maintenance/backups/worker/main.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { currentProcess } from '../os/processes.ts';
 

@@ -1,5 +1,5 @@
 /** A household with two apps and a daily backup, and what happens to it. It is awake for a few seconds of each day. */
-import type { Destination } from '#agent/features/maintenance/backups/contract.ts';
+import type { Destination } from '#agent/features/maintenance/backups/model/schemas.ts';
 import type { Rng } from '#core/random/random.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { App } from '../app.ts';

@@ -1,0 +1,32 @@
+/** The options that say what a backup holds. */
+import { posix } from 'node:path';
+import { OPTIONAL_PARTS, type OptionalPart } from '#agent/platform/contract/backup.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { printable } from '#core/terminal/table.ts';
+import { excludes as schema } from '../restic/job.ts';
+
+/** What `--include` names. Undefined if it is not given. */
+export function partsOf(invocation: Invocation): OptionalPart[] | undefined {
+  const words = invocation.text('include')?.split(/[\s,]+/);
+  const unknown = words?.find((word) => word !== 'none' && !OPTIONAL_PARTS.some((part) => part === word));
+  if (unknown !== undefined)
+    throw new Fault('RN-CLI-001', `--include does not know '${unknown}'`, {
+      next: 'Give images, host-paths, both with a comma between them, or none.',
+    });
+  return words && OPTIONAL_PARTS.filter((part) => words.includes(part));
+}
+
+/** What `--exclude` names. Undefined if it is not given. */
+export function excludesOf(invocation: Invocation): string[] | undefined {
+  const typed = invocation.texts('exclude');
+  const paths = typed.filter((path) => path !== 'none').map((path) => posix.normalize(path).replace(/\/$/, ''));
+  const wrong = paths.find((path) => path.split('/').length < 3 || path.startsWith('.'));
+  if (wrong !== undefined)
+    throw new Fault('RN-CLI-001', printable(`--exclude ${wrong} is not inside a volume or a host path`), {
+      next: 'Give APP/VOLUME/FOLDER, such as photos/data/thumbs, the full path of a folder in a host path, or none.',
+    });
+  if (!schema.safeParse(paths).success)
+    throw new Fault('RN-CLI-001', '--exclude takes at most 32 paths of 200 printable characters');
+  return typed.length === 0 ? undefined : [...new Set(paths)].sort();
+}

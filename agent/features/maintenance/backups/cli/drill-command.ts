@@ -1,0 +1,68 @@
+/** `backup drill`: has a node start an isolated copy of each app from the backup. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { drillApps, planDrill } from '../drill/drill.ts';
+import type { DrillResult } from '../public/backup-kinds.ts';
+import { runNow } from '../public/run-now.ts';
+import { ANY_NODE } from '../model/keys.ts';
+import { errors } from '../storage/errors.ts';
+import { placeOf } from '../target/target.ts';
+import { withBackup } from './target-options.ts';
+
+export async function drill(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output } = context;
+  const typed = invocation.argument(0);
+  const apps = await (typed === undefined
+    ? drillScheduled(invocation, context)
+    : drillHere(typed, invocation, context));
+  if (invocation.flag('dryRun')) return undefined;
+  output.document('store-drill', { apps });
+  for (const { name, ok, text } of apps) output.line(printable(`${name}: ${ok ? 'ok' : 'FAILED'}: ${text}`));
+  if (apps.length === 0) output.line('no app was started from the backup');
+  return apps.every(({ ok }) => ok) ? EXIT.ok : EXIT.partlyFailed;
+}
+
+async function drillHere(target: string, invocation: Invocation, context: VerbContext): Promise<DrillResult[]> {
+  const client = clientFor(invocation);
+  const { path } = await placeOf(client, target);
+  return withBackup(target, invocation, context, async ({ folder, keys, isForeign }) => {
+    const plan = await planDrill(folder, invocation.text('app'), context);
+    const opensSecrets = keys.secretsKeys.length > 0 || isForeign;
+    if (!invocation.flag('dryRun'))
+      return drillApps(client, plan, path, opensSecrets ? keys.secretsKeys : undefined, context);
+    sayWould(
+      context,
+      plan.apps.map(({ name }) => `start, check and remove a copy of ${name}`),
+    );
+    return [];
+  });
+}
+
+/** A disk is preferred, because a provider may bill the download. */
+async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<DrillResult[]> {
+  const client = clientFor(invocation);
+  const { signal } = context;
+  if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
+    throw new Fault('RN-CLI-001', '--app and --key-file need a target');
+  const scheduled = (await client.call('backups.list', {})).filter(({ schedule }) => schedule?.ended === null);
+  const backup = scheduled.find(({ host }) => host !== ANY_NODE) ?? scheduled[0];
+  if (backup === undefined)
+    throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
+      next: 'Name one: `robonet backup drill TARGET`.',
+    });
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `back up to ${backup.path}, and start each app from that backup`);
+    return [];
+  }
+  context.output.note(
+    printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
+  );
+  const progress = (text: string): void => context.output.progress(printable(text));
+  const result = await runNow(client, backup, { drill: true, progress, signal }).finally(() => progress(''));
+  return typeof result === 'string' ? [{ name: backup.path, ok: false, text: result }] : (result.drills ?? []);
+}

@@ -1,0 +1,122 @@
+/** The recovery key's file on this computer, and `backup key`. */
+import { randomBytes } from 'node:crypto';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import {
+  grouped,
+  ownRecoveryFile,
+  readRecoveryFile,
+  type RecoveryFile,
+  saveRecoveryFile,
+} from '#agent/features/storage/objects/public/recovery-file.ts';
+import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { keyOfBackups, privateKeyOf } from '../format/recovery-key.ts';
+import { PLAIN_RESTIC } from '../restic/instructions.ts';
+import { errors } from '../storage/errors.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+
+const ADVICE = 'Print it or copy it to a safe place, and keep it on no node. Nothing else opens the backup.';
+
+export async function recoveryFileOfMesh(client: AgentClient, context: VerbContext): Promise<RecoveryFile> {
+  return ownRecoveryFile(await keyOfBackups(client, context), context.env);
+}
+
+/** Before a backup: creates the key if the mesh has none, and adds a target's credentials to its file. */
+export async function handOverKey(
+  client: AgentClient,
+  context: VerbContext,
+  targets: RecoveryFile['targets'],
+): Promise<void> {
+  const own = await recoveryFileOfMesh(client, context);
+  const file = { ...own, targets: { ...own.targets, ...targets } };
+  const state = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
+  // A restored mesh waits for the owner's key, which a repeated restore brings.
+  const isRestored = (state?.lineage?.length ?? 1) > 1;
+  if (state?.key === null && state.canSetAtOnce && !isRestored) {
+    const path = await replaceKey(client, context, file);
+    context.output.note(printable(`Your recovery key is in ${path}. ${ADVICE}`));
+  } else if (Object.entries(targets).some(([address, credentials]) => own.targets[address] !== credentials)) {
+    // A file without the key would pass for the whole.
+    const text =
+      own.secretsKeys.length === 0
+        ? "This computer does not have the recovery key. Keep the target's credentials with it; a restore needs both."
+        : `The credentials were added to your recovery key in ${saveRecoveryFile(file, context.env, PLAIN_RESTIC)}. Replace your copy of it.`;
+    context.output.note(printable(text));
+  }
+}
+
+/** After a restore: saves the key on this computer if it is now the mesh's, so that later commands need no --key-file. */
+export async function keepInherited(client: AgentClient, given: RecoveryFile, context: VerbContext): Promise<void> {
+  try {
+    const own = await recoveryFileOfMesh(client, context);
+    const { key } = await client.call('backups.recovery-key', {});
+    if (own.storeKey !== given.storeKey || !given.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key))
+      return;
+    const copy =
+      own.secretsKeys.length === 0
+        ? ` A copy is in ${saveRecoveryFile(given, context.env, PLAIN_RESTIC)}; keep it on no node.`
+        : '';
+    context.output.note(printable(`Your recovery key stays the same.${copy}`));
+  } catch (error) {
+    // A user may restore files, but not read the key.
+    if (!isFault(error)) throw error;
+  }
+}
+
+/** `backup key`. */
+export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const own = await recoveryFileOfMesh(client, context);
+  const { key } = await client.call('backups.recovery-key', {});
+  const name = invocation.text('keyFile');
+  const file = name === undefined ? own : readRecoveryFile(name);
+  const isNew = invocation.flag('new') || (key === null && name === undefined);
+  const fits =
+    file.storeKey === own.storeKey && file.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key);
+  if (name !== undefined && !fits) throw misfitOf(name, file, own.storeKey);
+  if (!isNew && !fits)
+    throw new Fault(errors['RN-BACKUP-009'], "this computer does not have the mesh's recovery key", {
+      next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
+    });
+  if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
+  const path = isNew
+    ? await replaceKey(client, context, own)
+    : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
+  context.output.document('store-recovery-key', { path, isNew });
+  context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
+  if (isNew)
+    context.output.note('It opens the secrets of the generations that are made from now on, so run each backup again.');
+}
+
+function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
+  const fault = (text: string, effect = errors['RN-BACKUP-009'].effect): Fault =>
+    new Fault(errors['RN-BACKUP-009'], text, {
+      effect,
+      next: 'Compare it with the original, which `robonet backup key` shows on the computer that made it.',
+    });
+  const expected = grouped(storeKey).split('-');
+  const wrong = grouped(file.storeKey)
+    .split('-')
+    .flatMap((group, index) => (group === expected[index] ? [] : [index + 1]));
+  const opensNothing = 'This copy opens nothing in the backups.';
+  if (wrong.length === expected.length) return fault(`${name} is the recovery key of another mesh`, opensNothing);
+  if (wrong.length > 0)
+    return fault(`${name} has a typing error in group ${wrong.join(', ')} of its first key`, opensNothing);
+  if (file.secretsKeys.length === 0) return fault(`${name} lacks the line "secrets key"`);
+  return fault(`the secrets key in ${name} has a typing error, or was replaced with --new`);
+}
+
+/** The private half is on the disk before anything is sealed to it. Returns the file's path. */
+async function replaceKey(client: AgentClient, context: VerbContext, file: RecoveryFile): Promise<string> {
+  const digits = randomBytes(32).toString('hex');
+  const path = saveRecoveryFile({ ...file, secretsKeys: [...file.secretsKeys, digits] }, context.env, PLAIN_RESTIC);
+  const { request } = await client.call('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
+  await approved(client, { request, value: null }, context);
+  return path;
+}

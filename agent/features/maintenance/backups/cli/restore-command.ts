@@ -1,0 +1,257 @@
+/** `backup restore`: has a node plan the restore, asks once, and follows it. Only what no node can read is restored from here. */
+import { existsSync } from 'node:fs';
+import { join, posix, resolve } from 'node:path';
+import { isatty } from 'node:tty';
+import { clientFor } from '#agent/cli/connection.ts';
+import { sessionSource } from '#agent/cli/session.ts';
+import { approved, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
+import { type RecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
+import { validate } from '#agent/platform/codec/validate.ts';
+import { listOf } from '#agent/platform/contract/answers.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { collect, type Collected, type Follower, runRestore, summaryOf } from '../public/follow-restore.ts';
+import { accessOf, keysOf, withBackup } from './target-options.ts';
+import { keepInherited } from './key-command.ts';
+import { apply, type FileSelection, pin, prepare, titlesOf, verify } from '../restore/restoration.ts';
+import {
+  describeRestore,
+  type RestoreOperation,
+  type RestoreRequest,
+  restoreRequest,
+  type RestoreSummary,
+  subjectOf,
+} from '../public/restore.ts';
+import { showPlan, showResult } from './restore-output.ts';
+import { addressOf } from '../storage/address.ts';
+import { errors } from '../storage/errors.ts';
+import { credentialsOf } from '../target/target.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+
+/** `store restore` replaces no intact app, does not ask before `--volume`, and in a script leaves out what needs --yes. */
+type Spelling = 'backup restore' | 'store restore';
+
+interface Command {
+  readonly request: RestoreRequest;
+  readonly spelling: Spelling;
+  readonly invocation: Invocation;
+  readonly context: VerbContext;
+}
+
+function filesOf(invocation: Invocation): FileSelection | undefined {
+  const files = { name: invocation.argument(0) ?? '', onlyMissing: invocation.flag('missing') };
+  return files.name !== '' || files.onlyMissing ? files : undefined;
+}
+
+export async function restoreBackup(
+  features: () => Promise<readonly Feature[]>,
+  spelling: Spelling,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const app = invocation.text('app') ?? invocation.text('volume')?.split('/')[0];
+  if (app !== undefined && invocation.argument(0) !== undefined)
+    throw new Fault('RN-CLI-001', '--app and --volume take no name of an object');
+  if (invocation.text('as') !== undefined && invocation.text('app') === undefined)
+    throw new Fault('RN-CLI-001', '--as needs --app NAME');
+  const from =
+    invocation.text('from') ??
+    (await clientFor(invocation).call('backups.locate', { app: app && serviceOfSet(app) }, patient(context))).from;
+  const options = (
+    ['app', 'secret', 'as', 'volume', 'on', 'asOf', 'generation', 'bandwidth', 'acceptRisk', 'trial'] as const
+  ).map((name) => [name, invocation.value(name)]);
+  const request = validate(restoreRequest, {
+    ...Object.fromEntries(options),
+    from,
+    replace: spelling === 'backup restore',
+  });
+  const command = { request, spelling, invocation, context };
+  const isConfirmed = spelling === 'backup restore' || app !== undefined || invocation.flag('yes') || isatty(0);
+  const inMesh = isConfirmed && filesOf(invocation) === undefined ? await restoreInMesh(command) : undefined;
+  const code = inMesh ?? (await restoreHere(command, await features(), isConfirmed).catch(rethrowLocal));
+  if (invocation.text('keyFile') !== undefined && app === undefined && !invocation.flag('dryRun'))
+    await keepInherited(clientFor(invocation), await keysOf(invocation, context), context);
+  return code;
+}
+
+async function confirmPlan(
+  summary: RestoreSummary,
+  isConfirmed: boolean,
+  { request, spelling, invocation, context }: Command,
+): Promise<void> {
+  const asks =
+    isConfirmed && !invocation.flag('dryRun') && (spelling === 'backup restore' || request.volume === undefined);
+  showPlan(summary, asks, context);
+  const replacesFiles =
+    spelling === 'backup restore' && subjectOf(request) === undefined && filesOf(invocation) === undefined;
+  if (asks && replacesFiles) context.output.note('Stored files return to the backup. Their present versions are kept.');
+  if (asks && (summary.steps.length > 0 || replacesFiles) && !invocation.flag('yes')) await confirm(context.signal);
+}
+
+/** The node that can read the backup, with the path and the credentials that it needs. */
+async function findRunner(
+  { request, invocation, context }: Command,
+  keys: RecoveryFile,
+): Promise<
+  { node: { aid: string; name: string } | null; from: string; targets?: RecoveryFile['targets'] } | undefined
+> {
+  const client = clientFor(invocation);
+  const { from, on } = request;
+  const address = addressOf(from);
+  const isHere = address === undefined && existsSync(join(from, 'generations'));
+  if (address === undefined && !isHere)
+    return from.startsWith('/')
+      ? client.call('backups.locate', { from: posix.resolve(from), on }, patient(context))
+      : undefined;
+  const { self } = await client.call('status', {});
+  if (address === undefined) {
+    // A node's worker has temporary folders of its own.
+    const isOnNode = (await client.remote()) === undefined && !/^(?:\/var)?\/tmp\//.test(resolve(from));
+    return isOnNode ? { node: self, from: resolve(from) } : undefined;
+  }
+  const isScheduled = (await client.call('backups.find', { path: address.text }))?.schedule != null;
+  if (isScheduled && invocation.text('credentials') === undefined)
+    return client.call('backups.locate', { from: address.text });
+  const credentials = await credentialsOf(address, keys, accessOf(invocation, context));
+  return credentials && { node: self, from: address.text, targets: { [address.text]: JSON.stringify(credentials) } };
+}
+
+/** Undefined if no node can run it. */
+async function restoreInMesh(command: Command): Promise<number | undefined> {
+  const { invocation, context } = command;
+  const client = clientFor(invocation);
+  const verifies = invocation.flag('dryRun');
+  const keys = await keysOf(invocation, context);
+  const giveUp = (error: unknown): undefined => {
+    const isFinal =
+      !isFault(error) || ['RN-CLI-001', 'RN-CLI-003', 'RN-OBJECT-001', 'RN-VOLUME-002'].includes(error.code);
+    if (isFinal) throw error;
+    context.output.note(printable(`no node can run this restore (${error.message}); trying from this computer`));
+  };
+  const runner = await findRunner(command, keys).catch(giveUp);
+  if (runner?.node == null) return undefined;
+  const node = runner.node.aid;
+  const request = { ...command.request, from: runner.from };
+  const operations = await client.call('backups.restores', {}).catch(giveUp);
+  if (operations === undefined) return undefined;
+  const same = operations.find(
+    (each) => each.failure === null && each.node === node && JSON.stringify(each.request) === JSON.stringify(request),
+  );
+  if (same !== undefined && !verifies) return resumeOne(same, command);
+
+  context.output.note(printable(`reading ${request.from} on ${runner.node.name}`));
+  const follower = followerFor(node, command);
+  const plan = async (secretsKeys: readonly string[], readsAll: boolean): Promise<Collected | undefined> => {
+    const key = recoveryLines({ ...keys, secretsKeys, targets: runner.targets ?? {} }).join('\n');
+    const input = { node, request, key, verifies: readsAll, session: await follower.session() };
+    return collect(client.stream('backups.plan-restore', input, patient(context)), follower.show).catch(giveUp);
+  };
+  // The secrets key leaves this computer only if secrets return, or to be inherited.
+  const inherits =
+    subjectOf(request) === undefined &&
+    invocation.text('keyFile') !== undefined &&
+    (await client.call('backups.recovery-key', {})).key === null;
+  let found = await plan(inherits ? keys.secretsKeys : [], false);
+  const needsKey = !inherits && found?.plan?.summary.needsKey === true;
+  if (found?.end === null && (needsKey || verifies))
+    found = await plan(inherits || needsKey ? keys.secretsKeys : [], verifies);
+  if (found === undefined) return undefined;
+  if (found.end !== null || found.plan === undefined)
+    return giveUp(found.end ?? new Fault(errors['RN-BACKUP-011'], 'its process ended without a result'));
+  const { id, summary: planned } = found.plan;
+  // The admin signs what this command asked for, whatever the node has answered.
+  const summary = { ...planned, order: planned.order && { ...planned.order, node, plan: id, request } };
+  await confirmPlan(summary, true, command);
+  return showResult(
+    verifies ? found.report : await runRestore(client, { node, id }, summary, follower),
+    summary,
+    verifies,
+    context,
+  );
+}
+
+function followerFor(node: string, { invocation, context }: Command): Follower {
+  const { output, env, signal } = context;
+  const client = clientFor(invocation);
+  const sessions = sessionSource(env);
+  return {
+    signal,
+    signer: () => signerOf(client, context),
+    session: () => sessions(() => Promise.resolve(node)),
+    sign: (request, origin) => signIfAdmin({ ...client, originOf: () => origin }, request, context),
+    show: (kind, text) => {
+      if (kind !== 'progress') output.progress('');
+      output[kind](printable(text));
+    },
+  };
+}
+
+/** `--resume`. */
+export async function resume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const app = invocation.text('app');
+  const operations = await clientFor(invocation).call('backups.restores', {});
+  const operation =
+    operations.find(({ request }) => subjectOf(request) === app) ?? (app === undefined ? operations[0] : undefined);
+  if (operation === undefined)
+    throw new Fault(errors['RN-BACKUP-004'], 'no such restore is running or has stopped', {
+      next: 'If one has ended and left something out, `robonet status` names that. Then repeat its whole command.',
+    });
+  if (invocation.flag('dryRun')) return sayWould(context, `resume ${describeRestore(operation.request)}`);
+  return resumeOne(operation, { request: operation.request, spelling: 'backup restore', invocation, context });
+}
+
+async function resumeOne({ node, id, failure }: RestoreOperation, command: Command): Promise<number> {
+  const { invocation, context } = command;
+  const client = clientFor(invocation);
+  const summary = await summaryOf(client, { node, id });
+  // One that is running was confirmed, but this computer signs no new operator unseen.
+  await confirmPlan(summary, failure !== null || summary.operators.length > 0, command);
+  return showResult(
+    await runRestore(client, { node, id }, summary, followerFor(node, command)),
+    summary,
+    false,
+    context,
+  );
+}
+
+function restoreHere(command: Command, features: readonly Feature[], isConfirmed: boolean): Promise<number> {
+  const { request, invocation, context } = command;
+  const client = clientFor(invocation);
+  const isDryRun = invocation.flag('dryRun');
+  const approve = (id: string | null): Promise<undefined> =>
+    approved(client, { request: id, value: undefined }, context);
+  return withBackup(request.from, invocation, context, async (backup) => {
+    const job = await prepare({
+      client,
+      request,
+      files: filesOf(invocation),
+      isDryRun,
+      context,
+      backup,
+      features,
+      approve,
+    });
+    const { summary } = await pin(job);
+    await confirmPlan(summary, isConfirmed, command);
+    if (isDryRun) return showResult(await verify(job), summary, true, context);
+    const report = await apply(job, isConfirmed);
+    const unconfirmed = isConfirmed ? [] : titlesOf(job.plan);
+    if (unconfirmed.length === 0) return showResult(report, summary, false, context);
+    const code = showResult({ ...report, unconfirmed }, summary, false, context);
+    context.output.complain(
+      printable(`NOT restored, because nobody confirmed it: ${listOf(unconfirmed)}. Run it again with --yes.`),
+    );
+    // A script for version 0.2 deploys its own services next. It knows only folders and the output of `store key`.
+    const mayBeEarlierScript =
+      !backup.folder.storage.isRemote && (!backup.isForeign || backup.keys.hasHeading !== true);
+    return mayBeEarlierScript ? code : EXIT.partlyFailed;
+  });
+}

@@ -1,0 +1,255 @@
+/** `backup run` for a backup that a node runs. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { backup } from './backup-command.ts';
+import type { Destination } from '../model/schemas.ts';
+import { ANY_NODE, secretOf } from '../model/keys.ts';
+import { ALWAYS_OMITTED } from '../reports/coverage.ts';
+import { excludesOf, partsOf } from './content-options.ts';
+import { describeLoss, newLosses } from '../reports/history-report.ts';
+import { handOverKey } from './key-command.ts';
+import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
+import { checkedCredentials } from './schedule-credentials.ts';
+import { addressOf } from '../storage/address.ts';
+import { findingOf, problemOf } from '../reports/report.ts';
+import { placeOf } from '../target/target.ts';
+import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
+
+/** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
+const FOLLOW_MS = 30 * SECOND;
+const POLL_MS = 250;
+
+/** `backup run`. A folder that a node's schedule writes needs no --on, and the only schedule no name. */
+export async function runBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const typed = invocation.argument(0);
+  const on = invocation.text('on');
+  const isOfSchedule = invocation.number('every') !== undefined || !isForHere(invocation);
+  if (typed !== undefined && (on !== undefined || !isOfSchedule)) return backupOrSchedule(invocation, context);
+  const scheduled = (await clientFor(invocation).call('backups.list', {})).filter(
+    (each) =>
+      each.schedule !== null &&
+      each.path === (typed?.replace(/\/$/, '') ?? each.path) &&
+      each.host === (on ?? each.host),
+  );
+  const [only, other] = scheduled;
+  if (only === undefined && typed !== undefined) return backupOrSchedule(invocation, context);
+  if (only === undefined)
+    throw new Fault('RN-CLI-001', 'no backup is scheduled', {
+      next: 'Run `robonet backup run /mnt/usb/backup --on NODE --every 1d`.',
+    });
+  if (other !== undefined) {
+    const names = scheduled.map(({ host, path }) => (host === ANY_NODE ? path : `${path} --on ${host}`));
+    throw new Fault('RN-CLI-001', 'several backups are scheduled', { next: `Name one: ${names.join(', ')}.` });
+  }
+  if (only.host !== ANY_NODE && !isOfSchedule)
+    throw new Fault('RN-CLI-001', `${only.host} runs that backup with the settings of its schedule`, {
+      next: `To change them, add --every. For a single run, name ${only.path} and run the command on ${only.host}.`,
+    });
+  return backupOrSchedule(invocation.with([only.path], { on: only.host === ANY_NODE ? on : only.host }), context);
+}
+
+function isForHere(invocation: Invocation): boolean {
+  return (
+    hasSettings(invocation) || (['scheduled', 'verify', 'allowShrink'] as const).some((flag) => invocation.flag(flag))
+  );
+}
+
+/** A node runs a remote target that has a schedule, unless an option asks for something else than that schedule. */
+export async function backupOrSchedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const address = addressOf(invocation.argument(0) ?? '');
+  const hasInterval = invocation.number('every') !== undefined;
+  if (invocation.number('drillEvery') !== undefined && !hasInterval)
+    throw new Fault('RN-CLI-001', '--drill-every needs --every');
+  if (invocation.flag('keepByTime') && !hasInterval) throw new Fault('RN-CLI-001', '--keep-by-time needs --every');
+  if (address === undefined && (invocation.text('credentials') ?? invocation.number('bandwidth')) !== undefined)
+    throw new Fault('RN-CLI-001', '--credentials and --bandwidth are for a remote target');
+  if (hasInterval || invocation.text('on') !== undefined || invocation.flag('off'))
+    return schedule(invocation, context);
+  const known =
+    address === undefined || isForHere(invocation)
+      ? null
+      : await clientFor(invocation).call('backups.find', { path: address.text });
+  return known?.schedule == null ? backup(invocation, context) : schedule(invocation, context);
+}
+
+function hasSettings(invocation: Invocation): boolean {
+  const values = [
+    partsOf(invocation),
+    excludesOf(invocation),
+    invocation.number('keep'),
+    invocation.number('bandwidth'),
+    invocation.text('credentials'),
+  ];
+  return invocation.flag('systemDisk') || values.some((value) => value !== undefined);
+}
+
+async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const node = invocation.text('on');
+  const everyMs = invocation.number('every');
+  const dryRun = invocation.flag('dryRun');
+  const typed = invocation.argument(0) ?? '';
+  const address = addressOf(typed);
+  const path = address?.text ?? typed.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
+  if (invocation.flag('off')) {
+    const { request } = await client.call('backups.forget', {
+      ...(node === undefined ? await placeOf(client, path) : { node, path }),
+      dryRun,
+    });
+    if (dryRun) return sayWould(context, `end the backups to ${path}`);
+    await approved(client, { request, value: null }, context);
+    output.document('store-backups', { backups: await client.call('backups.list', {}) });
+    output.line(printable(`ended the backups to ${path}; its files stay`));
+    return undefined;
+  }
+  const place = { host: node ?? ANY_NODE, path };
+  const runner = node ?? 'the node';
+  let before = await client.call('backups.list', {});
+  const isRunning = async (): Promise<boolean> =>
+    (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
+  const hasEnded = async (): Promise<boolean> =>
+    !(await isRunning().catch((cause: unknown) => {
+      if (!isFault(cause, 'RN-MESH-023')) throw cause;
+      throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
+        cause,
+        effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
+        next: `Run the command again when ${runner} is back; it resumes.`,
+      });
+    }));
+  if (everyMs === undefined) {
+    if (hasSettings(invocation))
+      throw new Fault(
+        'RN-CLI-001',
+        '--include, --exclude, --bandwidth, --credentials, --keep and --system-disk change a schedule',
+        {
+          next: 'Add --every with its interval.',
+        },
+      );
+    // That run has listed the store already, so its result says nothing about what was stored since.
+    if (!dryRun && (await isRunning())) {
+      const note = systemClock.after(2 * SECOND, () =>
+        output.note(printable(`waiting for the run that is under way on ${runner}; another one follows`)),
+      );
+      await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
+      before = await client.call('backups.list', {});
+    }
+    await client.call('backups.run', { node, path, dryRun });
+    if (dryRun) return sayWould(context, `start the backup to ${path} on ${runner}`);
+  } else {
+    const settings = {
+      node,
+      path,
+      everyMs,
+      keep: invocation.number('keep'),
+      periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
+      systemDisk: invocation.flag('systemDisk'),
+      parts: partsOf(invocation),
+      excludes: excludesOf(invocation),
+      bytesPerSecond: invocation.number('bandwidth'),
+      drillEveryMs: invocation.number('drillEvery'),
+    };
+    const { keep, periods } = await client.call('backups.set-up', { ...settings, dryRun: true });
+    for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
+      if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
+        output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
+    const credentials = address && (await checkedCredentials(address, invocation, context));
+    const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
+    if (dryRun) return sayWould(context, `back up ${what}`);
+    await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
+    const { requests, readers } = await client.call('backups.set-up', { ...settings, credentials });
+    for (const request of requests) await approved(client, { request, value: null }, context);
+    if (readers.length > 0)
+      output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
+    output.line(printable(`scheduled a backup ${what}`));
+  }
+  context.signal.addEventListener('abort', () =>
+    output.note('The backup goes on. `robonet operations` lists it, and can cancel it.'),
+  );
+  const follow = (): Promise<Destination | undefined> => {
+    const deadline = systemClock.mono() + FOLLOW_MS;
+    return nextResult(client, place, before, context.signal, () => systemClock.mono() >= deadline);
+  };
+  let result = await follow();
+  if (everyMs === undefined && result === undefined) {
+    output.note(printable(`waiting for ${runner}; Ctrl-C leaves the run going`));
+    for (let isOver = false; !isOver && result === undefined; result = await follow()) isOver = await hasEnded();
+  }
+  output.document('store-backups', { backups: await client.call('backups.list', {}) });
+  // The run has just ended, whatever this computer's clock says.
+  const problem = result && problemOf(result, (result.lastFailure ?? result.lastGood)?.at ?? systemClock.wall());
+  // This run clears it, and it may not have been seen.
+  const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
+  const found = earlier && findingOf(earlier);
+  if (found !== undefined && !output.json) output.complain(printable(`an earlier run ${found}`));
+  const losses = (result?.lastFailure ?? result?.lastGood)?.losses ?? [];
+  if (!output.json) output.complain(...newLosses(losses, earlier, systemClock.wall()).map(describeLoss).map(printable));
+  if (problem !== undefined) {
+    if (!output.json) output.complain(printable(problem.text), printable(`  ${problem.next}`));
+    const isComplete = problem.code === 'BACKUP_DAMAGED' || problem.code === 'BACKUP_INCOMPLETE';
+    if (!isComplete || (result?.lastGood?.vanished ?? 0) > 0) return EXIT.failed;
+  }
+  if (result === undefined && everyMs === undefined) {
+    if (!output.json)
+      output.complain(
+        printable(`the run on ${runner} ended without a result`),
+        '  Its agent has restarted, or an earlier run still locks the target. Run the backup again in a minute.',
+      );
+    return EXIT.failed;
+  }
+  if (result?.lastGood == null) {
+    output.line(printable(`${runner} has not finished the run yet; \`robonet backup list\` will show its result`));
+    return undefined;
+  }
+  const { generation, objects, volumes = 0, bytes, apps = [], omitted = [] } = result.lastGood;
+  const kinds = Object.entries({ object: objects, volume: volumes }).filter(([, count]) => count > 0);
+  const contents = kinds.map(([noun, count]) => counted(count, noun)).join(' and ');
+  // The number is that of the file store. Volumes and settings count their own generations.
+  const subject = objects > 0 && apps.length === 0 ? `generation ${generation}` : 'the backup';
+  output.line(`${subject} is complete${contents === '' ? '' : `: ${contents}`} (${formatBytes(bytes)} in all)`);
+  if (apps.length > 0) output.line(printable(`apps and services: ${apps.join(', ')}`));
+  for (const text of [...omitted, ALWAYS_OMITTED]) output.line(printable(`not in the backup: ${text}`));
+  return undefined;
+}
+
+type Place = Pick<Destination, 'host' | 'path'>;
+
+/** The result of a run that `before` does not have. Undefined if none has come when `isOver` says so. */
+async function nextResult(
+  client: AgentClient,
+  place: Place,
+  before: readonly Destination[],
+  signal: AbortSignal,
+  isOver: () => Promise<boolean> | boolean,
+): Promise<Destination | undefined> {
+  const runOf = ({ host, lastGood, lastFailure }: Destination): string => `${host} ${lastGood?.at} ${lastFailure?.at}`;
+  const known = new Set(before.map(runOf));
+  for (; ; await systemClock.sleep(POLL_MS)) {
+    // Asked first, so that a result which arrives meanwhile is seen.
+    const isLastLook = await isOver();
+    const backups = await client.call('backups.list', {}, { signal });
+    const found = matching(backups, place).find(
+      (each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)),
+    );
+    if (found !== undefined || isLastLook) return found;
+  }
+}
+
+/** Several nodes may use the same path. A node that was not given by its name matches any of them. */
+function matching(backups: readonly Destination[], place: Place): Destination[] {
+  const atPath = backups.filter(({ path }) => path === place.path);
+  const named = atPath.filter(({ host }) => host === place.host);
+  return named.length > 0 ? named : atPath;
+}

@@ -1,0 +1,338 @@
+/** Generations whose entries are snapshots of restic, or the chunks of streams in order. Equal chunks share a file. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AgentClient } from '#agent/api/client.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { chunksOf } from './archive-chunks.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { errors } from '../storage/errors.ts';
+import type { Failure } from '../model/schemas.ts';
+import { type Entry, type Generation, snapshotOf, totalBytes } from '../model/generations.ts';
+import { type HistoryPolicy, keepForOlderVersions, promotionOf, stampOf } from '../model/history.ts';
+import { type Head, Inventory } from './inventory.ts';
+import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import { archiveOf } from '../restic/archive.ts';
+import { type Files, type SnapshotOptions, Snapshots } from './snapshots.ts';
+
+/** Transfers overlap, so that the latency of a remote target does not limit them. */
+const CHUNKS_AT_ONCE = 4;
+/** The only member of the archive of a host path that is a file. */
+const SINGLE_FILE = '.robonet-file';
+
+export interface SeriesOptions extends SnapshotOptions {
+  readonly policy: HistoryPolicy;
+  /** The schedule started the run because its interval had passed. */
+  readonly isDue: boolean;
+  readonly allowsShrink: boolean;
+  /** For the volumes: the generations of the folder `mesh`. Each needs the volumes of its run. */
+  readonly referrers?: () => readonly Head[];
+}
+
+export interface SeriesOutcome {
+  readonly hasFailures: boolean;
+  /** The series lacks something current. Default: `hasFailures`. */
+  readonly isPartial?: boolean;
+  /** The same holds for no earlier part of the run. Default: the opposite of `isPartial`. */
+  readonly isRunComplete?: boolean;
+  /** For the folder `mesh`. */
+  readonly details?: Pick<Generation, 'volumes' | 'apps' | 'holds'>;
+}
+
+export interface SeriesResult {
+  /** Undefined until something has been copied. */
+  readonly generation: number | undefined;
+  readonly copiedBytes: number;
+  readonly verifiedBytes: number;
+  /** Damaged chunks and snapshots that could not be copied again, and generations that were set aside. */
+  readonly lostChunks: number;
+  readonly lostGenerations: number;
+  readonly repaired: readonly string[];
+  readonly pruneFailure?: Failure | undefined;
+  readonly withoutRestic?: Failure | undefined;
+}
+
+const isChunk = (entry: Entry): boolean => snapshotOf(entry) === undefined;
+
+/** Keeps a rejection from counting as unhandled while its promise waits in a queue. */
+function queued<Value>(promise: Promise<Value>): Promise<Value> {
+  promise.catch(() => undefined);
+  return promise;
+}
+
+/** The content of a snapshot is a tar archive. */
+export async function* contentOf(folder: BackupFolder, entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
+  const snapshot = entries[0] && snapshotOf(entries[0]);
+  if (snapshot !== undefined) {
+    const root = await folder.repository.root(snapshot.tree);
+    yield* archiveOf(folder.repository, root, root.type === 'dir' ? '.' : SINGLE_FILE);
+    return;
+  }
+  const reading: Promise<Uint8Array[]>[] = [];
+  for (const entry of entries) {
+    reading.push(queued(Array.fromAsync(folder.data.read(entry))));
+    if (reading.length === CHUNKS_AT_ONCE) yield* (await reading.shift()) ?? [];
+  }
+  for (const chunk of reading) yield* await chunk;
+}
+
+/** Throws if a part is damaged or missing. */
+export async function verifyContent(folder: BackupFolder, entries: readonly Entry[]): Promise<void> {
+  await Array.fromAsync(contentOf(folder, entries), ({ length }) => length);
+}
+
+/** One run's changes to a series. */
+export class ChunkSeries {
+  /** The streams of the newest generation, by name. */
+  readonly earlier: ReadonlyMap<string, Entry[]>;
+  readonly snapshots: Snapshots;
+  /** The host paths that were found empty, and keep their earlier copy. */
+  readonly emptied: string[] = [];
+  readonly #folder: BackupFolder;
+  readonly #inventory: Inventory;
+  readonly #options: SeriesOptions;
+  readonly #signal: AbortSignal;
+  #present = new Set<string>();
+  #mayPrune = false;
+  #copiedBytes = 0;
+  #verifiedBytes = 0;
+
+  private constructor(
+    folder: BackupFolder,
+    inventory: Inventory,
+    snapshots: Snapshots,
+    options: SeriesOptions,
+    signal: AbortSignal,
+  ) {
+    this.snapshots = snapshots;
+    this.earlier = Map.groupBy(inventory.newest?.entries ?? [], ({ name }) => name);
+    this.#folder = folder;
+    this.#inventory = inventory;
+    this.#options = options;
+    this.#signal = signal;
+  }
+
+  /** Prunes, repairs and verifies what is there. */
+  static async open(
+    client: AgentClient,
+    context: WorkContext,
+    folder: BackupFolder,
+    options: SeriesOptions,
+  ): Promise<ChunkSeries> {
+    await folder.prepare();
+    const inventory = await Inventory.read(folder);
+    const snapshots = new Snapshots(client, context, folder, options);
+    const series = new ChunkSeries(folder, inventory, snapshots, options, context.signal);
+    // A lower --keep makes room on a full disk, which has none for repacking. `finish` does that, and reports a failure.
+    if (await series.#expire()) await series.#prune(0);
+    await inventory.repair();
+    await series.#verify(inventory.files().filter(isChunk));
+    return series;
+  }
+
+  /** `archive` is read only from a node that cannot run restic. */
+  async copyFiles(files: Files, archive: () => AsyncIterable<Uint8Array>): Promise<Entry[]> {
+    const { name, etag, source } = files;
+    const earlier = this.earlier.get(name) ?? [];
+    const snapshot = await this.snapshots.copy(files, earlier[0]).catch(async (error: unknown) => {
+      // The part that has filled the disk must leave room for the other apps.
+      if ((error as NodeJS.ErrnoException).code === 'ENOSPC') await this.#prune(0);
+      throw error;
+    });
+    // Its disk may be dead or unmounted, and then the last copy must not expire.
+    const isEmptied = 'node' in source && snapshot?.size === 0 && totalBytes(earlier) >= LIMITS.emptiedBytesMin;
+    if (isEmptied && !this.#options.allowsShrink) {
+      this.emptied.push(files.path);
+      return earlier;
+    }
+    if (snapshot !== undefined) return [snapshot];
+    return ('snapshot' in source ? this.unchanged(name, etag) : undefined) ?? this.copy(name, etag, archive());
+  }
+
+  /** The stream's earlier entries, if they have this ETag and all of their files. */
+  unchanged(name: string, etag: string): Entry[] | undefined {
+    const entries = this.earlier.get(name);
+    const isCurrent = (entry: Entry): boolean => entry.etag === etag && this.#present.has(entry.version);
+    return entries?.every(isCurrent) === true ? entries : undefined;
+  }
+
+  async copy(name: string, etag: string, content: Parameters<typeof chunksOf>[0]): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    const started = new Set<string>();
+    const writing: Promise<void>[] = [];
+    try {
+      for await (const chunk of chunksOf(content)) {
+        const entry = { name, size: chunk.length, etag, metadata: {}, version: this.#folder.versionOf(chunk) };
+        entries.push(entry);
+        if (this.#present.has(entry.version) || started.has(entry.version)) continue;
+        started.add(entry.version);
+        writing.push(queued(this.#store(entry, Buffer.from(chunk))));
+        if (writing.length === CHUNKS_AT_ONCE) await writing.shift();
+      }
+    } finally {
+      await Promise.allSettled(writing);
+    }
+    await Promise.all(writing);
+    return entries;
+  }
+
+  /** Writes a generation if the entries have changed, and prunes. */
+  async finish(entries: Entry[], outcome: SeriesOutcome): Promise<SeriesResult> {
+    const folder = this.#folder;
+    const inventory = this.#inventory;
+    const { policy, time, isDue } = this.#options;
+    const { hasFailures, isPartial = hasFailures, isRunComplete = !isPartial, details } = outcome;
+    const { newest } = inventory;
+    const run = { time, isDue, isComplete: isRunComplete };
+    const keep = keepForOlderVersions(policy);
+    const hasChanged =
+      JSON.stringify(entries) !== JSON.stringify([...this.earlier.values()].flat()) ||
+      !isDeepStrictEqual(details?.holds ?? [], newest?.holds ?? []);
+    const promotion = hasChanged ? undefined : promotionOf(inventory.heads(), policy, run);
+    if (hasChanged)
+      await inventory.write({
+        number: await folder.nextNumber(),
+        time,
+        keep,
+        run: stampOf(inventory.heads(), policy, run),
+        ...details,
+        isFinished: true,
+        ...(isPartial && { isPartial }),
+        entries,
+        fallbacks: [],
+      });
+    else if (newest !== undefined && promotion !== undefined && (await folder.storage.canDelete()))
+      await inventory.write({ ...newest, run: promotion });
+    await this.#expire();
+    const lostSnapshots = await this.snapshots.finish(inventory.files());
+    const prunesAlways = keep < LIMITS.pruneEveryGenerations || keep < (newest?.keep ?? 0) || !hasChanged;
+    const isPruneDue = prunesAlways || (inventory.newest?.number ?? 0) % LIMITS.pruneEveryGenerations === 0;
+    // A failed upload resumes from its packs, and restic refuses to prune while a snapshot lacks a part.
+    this.#mayPrune = isPruneDue && !this.snapshots.hasUnfinishedUpload && lostSnapshots === 0;
+    const pruneFailure = await this.#freeSpace();
+    if (!hasFailures && !entries.every(isChunk)) await this.snapshots.writer.mergeIndexes();
+    const lostGenerations = await folder.countSetAside();
+    const listed = new Set(
+      inventory
+        .files()
+        .filter(isChunk)
+        .map(({ version }) => version),
+    );
+    // A damaged or vanished generation may list more than is known, and a failed upload resumes from its chunks.
+    const mayNeedUnlisted =
+      lostGenerations + (await folder.vanished()).length > 0 || (hasFailures && folder.storage.isRemote);
+    if (!mayNeedUnlisted)
+      for (const version of await folder.data.versions())
+        if (!listed.has(version)) await folder.data.remove({ version, size: 0 });
+    return {
+      generation: inventory.newest?.number,
+      copiedBytes: this.#copiedBytes + this.snapshots.writer.copiedBytes,
+      verifiedBytes: this.#verifiedBytes + this.snapshots.writer.verifiedBytes,
+      lostChunks: [...listed].filter((version) => !this.#present.has(version)).length + lostSnapshots,
+      lostGenerations,
+      repaired: this.snapshots.repaired,
+      pruneFailure,
+      withoutRestic: this.snapshots.withoutRestic,
+    };
+  }
+
+  get newest(): Generation | undefined {
+    return this.#inventory.newest;
+  }
+
+  /** Oldest first. */
+  heads(): Head[] {
+    return this.#inventory.heads();
+  }
+
+  /** After `finish`, deletes the generations whose referrers have expired since. */
+  async expireReleased(): Promise<Failure | undefined> {
+    if (!(await this.#expire())) return undefined;
+    await this.snapshots.finish(this.#inventory.files());
+    return this.#freeSpace();
+  }
+
+  /** They are then copied again if a stream still has them. */
+  async setDamagedAside(entries: readonly Entry[]): Promise<void> {
+    for (const entry of entries) {
+      if (await this.#isIntact(entry)) continue;
+      await this.#folder.data.setAside(entry);
+      this.#present.delete(entry.version);
+    }
+  }
+
+  /** Deletes the expired generations. Returns whether a snapshot has gone with them. */
+  async #expire(): Promise<boolean> {
+    const countSnapshots = (): number => this.#inventory.files().filter((entry) => !isChunk(entry)).length;
+    const before = countSnapshots();
+    await this.#inventory.prune(this.#options.policy, this.#pinned());
+    if (countSnapshots() === before) return false;
+    await this.#folder.setNeedsPrune(true);
+    return true;
+  }
+
+  #pinned(): Set<number> {
+    const heads = this.heads();
+    // Version 0.4 names the generation only inside the manifest.
+    const byDate = ({ run, time }: Head): number | undefined =>
+      run === undefined ? heads.findLast((head) => (head.time ?? 0) <= (time ?? 0))?.number : undefined;
+    const referred = this.#options.referrers?.().flatMap((referrer) => referrer.volumes ?? byDate(referrer) ?? []);
+    const held = this.newest?.holds?.flatMap(({ generation }) => generation ?? []);
+    return new Set([...(referred ?? []), ...(held ?? [])]);
+  }
+
+  async #freeSpace(): Promise<Failure | undefined> {
+    if (!this.#mayPrune || !(await this.#folder.needsPrune())) return undefined;
+    const failure = await this.#prune(LIMITS.repackBytesMax);
+    if (failure === undefined) await this.#folder.setNeedsPrune(false);
+    return failure;
+  }
+
+  /** A failure must not keep the rest of the mesh from being copied. */
+  async #prune(repackBytesMax: number): Promise<Failure | undefined> {
+    try {
+      if (await this.#folder.storage.canDelete()) await this.snapshots.prune(this.#inventory.files(), repackBytesMax);
+      return undefined;
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      const next = isFault(error) ? error.next : 'Check the disk, and run the backup again.';
+      return { cause: `the space of expired generations was not freed: ${messageOf(error)}`, next };
+    }
+  }
+
+  /** Reuses the file of an interrupted run. */
+  async #store(entry: Entry, chunk: Uint8Array): Promise<void> {
+    const folder = this.#folder;
+    const { verifiesAll } = this.#options;
+    const isThere = (await folder.data.present([entry])).size > 0;
+    const isTrusted = folder.storage.hasAtomicUploads && !verifiesAll;
+    const isReusable = isThere && (isTrusted || (await this.#isIntact(entry)));
+    if (!isReusable) {
+      await folder.data.write(entry, () => [chunk]);
+      this.#copiedBytes += chunk.length;
+      if (verifiesAll && !(await this.#isIntact(entry)))
+        throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
+    }
+    this.#present.add(entry.version);
+  }
+
+  async #verify(files: readonly Entry[]): Promise<void> {
+    const folder = this.#folder;
+    this.#present = await folder.data.present(files);
+    const stored = files.filter(({ version }) => this.#present.has(version));
+    const due = await folder.dueForVerification(stored, this.#options.verifiesAll);
+    await this.setDamagedAside(due);
+    await folder.writeCursor(due.at(-1)?.version ?? '0');
+  }
+
+  async #isIntact(entry: Entry): Promise<boolean> {
+    this.#signal.throwIfAborted();
+    return verifyContent(this.#folder, [entry]).then(
+      () => {
+        this.#verifiedBytes += entry.size;
+        return true;
+      },
+      (error: unknown) => (isFault(error, 'RN-OBJECT-008') ? false : Promise.reject(error)),
+    );
+  }
+}

@@ -1,0 +1,139 @@
+/** Reads one generation of the features' state. */
+import { json } from 'node:stream/consumers';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
+import type { Envelope } from '#agent/lib/secrets/schemas.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { contentOf, verifyContent } from './chunk-series.ts';
+import { errors } from '../storage/errors.ts';
+import type { Entry, Generation } from '../model/generations.ts';
+import { chooseGeneration } from './choose-generation.ts';
+import { privateKeyOf } from './recovery-key.ts';
+import { blobName, hostPathOf, MANIFEST, type Manifest, manifestSchema, type SavedItem } from '../state/manifest.ts';
+import { VolumeReader } from './volume-reader.ts';
+
+export async function readManifest(folder: BackupFolder, entries: readonly Entry[] = []): Promise<Manifest> {
+  return manifestSchema.parse(await json(contentOf(folder, entries)));
+}
+
+/** Undefined if it is damaged. */
+export function intactManifestOf(folder: BackupFolder, { entries }: Generation): Promise<Manifest | undefined> {
+  const own = entries.filter(({ name }) => name === MANIFEST);
+  return readManifest(folder, own).catch((error: unknown) =>
+    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+  );
+}
+
+/** The first generation's date alone does not tell, because a clock may have been ahead. */
+async function beganAfter(folder: BackupFolder, time: number): Promise<boolean> {
+  for (const number of new Set([1, ...(await folder.numbers())])) {
+    const { generation } = await folder.readGeneration(number);
+    if (generation === undefined && number > 1) continue;
+    if ((generation?.time ?? 0) <= time) return false;
+  }
+  return true;
+}
+
+export class SavedState {
+  readonly manifest: Manifest;
+  /** When the run began that last found a change. */
+  readonly time: number;
+  readonly #folder: BackupFolder;
+  readonly #reader: VolumeReader;
+  readonly #streams: ReadonlyMap<string, Entry[]>;
+
+  private constructor(folder: BackupFolder, generation: Generation, manifest: Manifest) {
+    this.time = generation.time ?? 0;
+    this.#reader = new VolumeReader(folder, generation.number);
+    this.manifest = manifest;
+    this.#folder = folder;
+    this.#streams = Map.groupBy(generation.entries, ({ name }) => name);
+  }
+
+  /** The newest intact generation up to the time. Undefined for a backup from before they held state. */
+  static async open(
+    backup: BackupFolder,
+    asOf: number | undefined,
+    failed: { name: string; error: string }[],
+  ): Promise<SavedState | undefined> {
+    const folder = backup.mesh();
+    if ((await folder.numbers()).length + (await folder.vanished()).length === 0) return undefined;
+    if (asOf !== undefined && (await beganAfter(folder, asOf))) return undefined;
+    for (let until = asOf; ;) {
+      const { generation, skipped } = await chooseGeneration(folder, undefined, until);
+      const skip = (number: number, why: string): void =>
+        void failed.push({ name: `generation ${number} of apps and settings`, error: `${why}, so it was passed over` });
+      for (const { number, why } of skipped) skip(number, why);
+      const ofManifest = generation.entries.filter(({ name }) => name === MANIFEST);
+      try {
+        return new SavedState(folder, generation, await readManifest(folder, ofManifest));
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        skip(generation.number, 'damaged');
+        until = (generation.time ?? 0) - 1;
+      }
+    }
+  }
+
+  read(kind: string, id: string): AsyncIterable<Uint8Array> {
+    return contentOf(this.#folder, this.#entriesOf(kind, id));
+  }
+
+  /** Like `read`, but a host path lacks only its damaged files, which are added to `failed`. */
+  async *salvage(kind: string, id: string, failed: { name: string; error: string }[]): AsyncGenerator<Uint8Array> {
+    const name = hostPathOf(blobName(kind, id)) ?? id;
+    yield* this.#reader.content(name, this.#entriesOf(kind, id));
+    failed.push(...this.#reader.losses(name));
+  }
+
+  isEmpty(kind: string, id: string): boolean {
+    return (this.#streams.get(blobName(kind, id)) ?? []).every(({ size }) => size === 0);
+  }
+
+  async envelope(kind: string, id: string): Promise<Envelope> {
+    return (await json(this.read(kind, id))) as Envelope;
+  }
+
+  async readPrivate(kind: string, id: string, keys: readonly string[]): Promise<string> {
+    const envelope = await this.envelope(kind, id);
+    for (const key of keys) {
+      const value = unseal(blobName(kind, id), envelope, privateKeyOf(key));
+      if (value !== undefined) return value;
+    }
+    const why =
+      keys.length === 0
+        ? 'this key lacks the line "secrets key"'
+        : 'the secrets key has a typing error, or it was sealed to another secrets key';
+    throw new Fault(errors['RN-BACKUP-009'], `${why}; give the whole recovery key with --key-file`);
+  }
+
+  /** The public half of the last key that fits: a typing error must not become the mesh's key. */
+  recoveryKeyOf(keys: readonly string[]): string | null {
+    const given = keys.map((key) => publicKeyOf(privateKeyOf(key)));
+    // A manifest of version 0.3 lacks the key, but it is the ETag of each private blob.
+    const known = this.manifest.items
+      .flatMap(({ kind, blobs }) =>
+        blobs.filter(({ access }) => access === 'private').map(({ id }) => blobName(kind, id)),
+      )
+      .flatMap((name) => this.#streams.get(name)?.[0]?.etag ?? [])
+      .concat(this.manifest.recoveryKey ?? []);
+    return given.findLast((key) => known.length === 0 || known.includes(key)) ?? null;
+  }
+
+  /** Throws unless all of the item's blobs are intact. */
+  async verify({ kind, blobs }: SavedItem): Promise<void> {
+    for (const { id } of blobs) await verifyContent(this.#folder, this.#entriesOf(kind, id));
+  }
+
+  /** The item without the blobs that the backup's run reported as not copied. */
+  copiedPart(item: SavedItem): SavedItem {
+    return { ...item, blobs: item.blobs.filter(({ id }) => this.#streams.has(blobName(item.kind, id))) };
+  }
+
+  #entriesOf(kind: string, id: string): Entry[] {
+    const entries = this.#streams.get(blobName(kind, id));
+    if (entries === undefined) throw new Fault(objectErrors['RN-OBJECT-008'], 'its content is not in the backup');
+    return entries;
+  }
+}

@@ -1,0 +1,37 @@
+/** The store's retention in a backup. A change needs the voters' approval, so a restore only names the commands. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import type { Generation } from '../model/generations.ts';
+import { shellWord } from '../reports/report.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+
+type Retention = Generation['retention'];
+
+/** Undefined for an older agent. */
+export function retentionOf(client: AgentClient, context: WorkContext): Promise<Retention> {
+  return client
+    .call('objects.retention', {}, patient(context))
+    .then(({ keepMs, folders }) => ({ keepMs, folders }), ifUnsupported(undefined));
+}
+
+/** `only` is the name or folder that is restored, or empty. */
+export function retentionChanges(saved: Retention, current: Retention, only: string): string[] {
+  if (saved === undefined || current === undefined) return [];
+  const line = (where: string, was: number, is: number, command: string): string[] =>
+    was === is
+      ? []
+      : [
+          `old versions ${where} are kept for ${formatLimit(is)}, and for ${formatLimit(was)} in the backup; to restore that, run \`robonet ${command} ${formatLimit(was)}\``,
+        ];
+  return [
+    ...line('in the store', saved.keepMs, current.keepMs, 'config set objects.keep'),
+    ...saved.folders
+      .filter(({ folder }) => only === '' || only.split('/')[0] === folder)
+      .flatMap(({ folder, keepMs }) => {
+        const now = current.folders.find((each) => each.folder === folder)?.keepMs ?? current.keepMs;
+        return line(`in ${folder}/`, keepMs, now, `store retention ${shellWord(folder)}`);
+      }),
+  ];
+}

@@ -1,0 +1,93 @@
+/** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { errors } from '../storage/errors.ts';
+import type { Parts } from './parts.ts';
+import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+
+const POLL_MS = 500;
+
+/** It goes on if the caller disconnects. Returns when the backup was made. */
+export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by: Principal): Promise<{ at: number }> {
+  const { platform } = parts;
+  const acting = platform.as(by);
+  const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === serviceOfSet(name));
+  const volumes = Object.keys(app?.spec.volumes ?? {});
+  const next = `Run \`robonet backup restore ${name}\` on the computer that has the recovery key.`;
+  if (volumes.length === 0)
+    throw new Fault(errors['RN-BACKUP-004'], `${name} ${app === undefined ? 'is not deployed' : 'has no volumes'}`, {
+      next,
+    });
+  const source = newestBackup(parts, serviceOfSet(name));
+  if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
+  const { runner, path, at } = source;
+  const feature = await platform.use('volumes');
+  const sets = [...feature.states().keys()].filter((set) => namesSet(name, set));
+  const isAtomic = (await Array.fromAsync(sets, (set) => checkImport(acting, set, runner))).every(Boolean);
+  if (dryRun) return { at };
+
+  for (const set of sets) await feature.keepUndoPoint(set, by);
+  const run = (isCheck: boolean): Promise<unknown> =>
+    Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
+  if (isAtomic || volumes.length === 1 || app?.spec.replicas === 0) await run(false);
+  else await restoreStopped(acting, name, run);
+  return { at };
+}
+
+/** Throws unless the caller may make the import. False if the holder or the runner imports one volume at a time. */
+async function checkImport({ api, rpc }: Platform, service: string, runner: string): Promise<boolean> {
+  const volumes = (await api.call('volumes.inventory', {})).volumes.filter((each) => each.service === service);
+  try {
+    if (volumes.length > 0) await api.call('volumes.import-all', { service, volumes, dryRun: true });
+    await rpc.call(runner, 'volumes.has-lost', { service });
+    return true;
+  } catch (error) {
+    if (isUnsupportedByPeer(error)) return false;
+    throw error;
+  }
+}
+
+/** With an agent of version 0.3, the app would start between the imports. */
+async function restoreStopped(
+  acting: Platform,
+  name: string,
+  run: (isCheck: boolean) => Promise<unknown>,
+): Promise<void> {
+  await deploy(acting, name, 'stop');
+  await run(true).catch(async (error: unknown) => {
+    await deploy(acting, name, 'start');
+    throw error;
+  });
+  await run(false).catch((error: unknown) => {
+    throw new Fault(errors['RN-BACKUP-010'], `${name} stays stopped: ${messageOf(error)}`, { cause: error });
+  });
+  await deploy(acting, name, 'start');
+}
+
+function newestBackup(
+  { registry, scheduler }: Parts,
+  name: string,
+): { runner: string; path: string; at: number } | undefined {
+  const holding = registry.schedules().flatMap((schedule) => {
+    const good = registry.find(schedule)?.lastGood;
+    const runner = scheduler.runnerOf(schedule);
+    return runner !== undefined && good?.apps?.includes(name) === true
+      ? [{ runner, path: schedule.path, at: good.at }]
+      : [];
+  });
+  return holding.sort((a, b) => b.at - a.at)[0];
+}
+
+async function deploy({ api, clock, signal }: Platform, name: string, kind: 'stop' | 'start'): Promise<void> {
+  const { id } = await api.call('services.deploy', { name, target: { kind } });
+  for (;;) {
+    const view = await api.call('services.deployment', { name, id });
+    if (view?.phase === 'done') return;
+    const obstacle = view === null ? 'it was changed meanwhile' : (view.error?.message ?? view.unplaced);
+    if (obstacle !== undefined) throw new Fault(errors['RN-BACKUP-010'], `${name} did not ${kind}: ${obstacle}`);
+    await clock.sleep(POLL_MS, { signal });
+  }
+}

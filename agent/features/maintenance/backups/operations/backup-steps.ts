@@ -1,0 +1,164 @@
+/** The steps of the operations that write a backup. A repeated run resumes what an interrupted one has copied. */
+import * as z from 'zod';
+import type { Next } from '#agent/platform/contract/operation.ts';
+import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
+import { isTransient } from '#agent/platform/operations/rules.ts';
+import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { BackupReport } from '../worker/backup-job.ts';
+import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import {
+  scheduledRun,
+  type ScheduledRunInput,
+  type ScheduledRunResult,
+  scheduledRunResult,
+  singleRun,
+  type SingleRunInput,
+} from '../public/backup-kinds.ts';
+import { runWorker, type WorkerSpec } from '../worker/start-worker.ts';
+import { isRemoteAddress } from '../storage/address.ts';
+import { errors } from '../storage/errors.ts';
+import { LEASE_MS } from '../target/target-lock.ts';
+import type { BackupTask } from '../worker/worker-protocol.ts';
+
+/** Time for a cancelled run to release its folder. */
+const UNLOCK_MS = 5 * SECOND;
+/** Even with every character escaped, a part fits an event. */
+const PART_CHARACTERS = 8_000;
+/** A result has at most 16 KiB. */
+const RESULT_ROWS_MAX = 25;
+const RESULT_TEXT_MAX = 200;
+
+type Context = Pick<StepContext, 'platform' | 'principal' | 'signal' | 'emit'>;
+
+function failed(cause: string, next = errors['RN-BACKUP-012'].next): Fault {
+  return new Fault(errors['RN-BACKUP-012'], cause, { next });
+}
+
+/** The checkpoint is the result. */
+function nextStep(target: string, result: unknown): Next<'copy'> {
+  return result === undefined ? { kind: 'step', step: 'copy', text: `copying to ${target}` } : { kind: 'done', result };
+}
+
+async function runOnce(task: BackupTask, owner: WorkerSpec['owner'], context: Context): Promise<BackupReport> {
+  const { platform, principal, signal, emit } = context;
+  const outcome: { report?: BackupReport; fault?: Fault } = {};
+  const spec = { name: task.input.target, task, by: () => principal, owner, timeoutMs: LIMITS.runMsMax, signal };
+  const exit = await runWorker(platform, spec, (event) => {
+    if (event.kind === 'backed-up') outcome.report = event.report;
+    else if (event.kind === 'end' && event.error !== undefined) outcome.fault = faultFromReport(event.error);
+    else if ('text' in event) emit(event);
+  });
+  signal.throwIfAborted();
+  if (outcome.report !== undefined) return outcome.report;
+  throw outcome.fault ?? failed(`its process ${exit}`);
+}
+
+/** The runner would repeat a fault of the network at once, and each run reads much. */
+async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Context): Promise<BackupReport> {
+  const { platform, signal, emit } = context;
+  try {
+    return await runOnce(task, owner, context).catch(async (error: unknown) => {
+      if (!isFault(error, 'RN-BACKUP-003')) throw error;
+      // It may be the lock of this run's own process from before a power cut.
+      emit({ kind: 'note', text: `${error.message}; waiting` });
+      await platform.clock.sleep(isRemoteAddress(task.input.target, true) ? LEASE_MS : UNLOCK_MS, { signal });
+      return runOnce(task, owner, context);
+    });
+  } catch (error) {
+    signal.throwIfAborted();
+    throw isFault(error) && !isTransient(error)
+      ? error
+      : failed(messageOf(error), isFault(error) ? error.next : undefined);
+  }
+}
+
+async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledRunResult>): Promise<void> {
+  const { path, isDue, drill } = context.input;
+  const { platform, registry, scheduler, restores } = await context.platform.use('backups');
+  const schedule = scheduler.ownSchedule(path);
+  if (restores.isReading(path)) throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
+  const { systemDisk, parts = [], excludes = [], bytesPerSecond, author } = schedule;
+  const settings = { systemDisk, parts, excludes, keep: undefined, verifiesAll: false, allowsShrink: false };
+  const input = { ...settings, target: path, isScheduled: true, isDue, drill };
+  const owner = { kind: author.kind, name: author.name, via: 'scheduled backup' };
+  const principal = platform.authority.ofAgent('backups');
+  const before = registry.find(schedule);
+  const hasRecorded = (field: 'lastGood' | 'lastFailure'): boolean => {
+    const at = registry.find(schedule)?.[field]?.at;
+    return at !== undefined && at !== before?.[field]?.at;
+  };
+
+  const { drills } = await copy({ kind: 'backup', input, bytesPerSecond }, owner, { ...context, principal }).catch(
+    async (error: unknown) => {
+      if (isFault(error) && error.code !== 'RN-BACKUP-003' && !context.signal.aborted && !hasRecorded('lastFailure')) {
+        const failure = { cause: error.message, next: error.next };
+        await registry.record(schedule, { failure }, true, principal).catch(ignoreFault);
+      }
+      throw error;
+    },
+  );
+  const { lastGood, lastFailure } = registry.find(schedule) ?? {};
+  if (lastFailure != null && hasRecorded('lastFailure')) throw failed(lastFailure.cause, lastFailure.next);
+  // The schedule then repeats the run, so that `status` learns of it.
+  if (lastGood == null || !hasRecorded('lastGood')) throw failed('its result could not be recorded');
+  const shorten = (text: string): string => text.slice(0, RESULT_TEXT_MAX);
+  await context.save({
+    omitted: (lastGood.omitted ?? []).slice(0, RESULT_ROWS_MAX).map(shorten),
+    lacksData: lastGood.lacksSecrets === true || (lastGood.partialApps ?? []).length > 0,
+    drills: drills
+      ?.toSorted((a, b) => Number(a.ok) - Number(b.ok))
+      .slice(0, RESULT_ROWS_MAX)
+      .map((each) => ({ ...each, text: shorten(each.text) })),
+  });
+}
+
+export const scheduledRunSteps: OperationSteps<ScheduledRunInput, unknown, 'copy', ScheduledRunResult> = {
+  kind: scheduledRun,
+  checkpoint: scheduledRunResult,
+  observe: ({ checkpoint }) => checkpoint,
+  nextStep: ({ path }, result) => nextStep(path, result),
+  perform: (_, context) => runSchedule(context),
+};
+
+async function runSingle(context: StepContext<SingleRunInput, true>): Promise<void> {
+  const { platform, principal, emit } = context;
+  const {
+    target,
+    credentials: sealed,
+    bytesPerSecond,
+    keep,
+    parts,
+    excludes,
+    verifiesAll,
+    allowsShrink,
+  } = context.input;
+  // rclone runs as root, and its options can name programs. Another node could have changed an unsigned input.
+  const isFromAdmin = principal.operation !== undefined || principal.node === platform.members.self().aid;
+  if (!isFromAdmin || (platform.node.policy().admins ?? 1) > 1)
+    throw new Fault('RN-MESH-131', 'this node uses such credentials only with an approved schedule', {
+      next: 'Add --every to schedule the backup.',
+    });
+  const credentials = (await platform.use('secrets')).open(target, sealed);
+  if (credentials === undefined) throw failed('its credentials are sealed to another node');
+  const settings = { keep, parts, excludes, verifiesAll, allowsShrink };
+  const input = { ...settings, target, systemDisk: false, isScheduled: false, isDue: false, drill: false };
+  const report = await copy({ kind: 'backup', input, bytesPerSecond, credentials }, undefined, context);
+  const json = JSON.stringify(report);
+  const count = Math.ceil(json.length / PART_CHARACTERS);
+  for (let index = 0; index < count; index += 1) {
+    const text = json.slice(index * PART_CHARACTERS, (index + 1) * PART_CHARACTERS);
+    emit({ kind: 'data', data: { index, count, text } });
+  }
+  if (!report.isGood) throw failed(report.findings.at(-1) ?? 'the backup is incomplete');
+  await context.save(true);
+}
+
+export const singleRunSteps: OperationSteps<SingleRunInput, unknown, 'copy', true> = {
+  kind: singleRun,
+  checkpoint: z.literal(true),
+  observe: ({ checkpoint }) => checkpoint,
+  nextStep: ({ target }, result) => nextStep(target, result),
+  perform: (_, context) => runSingle(context),
+};

@@ -1,0 +1,223 @@
+/** Decides when this node's schedules run. Each run is an operation. */
+import type { Operations } from '#agent/features/cluster/operations/contract.ts';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { OperationView } from '#agent/platform/operations/view.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE, type Millis } from '#core/time/time.ts';
+import { ANY_NODE, secretOf } from '../model/keys.ts';
+import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import { scheduledRun, type ScheduledRunInput, scheduledRunInput } from '../public/backup-kinds.ts';
+import { keyOf, type Location, type Registry, type Schedule } from '../records/registry.ts';
+import { ageOf } from '../reports/report.ts';
+import type { RestoreList } from './restore-list.ts';
+import { errors } from '../storage/errors.ts';
+
+/** A smaller change of the clock is drift. */
+const CLOCK_STEP_MS_MIN = MINUTE;
+
+interface Attempts {
+  /** The schedule that they belong to. A changed one runs at once. */
+  readonly signature: string;
+  failures: number;
+  /** Monotonic time, so a wrong date neither repeats nor skips a run. */
+  nextAt: Millis;
+  /** When the interval ends, in monotonic time. An earlier run is an extra one, and does not move it. */
+  dueAt: Millis;
+  /** Wall time less monotonic time at the last check. It changes when the clock is set. */
+  clockOffset: Millis;
+  /** `dueAt` was calculated from dates, because no run has begun since the agent started. */
+  isDueByDate: boolean;
+  /** The operation whose end has not been seen yet. `startedAt` is monotonic. */
+  run: { readonly id: string; readonly isDue: boolean; readonly startedAt: Millis } | undefined;
+  /** A person has asked for a run that has not been recorded yet. */
+  isRequested: boolean;
+  /** A person has asked for a drill that has not begun yet. */
+  wantsDrill: boolean;
+}
+
+interface Dependencies {
+  readonly registry: Registry;
+  readonly secrets: Secrets;
+  readonly operations: Operations;
+  readonly restores: RestoreList;
+}
+
+export class Scheduler {
+  readonly #platform: Platform;
+  readonly #registry: Registry;
+  readonly #secrets: Secrets;
+  readonly #operations: Operations;
+  readonly #restores: RestoreList;
+  readonly #attempts = new Map<string, Attempts>();
+  readonly #oneCheck = new Semaphore(1);
+
+  constructor(platform: Platform, { registry, secrets, operations, restores }: Dependencies) {
+    this.#platform = platform;
+    this.#registry = registry;
+    this.#secrets = secrets;
+    this.#operations = operations;
+    this.#restores = restores;
+  }
+
+  /** The nodes that may run it. */
+  runnersOf({ host, path }: Schedule): readonly string[] {
+    return host === ANY_NODE ? this.#secrets.readers(secretOf(path)).toSorted() : [host];
+  }
+
+  /** The first of them that is online. If nodes disagree about that, the target's lock lets only one write. */
+  runnerOf(schedule: Schedule): string | undefined {
+    if (schedule.host !== ANY_NODE) return schedule.host;
+    const able = this.#platform.members.online().filter(({ access }) => access?.rights.work !== false);
+    return this.runnersOf(schedule).find((node) => able.some(({ aid }) => aid === node));
+  }
+
+  /** Starts what is due, and cancels what is no longer allowed. */
+  check(): Promise<void> {
+    return this.#oneCheck.run(async () => {
+      const { members, clock } = this.#platform;
+      const own = this.#registry
+        .schedules()
+        .filter((each) => this.runnerOf(each) === members.self().aid && this.#registry.whyEnded(each) === null);
+      const isCurrent = (signature: string): boolean => own.some(({ author }) => author.signature === signature);
+      for (const { id, schedule } of this.#running()) if (!isCurrent(schedule)) await this.#operations.cancel(id);
+      for (const [key, { signature }] of this.#attempts) if (!isCurrent(signature)) this.#attempts.delete(key);
+      for (const schedule of own) {
+        const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+        this.#noteEnd(schedule, attempts);
+        this.#followClock(schedule, attempts);
+        // A run could delete the generation that is being restored.
+        const isFree = attempts.run === undefined && !this.#restores.isReading(schedule.path);
+        if (isFree && attempts.nextAt <= clock.mono()) await this.#start(schedule, attempts);
+      }
+    });
+  }
+
+  ownSchedule(path: string): Schedule {
+    const { aid: host, name } = this.#platform.members.self();
+    const schedule = this.#registry.schedules().find((each) => this.runnerOf(each) === host && each.path === path);
+    if (schedule === undefined)
+      throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, {
+        next: `Add --every 1d to schedule it. For a single run, leave out --on and run the command on ${name}.`,
+      });
+    const ended = this.#registry.whyEnded(schedule);
+    if (ended !== null)
+      throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, {
+        next: 'Add --every to become its author.',
+      });
+    return schedule;
+  }
+
+  /** If a run is under way, another one follows it. */
+  async runNow(path: string, wantsDrill: boolean, isDryRun: boolean): Promise<OutputOf<Api['backups.run']>> {
+    const schedule = this.ownSchedule(path);
+    if (!isDryRun && this.#restores.isReading(path))
+      throw new Fault(errors['RN-BACKUP-003'], `a restore is reading ${path}`);
+    const attempts = await this.#oneCheck.run(() => {
+      const found = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
+      this.#noteEnd(schedule, found);
+      if (!isDryRun) Object.assign(found, { nextAt: 0, isRequested: true, wantsDrill: wantsDrill || found.wantsDrill });
+      return Promise.resolve(found);
+    });
+    if (!isDryRun) await this.check();
+    const operation = attempts.run && { id: attempts.run.id, node: this.#platform.members.self().aid };
+    return { isRunning: !isDryRun || operation !== undefined, ...(operation && { operation }) };
+  }
+
+  /** Whether the schedule alone started the current run, so that nobody reads its result. */
+  isUnattended(where: Location): boolean {
+    return (
+      this.#running().some(({ path }) => path === where.path) && this.#attempts.get(keyOf(where))?.isRequested !== true
+    );
+  }
+
+  /** A run has recorded its result. */
+  reported(where: Location): void {
+    const attempts = this.#attempts.get(keyOf(where));
+    if (attempts !== undefined) attempts.isRequested = false;
+  }
+
+  #running(): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {
+    const self = this.#platform.members.self().aid;
+    return this.#operations
+      .list()
+      .filter(({ kind, state, node }) => kind === scheduledRun.name && state === 'running' && node === self)
+      .flatMap(({ id, input }) => {
+        const run = scheduledRunInput.safeParse(input).data;
+        return run === undefined ? [] : [{ ...run, id }];
+      });
+  }
+
+  /** After a start of the agent, the date of the last good run is all there is to go by. */
+  #resume(schedule: Schedule): Attempts {
+    const { mono, wall } = this.#platform.clock.now();
+    const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
+    const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
+    const nextAt = isProven ? mono + schedule.everyMs - ageOf(lastGood?.at, wall) : 0;
+    const attempts = {
+      signature: schedule.author.signature,
+      failures: 0,
+      nextAt,
+      dueAt: nextAt,
+      clockOffset: wall - mono,
+      isDueByDate: true,
+      run: undefined,
+      isRequested: false,
+      wantsDrill: false,
+    };
+    this.#attempts.set(keyOf(schedule), attempts);
+    return attempts;
+  }
+
+  /** A board without a real-time clock starts at the time of its shutdown, and learns later that a run is overdue. */
+  #followClock(schedule: Schedule, attempts: Attempts): void {
+    const { mono, wall } = this.#platform.clock.now();
+    if (attempts.run !== undefined || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
+    attempts.clockOffset = wall - mono;
+    const dueByDate = mono + schedule.everyMs - ageOf(this.#registry.find(schedule)?.lastGood?.at, wall);
+    attempts.nextAt = Math.min(attempts.nextAt, dueByDate);
+    if (attempts.isDueByDate) attempts.dueAt = Math.min(attempts.dueAt, dueByDate);
+  }
+
+  async #start(schedule: Schedule, attempts: Attempts): Promise<void> {
+    const { authority, clock, members } = this.#platform;
+    const { path, author } = schedule;
+    const startedAt = clock.mono();
+    const isDue = startedAt >= attempts.dueAt;
+    const drill = attempts.wantsDrill || this.#isDrillDue(schedule);
+    const input: ScheduledRunInput = { node: members.self().aid, path, schedule: author.signature, isDue, drill };
+    const { id } = await this.#operations.start({ kind: scheduledRun.name, input }, authority.ofAgent('backups'));
+    Object.assign(attempts, { run: { id, isDue, startedAt }, nextAt: Infinity, isDueByDate: false, wantsDrill: false });
+  }
+
+  /** Finds the run that the runner continues after a restart, and plans the next one. A cancelled run is not repeated before its interval. */
+  #noteEnd({ path, everyMs }: Schedule, attempts: Attempts): void {
+    const now = this.#platform.clock.mono();
+    const resumed = attempts.run === undefined ? this.#running().find((each) => each.path === path) : undefined;
+    if (resumed !== undefined) {
+      attempts.run = { id: resumed.id, isDue: resumed.isDue, startedAt: now };
+      if (!attempts.isRequested) attempts.nextAt = Infinity;
+    }
+    const { run } = attempts;
+    const operation = run && this.#operations.list().find(({ id }) => id === run.id);
+    if (run === undefined || operation?.state === 'running') return;
+    const hasFailed = operation?.state !== 'done' && operation?.state !== 'cancelled';
+    attempts.failures = hasFailed ? attempts.failures + 1 : 0;
+    const wasCheap = (operation?.endedAt ?? 0) - (operation?.startedAt ?? 0) < LIMITS.cheapRunMs;
+    const retryMsMax = wasCheap ? LIMITS.cheapRetryMsMax : LIMITS.retryMsMax;
+    const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), retryMsMax, everyMs);
+    if (run.isDue && !hasFailed) attempts.dueAt = run.startedAt + everyMs;
+    attempts.nextAt = Math.min(attempts.nextAt, hasFailed ? now + retryMs : attempts.dueAt);
+    attempts.run = undefined;
+  }
+
+  #isDrillDue({ path, drillEveryMs = 0, everyMs }: Schedule): boolean {
+    const now = this.#platform.clock.wall();
+    const drills = this.#registry.drills.local.list('').entries.filter(({ value }) => value.target === path);
+    // A drill ends after its run has begun, so without a margin it would slip by one run each time.
+    const isOld = ({ value }: (typeof drills)[number]): boolean => ageOf(value.at, now) > drillEveryMs - everyMs / 2;
+    return drillEveryMs > 0 && (drills.length === 0 || drills.some(isOld));
+  }
+}

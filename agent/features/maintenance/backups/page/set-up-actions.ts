@@ -1,0 +1,67 @@
+/** The buttons that make the recovery key and schedule a backup. */
+import { randomBytes } from 'node:crypto';
+import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
+import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action } from '#agent/platform/contract/panel.ts';
+import { DAY } from '#core/time/time.ts';
+import { describePolicy } from '../model/history.ts';
+import { privateKeyOf } from '../format/recovery-key.ts';
+import { PLAIN_RESTIC } from '../restic/instructions.ts';
+import { targetFields, targetOf } from './target-form.ts';
+
+/** No node stores the private half. It returns with the form, so the key in effect is the one that was saved. */
+export function keyAction(api: ApiCaller, hasKey: boolean): Action {
+  return {
+    label: hasKey ? 'Replace the recovery key' : 'Make the recovery key',
+    submit: 'Use this key',
+    method: 'backups.set-recovery-key',
+    input: {},
+    confirm: `Nothing else opens your backups, and it is offered only now. Keep a copy away from this device and the nodes.${hasKey ? ' Passwords in earlier backups still need the old key.' : ''}`,
+    async form() {
+      const storeKey = await api.call('backups.key', {});
+      const file = { storeKey, secretsKeys: [randomBytes(32).toString('hex')], targets: {} };
+      return [
+        { name: 'key', label: 'recovery-key.txt', kind: 'download', value: recoveryText(file, PLAIN_RESTIC) },
+        { name: 'copy', label: 'Your saved copy', kind: 'file', hint: 'Open or paste it, to check that you have it.' },
+      ];
+    },
+    async run({ values: { key = '', copy = '' }, callApproved }) {
+      const made = parseRecoveryFile(key, 'the key');
+      const saved = parseRecoveryFile(copy, 'your copy');
+      const [digits = ''] = made.secretsKeys;
+      if (saved.storeKey !== made.storeKey || !saved.secretsKeys.includes(digits))
+        return { message: 'Your copy is not this key. Nothing was changed. Save it again.', tone: 'critical' };
+      await callApproved('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
+      return { message: 'Your recovery key opens the backups from now on.' };
+    },
+  };
+}
+
+export function scheduleAction(api: ApiCaller): Action {
+  return {
+    label: 'Set up a backup',
+    submit: 'Start',
+    method: 'backups.set-up',
+    input: {},
+    form: () => targetFields(api, false),
+    async preview(values) {
+      const target = targetOf(values);
+      const { keep, periods } = await api.call('backups.set-up', { ...target, everyMs: DAY, dryRun: true });
+      const isKnown = (await api.call('backups.list', {})).some(({ path }) => path === target.path);
+      return {
+        steps: [`Back up to ${target.path} now and every day.`, `Keep ${describePolicy({ keep, periods })}.`],
+        warnings: [
+          ...(isKnown ? ['This replaces the schedule and the credentials that this target has.'] : []),
+          ...(target.credentials
+            ? ['Keep the address and its keys with your recovery key. A restore needs both.']
+            : []),
+        ],
+      };
+    },
+    async run({ values, callApproved }) {
+      await callApproved('backups.set-up', { ...targetOf(values), everyMs: DAY });
+      return { message: 'The backup is scheduled. This page shows the result of its first run.' };
+    },
+  };
+}

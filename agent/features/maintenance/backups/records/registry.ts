@@ -1,0 +1,276 @@
+/** Schedules and the results of runs, in the replicated store, so that every node can report them. */
+import { hash } from 'node:crypto';
+import * as z from 'zod';
+import { authorSchema } from '#agent/platform/authority/author.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import type { Write } from '#mesh/store/types.ts';
+import {
+  type Destination,
+  drill,
+  type Drill,
+  failure,
+  good,
+  lastRestore,
+  type Outcome,
+  scheduleOptions,
+  scheduleSettings,
+} from '../model/schemas.ts';
+import { daysOfRuns } from '../model/generations.ts';
+import { describePolicy, keepForOlderVersions } from '../model/history.ts';
+import { ANY_NODE, NODE_GONE, RECOVERY_KEY, SCHEDULES } from '../model/keys.ts';
+import { errors } from '../storage/errors.ts';
+import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import { withSample } from '../model/space.ts';
+import { isRemoteAddress } from '../storage/address.ts';
+
+export const RESULTS = 'trusted/results/';
+const TEXT_CHARACTERS_MAX = 500;
+
+/** `host` is a node's identity, `ANY_NODE`, or the name of an operator's computer. */
+const location = z.object({ host: z.string(), hostName: z.string(), path: z.string() });
+export type Location = z.infer<typeof location>;
+export const schedule = z.object({
+  ...location.shape,
+  ...scheduleSettings.shape,
+  /** The schedule's own `keep`. The stored one may be higher, so that a node of version 0.4 deletes no history. That version writes none. */
+  keepRuns: scheduleSettings.shape.keep.optional(),
+  author: authorSchema,
+});
+export type Schedule = z.infer<typeof schedule>;
+export const fromStored = (stored: Schedule): Schedule => ({ ...stored, keep: stored.keepRuns ?? stored.keep });
+export const toStored = <Own extends Omit<Schedule, 'author'>>(own: Own): Own => ({
+  ...own,
+  keep: keepForOlderVersions(own),
+  keepRuns: own.keep,
+});
+const hasFormerDefault = ({ keep, keepRuns, everyMs }: Schedule): boolean =>
+  keepRuns === undefined && keep === daysOfRuns(everyMs);
+const result = location.extend({
+  lastGood: good.extend({ at: z.number() }).nullable(),
+  lastFailure: failure.extend({ at: z.number() }).nullable(),
+});
+const restore = lastRestore.extend({ isByAdmin: z.boolean().optional() });
+
+/** A remote target is the same backup from every node. */
+export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
+  hash('sha256', `${isRemoteAddress(path, true) ? ANY_NODE : host}\n${path}`, 'hex').slice(0, 24);
+const subjectOf = (planned: Omit<Schedule, 'author'>): string =>
+  `backup ${keyOf(planned)} ${planned.everyMs} ${keepForOlderVersions(planned)}`;
+const deletionOf = (key: string): Write<unknown>[] =>
+  [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }));
+
+export class Registry {
+  /** By `APP/TARGET_ID`, so that the drills of one schedule do not replace those of another. */
+  readonly drills: FeatureStore<Drill>;
+  /** Under the empty key. */
+  readonly restore: FeatureStore<z.infer<typeof restore>>;
+  readonly #platform: Platform;
+  readonly #recoveryKey: FeatureStore<string>;
+  readonly #schedules: FeatureStore<Schedule>;
+  readonly #results: FeatureStore<z.infer<typeof result>>;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.drills = platform.store.at('trusted/drills/', drill);
+    this.restore = platform.store.at('trusted/restore', restore);
+    this.#recoveryKey = platform.store.at(RECOVERY_KEY, z.string());
+    this.#schedules = platform.store.at(SCHEDULES, schedule).cached();
+    this.#results = platform.store.at(RESULTS, result).cached();
+  }
+
+  schedules(): Schedule[] {
+    return this.#schedules.local.list('').entries.map(({ value }) => fromStored(value));
+  }
+
+  recoveryKey(): string | null {
+    return this.#recoveryKey.local.get('')?.value ?? null;
+  }
+
+  /** The last drill, unless that of a scheduled target has failed. */
+  drillOf(app: string): Drill | undefined {
+    const { entries } = this.drills.local.list(`${app}/`);
+    const drills = entries.toSorted((a, b) => b.revision - a.revision).map(({ value }) => value);
+    return drills.find(({ ok, target }) => !ok && this.#isScheduled(target)) ?? drills[0];
+  }
+
+  /** Forgets the drills of apps that are not among `apps`, and this app's earlier ones of targets without a schedule. */
+  async recordDrill(name: string, result: Omit<Drill, 'at'>, apps: readonly string[], by: Principal): Promise<void> {
+    const at = await this.#platform.clock.agreedWall();
+    const own = `${name}/${keyOf({ host: ANY_NODE, path: result.target })}`;
+    await this.drills.as(by).put(own, { ...result, text: result.text.slice(0, TEXT_CHARACTERS_MAX), at });
+    for (const { key, value } of this.drills.local.list('').entries) {
+      const [app = ''] = key.split('/');
+      const isReplaced = app === name && key !== own && !this.#isScheduled(value.target);
+      if (isReplaced || !apps.includes(app)) await this.drills.as(by).delete(key);
+    }
+  }
+
+  /** The backups at `target`, else those with a good run. Without one, a failed scheduled run may have saved some apps. */
+  readable(target: string | undefined): Destination[] {
+    const all = this.list();
+    if (target !== undefined) return all.filter(({ path }) => path === target);
+    const proven = all.filter(({ lastGood }) => lastGood !== null);
+    return proven.length > 0
+      ? proven
+      : all.filter(({ schedule, lastFailure }) => schedule !== null && lastFailure !== null);
+  }
+
+  list(): Destination[] {
+    return this.#locations().flatMap((each) => this.find(each) ?? []);
+  }
+
+  find(where: Location): Destination | undefined {
+    const planned = this.#schedules.local.get(keyOf(where))?.value;
+    const last = this.#results.local.get(keyOf(where))?.value;
+    if (planned === undefined && last === undefined) return undefined;
+    const lastGood = last?.lastGood ?? null;
+    return {
+      host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
+      path: where.path,
+      schedule:
+        planned === undefined
+          ? null
+          : {
+              everyMs: planned.everyMs,
+              keep: fromStored(planned).keep,
+              ...scheduleOptions.parse(planned),
+              systemDisk: planned.systemDisk,
+              ...(hasFormerDefault(planned) && { hasFormerDefault: true }),
+              author: describePrincipal(planned.author),
+              since: planned.author.at,
+              ended: this.whyEnded(planned),
+            },
+      lastGood: lastGood !== null && this.#needsFormerKey(where) ? { ...lastGood, needsFormerKey: true } : lastGood,
+      lastFailure: last?.lastFailure ?? null,
+    };
+  }
+
+  /** Also finds the backup of a node that has left the mesh. */
+  named(host: string, path: string): Location {
+    const known = this.#locations().filter((each) => each.path === path);
+    const aid = known.some(({ hostName }) => hostName === host) ? undefined : this.#platform.members.find(host).aid;
+    const found = known.find((each) => each.host === aid || each.hostName === host);
+    if (found === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} on ${host} is known`);
+    return found;
+  }
+
+  /** A backup reads the store's key, which only admins may. A node's approved schedule lasts while that node may start work. */
+  whyEnded(planned: Schedule): string | null {
+    const { author, host } = planned;
+    if (host !== ANY_NODE && this.#platform.members.get(host) === undefined) return NODE_GONE;
+    const { role, ended, isVerified } = this.#platform.authority.rightsOf(author, subjectOf(planned));
+    return (
+      ended ??
+      (role === 'viewer' || (role === 'user' && author.key !== undefined && isVerified)
+        ? `${author.name} is not an admin`
+        : null)
+    );
+  }
+
+  /**
+   * A folder in which no run has begun and that has no schedule is a typing mistake, and is not remembered.
+   * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
+   */
+  async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean, by: Principal): Promise<void> {
+    const at = await this.#platform.clock.agreedWall();
+    const where = location.parse(place);
+    const known = this.find(place);
+    if (outcome === undefined) {
+      if (known === undefined)
+        await this.#results.as(by).put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
+    } else if ('good' in outcome) {
+      const earlier = isUnattended ? known?.lastGood : undefined;
+      const findings = {
+        repaired: outcome.good.repaired + (earlier?.repaired ?? 0),
+        vanished: outcome.good.vanished + (earlier?.vanished ?? 0),
+        wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true,
+      };
+      const space = outcome.good.space && withSample(outcome.good.space, known?.lastGood?.space, at);
+      await this.#results.as(by).put(keyOf(where), {
+        ...where,
+        lastGood: { ...outcome.good, ...findings, ...(space && { space }), at },
+        lastFailure: null,
+      });
+    } else if (known !== undefined) {
+      const cause = outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX);
+      const next = outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX);
+      const losses = outcome.failure.losses ?? known.lastFailure?.losses;
+      await this.#results.as(by).put(keyOf(where), {
+        ...where,
+        lastGood: known.lastGood,
+        lastFailure: { ...outcome.failure, cause, next, ...(losses && { losses }), at },
+      });
+    }
+    const byHand = this.#results.local
+      .list('')
+      .entries.filter(({ key }) => this.#schedules.local.get(key) === undefined);
+    for (const { key } of byHand.toSorted((a, b) => b.revision - a.revision).slice(LIMITS.destinationsMax))
+      await this.#results.as(by).delete(key);
+  }
+
+  /** Returns the request. The node writes as root, so it takes a person's approval, as `file put` does. */
+  async requestSchedule(
+    settings: Omit<Schedule, 'author'>,
+    principal: Principal,
+    isDryRun: boolean,
+  ): Promise<string | null> {
+    const value = { ...settings, author: this.#platform.authority.sign(principal, subjectOf(settings)) };
+    const ended = this.whyEnded(value);
+    if (ended !== null)
+      throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
+    if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
+      throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
+        next: 'End one with `robonet backup run FOLDER --on NODE --off`.',
+      });
+    if (isDryRun) return null;
+    const reason = `back up the mesh to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${describePolicy(value)}`;
+    const put = { kind: 'put', key: SCHEDULES + keyOf(value), value: toStored(value) } as const;
+    return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
+  }
+
+  /** A node takes over the schedule and the last result that a removed node of its name had for the same folder. */
+  #succession(next: Schedule): Write<unknown>[] {
+    const { credentials } = this.#platform.node;
+    const inFolder = this.schedules().filter(({ path }) => path === next.path);
+    const former = inFolder.find(({ host }) => credentials.findRemoved(host)?.name === next.hostName);
+    if (former === undefined || keyOf(former) === keyOf(next)) return [];
+    const last = (this.#results.local.get(keyOf(next)) ?? this.#results.local.get(keyOf(former)))?.value;
+    const value = { lastGood: null, lastFailure: null, ...last, ...location.parse(next) };
+    return [...deletionOf(keyOf(former)), { kind: 'put', key: RESULTS + keyOf(next), value }];
+  }
+
+  /** Returns the request, if there is a schedule to end. */
+  async forget(where: Location, by: Principal): Promise<string | null> {
+    const key = keyOf(where);
+    if (this.#schedules.local.get(key) === undefined)
+      return this.#results
+        .as(by)
+        .delete(key)
+        .then(() => null);
+    const reason = `end the backups to ${where.path} on ${where.hostName}`;
+    return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
+  }
+
+  #needsFormerKey(where: Location): boolean {
+    const key = this.#recoveryKey.local.get('');
+    const last = this.#results.local.get(keyOf(where));
+    if (key === undefined || last?.value.lastGood == null) return false;
+    const { sealedTo, lacksSecrets } = last.value.lastGood;
+    // Release 0.3 does not record the key of a run.
+    if (sealedTo === undefined) return lacksSecrets === false && last.revision < key.revision;
+    return sealedTo !== null && sealedTo !== key.value;
+  }
+
+  #isScheduled(target: string): boolean {
+    return this.schedules().some(({ path }) => path === target);
+  }
+
+  #locations(): Location[] {
+    const entries = [...this.#results.local.list('').entries, ...this.#schedules.local.list('').entries];
+    return [...new Map(entries.map(({ key, value }) => [key, location.parse(value)])).values()];
+  }
+}

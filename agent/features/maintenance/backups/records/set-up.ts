@@ -1,0 +1,45 @@
+/** `backups.set-up`, with the rights of its caller. */
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { scheduleOptions } from '../model/schemas.ts';
+import { keepOfSchedule } from '../model/generations.ts';
+import { DEFAULT_PERIODS } from '../model/history.ts';
+import { secretOf } from '../model/keys.ts';
+import { isRemoteAddress } from '../storage/address.ts';
+
+type Method = Api['backups.set-up'];
+
+export async function setUp(
+  { api, members }: Platform,
+  { credentials, recoveryKey, dryRun, ...given }: ParsedInputOf<Method>,
+): Promise<OutputOf<Method>> {
+  const { node, path, everyMs, systemDisk = false } = given;
+  const known = (await api.call('backups.list', {})).find(
+    (each) => each.path === path && (isRemoteAddress(path, true) || each.host === node),
+  );
+  const keep = given.keep ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
+  const { periods: earlierPeriods, ...options } = scheduleOptions.parse(known?.schedule ?? {});
+  const defaultPeriods =
+    known?.schedule == null || known.schedule.hasFormerDefault === true ? DEFAULT_PERIODS : earlierPeriods;
+  const periods = given.periods ?? (given.keep === undefined ? defaultPeriods : undefined);
+  const settings = { ...options, ...given, keep, periods, systemDisk };
+  await api.call('backups.schedule', { ...settings, dryRun: true });
+  if (recoveryKey !== undefined && ![null, recoveryKey].includes((await api.call('backups.recovery-key', {})).key))
+    throw new Fault('RN-CLI-001', 'the mesh has a recovery key already', { next: 'See `robonet backup key`.' });
+
+  const name = secretOf(path);
+  const able = members.online().filter(({ access }) => access?.rights.work !== false);
+  const nodes = node === undefined ? able.map(({ aid }) => aid) : [node];
+  const readers = credentials === undefined ? [] : await api.call('secrets.readers', { name, nodes });
+  const result = { keep, periods, readers: readers.map((reader) => reader.name), requests: [] };
+  if (dryRun) return result;
+  const responses = [
+    credentials &&
+      (await api.call('secrets.set', { name, envelope: seal(name, JSON.stringify(credentials), readers) })),
+    recoveryKey === undefined ? undefined : await api.call('backups.set-recovery-key', { key: recoveryKey }),
+    await api.call('backups.schedule', settings),
+  ];
+  return { ...result, requests: responses.flatMap((response) => response?.request ?? []) };
+}

@@ -1,0 +1,147 @@
+/** When each app was last backed up and last restored in a drill, and what a restore has left out. Pure. */
+import type { OverviewItem, Problem } from '#agent/platform/feature.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
+import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
+import { DAY, type Millis } from '#core/time/time.ts';
+import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
+import { ageOf, lastGoodText, shellWord } from './report.ts';
+import { SERVICE } from '../state/manifest.ts';
+import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+
+const NAMES_SHOWN = 5;
+/** A backup without a schedule counts for this long. A schedule that stops working has a problem of its own. */
+const MANUAL_BACKUP_MS = 35 * DAY;
+
+/** No backup holds these, whatever features are in use. */
+export const ALWAYS_OMITTED = 'logs, metrics, histories, node identities, approval policies and links to other meshes';
+
+export function isCurrent({ schedule, lastGood }: Destination, now: Millis): boolean {
+  return lastGood !== null && (schedule !== null || now - lastGood.at <= MANUAL_BACKUP_MS);
+}
+
+/** Newest first. */
+function backupsOf(name: string, backups: readonly Destination[]): readonly Destination[] {
+  return backups
+    .filter(({ lastGood }) => lastGood?.apps?.includes(serviceOfSet(name)) === true)
+    .sort((a, b) => (b.lastGood?.at ?? 0) - (a.lastGood?.at ?? 0));
+}
+
+export function restoreAdviceFor(
+  name: string,
+  state: 'lost' | 'damaged',
+  backups: readonly Destination[],
+  now: Millis,
+): Advice | undefined {
+  const [newest] = backupsOf(name, backups);
+  if (newest === undefined) return undefined;
+  const words = `backup restore --from ${shellWord(newest.path)} ${state === 'lost' && !isNodeSet(name) ? '--app' : '--volume'} ${name}`;
+  const restore = remedy('discards', words, ['backups.restore-app', { name }], { role: 'admin-key' });
+  return advise`restore its backup (${lastGoodText(newest, now)}) with ${restore}`;
+}
+
+/** A backup that holds the whole app is preferred to a somewhat newer one that does not. */
+export function appBackupOf(
+  { name, hasData }: Pick<AppBackup, 'name' | 'hasData'>,
+  backups: readonly Destination[],
+  drill: Drill | undefined,
+): AppBackup {
+  const holding = backupsOf(name, backups);
+  const latestAt = holding[0]?.lastGood?.at ?? 0;
+  const newest =
+    holding.find((each) => isCurrent(each, latestAt) && each.lastGood?.partialApps?.includes(name) !== true) ??
+    holding[0];
+  const reaches = holding
+    .flatMap(({ lastGood }) => Object.entries(lastGood?.reach ?? {}))
+    .flatMap(([app, at]) => (app === name ? [at] : []));
+  return {
+    name,
+    hasData,
+    backedUpAt: newest?.lastGood?.at ?? null,
+    since: reaches.length === 0 ? null : Math.min(...reaches),
+    target: newest?.path ?? null,
+    isPartial: newest?.lastGood?.partialApps?.includes(name) === true,
+    drill: drill ?? null,
+  };
+}
+
+export function coverageOf(apps: readonly AppBackup[], backups: readonly Destination[], now: Millis): OverviewItem[] {
+  const ago = (at: Millis): string =>
+    ageOf(at, now) === Infinity ? 'in the future' : `${formatDuration(ageOf(at, now))} ago`;
+  const describe = ({ name, backedUpAt, isPartial, drill }: AppBackup): string[] => {
+    const drilled =
+      drill === null ? 'never restored in a drill' : `${drill.ok ? 'restored in' : 'FAILED'} a drill ${ago(drill.at)}`;
+    return backedUpAt === null
+      ? []
+      : [`${name}: ${isPartial ? 'partly ' : ''}backed up ${ago(backedUpAt)}, ${drilled}`];
+  };
+  const without = apps.filter(({ hasData, backedUpAt }) => hasData && backedUpAt === null);
+  const lists = backups.flatMap(({ lastGood }) => (lastGood?.omitted === undefined ? [] : [lastGood.omitted]));
+  const omitted = (lists[0] ?? []).filter((text) => lists.every((list) => list.includes(text)));
+  const saved = apps.filter(({ backedUpAt }) => backedUpAt !== null);
+  const oldest = Math.min(...saved.map(({ backedUpAt }) => backedUpAt ?? now));
+  const drilled = saved.filter(({ drill }) => drill?.ok === true).length;
+  const together = (): string =>
+    `${namesOf(saved.map(({ name }) => name))}: backed up ${ago(oldest)} or later, ${drilled} of ${saved.length} restored in a drill`;
+  const lines = apps.flatMap(describe);
+  return [
+    { name: 'appsBackedUp', text: saved.length > 1 ? together() : lines.join(), lines },
+    // The problem BACKUP_MISSING names them, unless the owner has accepted that.
+    { name: 'appsWithoutBackup', text: '', lines: without.map(({ name }) => `${name} has data and no backup`) },
+    {
+      name: 'backupOmissions',
+      text: `not in any backup: ${namesOf(omitted)}`,
+      lines: omitted.map((text) => `not in any backup: ${text}`),
+    },
+  ]
+    .map((item) => ({ ...item, value: item.lines.length }))
+    .filter(({ value }) => value > 0);
+}
+
+export function drillProblem(name: string, drill: Drill | undefined): Problem[] {
+  if (drill === undefined || drill.ok) return [];
+  const { text, target } = drill;
+  return [
+    {
+      code: 'BACKUP_DRILL_FAILED',
+      severity: 'warning',
+      scope: 'mesh',
+      subject: name,
+      service: name,
+      text: `${name} did not start from its backup in ${target}: ${text}`,
+      ...advise`Back up again, then run ${remedy('repairs', `backup drill ${shellWord(target)} --app ${name}`, null, { role: 'admin-key' })}.`,
+    },
+  ];
+}
+
+export function lostFilesProblem({ path }: Destination): Problem {
+  const restore = remedy('repairs', `backup restore --from ${shellWord(path)} --missing`, null, { role: 'admin-key' });
+  return {
+    code: 'RESTORE_NEEDED',
+    severity: 'critical',
+    scope: 'mesh',
+    text: `the store has lost its files, which the backup in ${path} holds`,
+    ...advise`Run ${restore}. To do without them, back up with --allow-shrink.`,
+  };
+}
+
+/** A service that was deployed since is no longer missing. */
+export function restoreProblem(
+  { from, isFinished, missing, more }: LastRestore,
+  services: readonly string[],
+): Problem[] {
+  const names = missing.filter((title) => !services.some((name) => title === `${SERVICE} ${name}`));
+  if (isFinished && names.length + more === 0) return [];
+  const dismissed = { from, isSuccessor: false, isFinished: true, missing: [], more: 0 };
+  const hidden = names.slice(NAMES_SHOWN).length + more;
+  const list = [...names.slice(0, NAMES_SHOWN), ...(hidden > 0 ? [`${hidden} more`] : [])].join(', ');
+  return [
+    {
+      code: 'RESTORE_INCOMPLETE',
+      severity: 'warning',
+      scope: 'mesh',
+      text: `the restore from ${from} ${isFinished ? `left out ${list}` : 'has not finished'}`,
+      ...advise`Run it again (in a script, with --yes). To do without the rest, run ${remedy('dismisses', 'backup restore --dismiss', ['backups.record-restore', dismissed], { role: 'admin-key' })}.`,
+    },
+  ];
+}

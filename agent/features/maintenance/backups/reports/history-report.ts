@@ -1,0 +1,133 @@
+/** What `status` says about the history of the backups: losses of data, disks that fill up, and short schedules. Pure. */
+import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { DAY, type Millis, SECOND } from '#core/time/time.ts';
+import { type Destination, scheduleOptions } from '../model/schemas.ts';
+import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
+import { isReported, type Loss } from '../model/holds.ts';
+import { ANY_NODE } from '../model/keys.ts';
+import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import { shellWord, titleOf } from './report.ts';
+import { isNearlyFull, msUntilFull } from '../model/space.ts';
+
+const DATA_LOST = 'BACKUP_DATA_LOST';
+const FILLING = 'BACKUP_DISK_FILLING';
+const SHORT_HISTORY = 'BACKUP_SHORT_HISTORY';
+
+type Schedule = NonNullable<Destination['schedule']>;
+
+/** `accepted` lists the risks of a code that the owner has accepted. */
+export function historyProblems(
+  backups: readonly Destination[],
+  now: Millis,
+  accepted: (code: string) => readonly unknown[],
+): Problem[] {
+  const problems = backups.flatMap((backup) => [
+    ...lossesOf(backup).flatMap((loss) => (isReported(loss, now) ? [lossProblem(loss, backup)] : [])),
+    ...fillingProblem(backup),
+    ...shortHistoryProblem(backup),
+  ]);
+  return problems.filter(({ code, risks = [] }) => !risks.every((risk) => accepted(code).includes(risk)));
+}
+
+const lossesOf = ({ lastGood, lastFailure }: Destination): readonly Loss[] =>
+  lastFailure?.losses ?? lastGood?.losses ?? [];
+
+/** Those of a run that the run before it has not reported. */
+export function newLosses(losses: readonly Loss[], before: Destination | null | undefined, now: Millis): Loss[] {
+  const lastRunAt = (before?.lastFailure ?? before?.lastGood)?.at ?? 0;
+  const reported = (before == null ? [] : lossesOf(before))
+    .filter((loss) => isReported(loss, lastRunAt))
+    .map(keyOfLoss);
+  return losses.filter((loss) => isReported(loss, now) && !reported.includes(keyOfLoss(loss)));
+}
+
+const keyOfLoss = ({ path, at }: Loss): string => `${path} ${at}`;
+
+export function describeLoss({ path, cause, below, bytesBefore, bytesAfter, heldFrom }: Loss): string {
+  const what = {
+    bytes: `${path} has shrunk from ${formatBytes(bytesBefore)} to ${formatBytes(bytesAfter)}`,
+    files: `${path} has lost most of its files`,
+    mount: `${path}/${below ?? ''} has lost its files, as if its disk were not mounted`,
+    restore: `${path} lacks what the restore has left out`,
+  }[cause];
+  return `${what}; the backup keeps its copy of ${new Date(heldFrom).toISOString().slice(0, 10)}`;
+}
+
+function lossProblem(loss: Loss, backup: Destination): Problem {
+  const { path, heldFrom } = loss;
+  const asOf = new Date(Math.ceil(heldFrom / SECOND) * SECOND).toISOString().replace('.000', '');
+  const words = `backup ls ${shellWord(path)} --from ${shellWord(backup.path)} --as-of ${asOf}`;
+  const list = remedy('reads', words, null, { role: 'admin-key' });
+  const check = path.startsWith('/') ? 'Check that its disk is mounted. ' : '';
+  return {
+    code: DATA_LOST,
+    severity: 'warning',
+    scope: 'mesh',
+    subject: `${backup.path} ${keyOfLoss(loss)}`,
+    text: `${describeLoss(loss)} in ${backup.path}`,
+    risks: [keyOfLoss(loss)],
+    ...advise`${check}List that copy with ${list}, and give the same --as-of to get or restore it. If this was intended, run ${acceptance(DATA_LOST)}.`,
+  };
+}
+
+function fillingProblem(backup: Destination): Problem[] {
+  const space = backup.lastGood?.space;
+  if (space === undefined || backup.schedule === null || backup.lastFailure !== null) return [];
+  const leftMs = msUntilFull(space);
+  const isSoonFull = leftMs < LIMITS.fullWithinMs;
+  if (!isSoonFull && !isNearlyFull(space)) return [];
+  const subject = `${backup.host}:${backup.path}`;
+  const forecast = isSoonFull ? `, and will be full in about ${counted(Math.ceil(leftMs / DAY), 'day')}` : '';
+  return [
+    {
+      code: FILLING,
+      severity: 'warning',
+      scope: 'mesh',
+      subject,
+      text: `the disk of ${titleOf(backup)} has ${formatBytes(space.freeBytes)} of ${formatBytes(space.totalBytes)} free${forecast}`,
+      risks: [`${subject} ${isSoonFull ? 'filling' : 'nearly full'}`],
+      ...advise`A full disk takes no new generations. Delete other files there, or use a larger disk. Otherwise accept that with ${acceptance(FILLING)}.`,
+    },
+  ];
+}
+
+function shortHistoryProblem(backup: Destination): Problem[] {
+  const { schedule } = backup;
+  if (schedule?.hasFormerDefault !== true || schedule.ended !== null) return [];
+  const subject = `${backup.host}:${backup.path}`;
+  return [
+    {
+      code: SHORT_HISTORY,
+      severity: 'notice',
+      scope: 'mesh',
+      subject,
+      text: `${titleOf(backup)} keeps no weekly or monthly generations`,
+      risks: [subject],
+      ...advise`Keep ${describePolicy({ keep: 1, periods: DEFAULT_PERIODS })} with ${keepByTime(backup, schedule)}, or decline that with ${acceptance(SHORT_HISTORY)}.`,
+    },
+  ];
+}
+
+/** The same schedule, with the default periods. */
+export function scheduleByTime({ host, path }: Destination, schedule: Schedule): InputOf<Api['backups.schedule']> {
+  const { everyMs, keep, systemDisk = false } = schedule;
+  const place = { path, ...(host !== ANY_NODE && { node: host }) };
+  return { ...place, ...scheduleOptions.parse(schedule), everyMs, keep, systemDisk, periods: DEFAULT_PERIODS };
+}
+
+export function keepByTime(backup: Destination, schedule: Schedule): Remedy {
+  const words = [
+    `backup run ${shellWord(backup.path)}`,
+    ...(backup.host === ANY_NODE ? [] : [`--on ${backup.host}`]),
+    `--every ${formatLimit(schedule.everyMs)} --keep-by-time`,
+    ...(schedule.systemDisk === true ? ['--system-disk'] : []),
+  ];
+  const call = ['backups.schedule', scheduleByTime(backup, schedule)] as const;
+  return remedy('repairs', words.join(' '), call, { role: 'admin-key' });
+}

@@ -1,0 +1,81 @@
+/** All data must be in a current backup, unless the owner has accepted the risk, and every schedule must have run. Pure. */
+import { acceptance } from '#agent/features/cluster/status/public/risks.ts';
+import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { fact, met, type Obligation } from '#agent/platform/health/obligation.ts';
+import { type Advice, advise } from '#agent/platform/health/remedy.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Destination } from '../model/schemas.ts';
+import { appBackupOf, isCurrent } from './coverage.ts';
+import { isOverdue, runOf, titleOf } from './report.ts';
+
+export const BACKUP_MISSING = 'BACKUP_MISSING';
+/** No app can have this name. */
+export const FILES = 'the file store';
+
+export interface Holdings {
+  /** The apps that have data, and `FILES` if there are any. */
+  readonly subjects: readonly string[];
+  readonly backups: readonly Destination[];
+  readonly accepted: readonly unknown[];
+}
+
+interface Coverage {
+  readonly subject: string;
+  /** What no current backup holds. Accepting a part does not accept the whole. */
+  readonly gap: string | undefined;
+}
+
+function coverage({ subjects, backups, accepted }: Holdings, now: Millis): readonly Coverage[] {
+  const current = backups.filter((backup) => isCurrent(backup, now));
+  const gapOf = (name: string): string | undefined => {
+    if (name === FILES) return current.length === 0 ? name : undefined;
+    const { backedUpAt, isPartial } = appBackupOf({ name, hasData: true }, current, undefined);
+    if (backedUpAt === null) return name;
+    return isPartial ? `a part of ${name}` : undefined;
+  };
+  return subjects.map((subject) => ({ subject, gap: gapOf(subject) })).filter(({ gap }) => !accepted.includes(gap));
+}
+
+export function backupObligations(holdings: Holdings, now: Millis): readonly Obligation[] {
+  const ofData = coverage(holdings, now).map(({ subject, gap }): Obligation => ({
+    kind: 'backed-up',
+    subject,
+    service: subject === FILES ? undefined : subject,
+    evidence: gap === undefined ? met() : undefined,
+  }));
+  const ofSchedules = holdings.backups
+    .filter(({ schedule }) => schedule !== null)
+    .map((backup): Obligation => ({
+      kind: 'on-schedule',
+      subject: titleOf(backup),
+      evidence: isOverdue(backup, now) ? undefined : met(),
+    }));
+  return [...ofData, ...ofSchedules];
+}
+
+export function missingProblem(holdings: Holdings, now: Millis): readonly Problem[] {
+  const uncovered = coverage(holdings, now).filter(({ gap }) => gap !== undefined);
+  const risks = uncovered.flatMap(({ gap }) => gap ?? []);
+  if (risks.length === 0) return [];
+  const hasOldBackup = holdings.backups.some((backup) => backup.lastGood !== null && !isCurrent(backup, now));
+  return [
+    {
+      code: BACKUP_MISSING,
+      severity: 'notice',
+      scope: 'mesh',
+      trustsClock: hasOldBackup,
+      text: `${namesOf(risks)} ${risks.length === 1 ? 'has' : 'have'} data and no ${hasOldBackup ? 'recent ' : ''}backup`,
+      explains: uncovered.map(({ subject }) => fact('backed-up', subject)),
+      risks,
+      ...advise`${firstStep(holdings, uncovered)}, or accept that with ${acceptance(BACKUP_MISSING)}.`,
+    },
+  ];
+}
+
+function firstStep({ backups }: Holdings, uncovered: readonly Coverage[]): Advice | string {
+  if (uncovered.every(({ subject, gap }) => gap !== subject))
+    return 'Include what `robonet status --verbose` lists as not in any backup';
+  const known = backups.find(({ schedule }) => schedule !== null) ?? backups[0];
+  return known === undefined ? 'Set one up (`robonet backup run --help`)' : advise`Run ${runOf(known)}`;
+}

@@ -1,0 +1,192 @@
+/** What `status` says about the backups. Pure. */
+import { counted } from '#agent/platform/contract/answers.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
+import type { Destination } from '../model/schemas.ts';
+import { ANY_NODE, NODE_GONE } from '../model/keys.ts';
+
+/** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
+const CLOCK_TOLERANCE_MS = HOUR;
+
+export function ageOf(at: Millis | undefined, now: Millis): Millis {
+  return at === undefined || at > now + CLOCK_TOLERANCE_MS ? Infinity : Math.max(0, now - at);
+}
+
+export function lastGoodText({ lastGood }: Destination, now: Millis): string {
+  const age = ageOf(lastGood?.at, now);
+  return lastGood === null ? 'never' : age === Infinity ? 'dated in the future' : `${formatDuration(age)} ago`;
+}
+
+export function shellWord(text: string): string {
+  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
+
+export const titleOf = (backup: Destination): string => `the backup to ${placeText(backup)}`;
+
+/** Only a scheduled backup can be started from another node. */
+export function runOf({ host, path, schedule }: Destination): Remedy {
+  const words = `backup run ${shellWord(path)}`;
+  const node = host === ANY_NODE ? undefined : host;
+  if (schedule === null) return remedy('repairs', words, null, { role: 'admin-key', node: node ?? null });
+  return remedy(
+    'repairs',
+    node === undefined ? words : `${words} --on ${node}`,
+    ['backups.run', { path, ...(node !== undefined && { node }) }],
+    { role: 'admin-key' },
+  );
+}
+
+export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boolean {
+  return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
+}
+
+/** What runs have found since the last one that a person started. It completes "the backup …". */
+export function findingOf({ schedule, lastGood }: Destination): string | undefined {
+  const { repaired = 0, vanished = 0, wasEmptied = false } = lastGood ?? {};
+  const findings = [
+    ...(wasEmptied ? ['found its folder empty and began again, without the earlier generations'] : []),
+    ...(vanished > 0 ? [`found that ${counted(vanished, 'generation')} had vanished`] : []),
+    // A run by hand has printed its repairs, and they have lost nothing.
+    ...(repaired > 0 && schedule !== null ? [`copied ${counted(repaired, 'damaged or missing object')} again`] : []),
+  ];
+  return findings.length === 0 ? undefined : findings.join(', and ');
+}
+
+export function problemOf(backup: Destination, now: Millis): Problem | undefined {
+  const { host, path, schedule, lastGood, lastFailure } = backup;
+  const what = titleOf(backup);
+  const run = runOf(backup);
+  const explains = [fact('on-schedule', what)];
+  const isAnywhere = host === ANY_NODE;
+  const disk = isAnywhere ? 'the target' : `the disk on ${host}`;
+  const last = `last good run: ${lastGoodText(backup, now)}`;
+  const words = `backup run ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
+  const place = { path, ...(!isAnywhere && { node: host }) };
+  const off = remedy('dismisses', `${words} --off`, ['backups.forget', place], { role: 'admin-key' });
+  const base = {
+    scope: 'mesh',
+    subject: `${host}:${path}`,
+    severity: schedule === null ? 'warning' : 'critical',
+  } as const;
+  if (schedule?.ended != null) {
+    const every = formatLimit(schedule.everyMs);
+    const advice =
+      schedule.ended === NODE_GONE
+        ? advise`Wait if that node is being restored. Otherwise end it with ${off}, then schedule another with \`robonet backup run FOLDER --on NODE --every ${every}\`.`
+        : advise`Become its author with ${remedy('repairs', `${words} --every ${every}`, null, { role: 'admin-key' })}.`;
+    return {
+      ...base,
+      code: 'BACKUP_FAILED',
+      text: `${what} no longer runs: ${schedule.ended} (${last})`,
+      ...advice,
+      explains,
+    };
+  }
+  if (lastFailure !== null) {
+    const more =
+      schedule === null
+        ? advise`Then run ${run}. If that backup is no longer used, run ${off}.`
+        : advise`It is retried within an hour, or at once with ${run}.`;
+    return {
+      ...base,
+      code: 'BACKUP_FAILED',
+      text: `${what} failed: ${lastFailure.cause} (${last})`,
+      explains,
+      ...(lastFailure.service !== undefined && {
+        dependsOn: [fact('storing', lastFailure.service)],
+        waitsForCause: true,
+      }),
+      ...advise`${isAnywhere ? '' : `On ${host}: `}${lastFailure.next} ${more}`,
+    };
+  }
+  if (isOverdue(backup, now))
+    return {
+      ...base,
+      code: 'BACKUP_OVERDUE',
+      trustsClock: true,
+      text: `${what} is overdue (${last})`,
+      explains,
+      ...advise`Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run ${run}.`,
+    };
+  if (schedule === null && lastGood === null) {
+    const advice = advise`If it was interrupted, run ${run}; it resumes. If that backup is not wanted, run ${off}.`;
+    return {
+      ...base,
+      code: 'BACKUP_UNFINISHED',
+      severity: 'notice',
+      text: `the first run to ${placeText(backup)} has not finished`,
+      ...advice,
+    };
+  }
+  if (lastGood?.lacksSecrets === true)
+    return {
+      ...base,
+      code: 'BACKUP_INCOMPLETE',
+      severity: 'warning',
+      text: `${what} holds no secrets and no sources of apps`,
+      ...advise`On your own computer, run ${remedy('repairs', 'backup key', null, { role: 'admin-key' })}. Then back up again with ${run}.`,
+    };
+  if (lastGood?.needsFormerKey === true)
+    return {
+      ...base,
+      code: 'BACKUP_INCOMPLETE',
+      severity: 'warning',
+      text: `${what} needs another run: the new recovery key does not open its secrets and sources of apps`,
+      ...advise`Run ${run}.`,
+    };
+  const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
+  const found = findingOf(backup);
+  if (lostGenerations + lostVersions === 0) {
+    if (found === undefined) return undefined;
+    const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
+    return {
+      ...base,
+      code: 'BACKUP_DAMAGED',
+      severity: 'warning',
+      text: `${what} ${found}; its newest generation is complete`,
+      ...advise`${check} ${disk}, and replace it if it is failing. To clear this, run ${run}.`,
+    };
+  }
+  const [lost, cure] =
+    lostGenerations > 0
+      ? [
+          counted(lostGenerations, 'generation'),
+          `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`,
+        ]
+      : [
+          counted(lostVersions, 'older version'),
+          'wait until those generations expire, or drop them with a lower --keep',
+        ];
+  const text = `${what} has lost ${lost}${found === undefined ? '' : `, and ${found}`}; its newest generation is complete`;
+  return {
+    ...base,
+    code: 'BACKUP_DAMAGED',
+    severity: 'warning',
+    text,
+    next: `Check ${disk}, and replace it if it is failing. Otherwise ${cure}.`,
+  };
+}
+
+export function archiveProblem(backup: Destination): Problem[] {
+  const found = backup.lastGood?.withoutRestic;
+  if (found === undefined) return [];
+  const text = `${titleOf(backup)} is slow: ${found.cause}`;
+  const advice = advise`${found.next} Then run ${runOf(backup)}.`;
+  const subject = `${backup.host}:${backup.path}`;
+  return [{ code: 'BACKUP_WITHOUT_RESTIC', severity: 'notice', scope: 'mesh', subject, text, ...advice }];
+}
+
+/** The value is the age in seconds of the newest good backup, or -1 without one. */
+export function overviewOf(backups: readonly Destination[], now: Millis): OverviewItem[] {
+  const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
+  if (newest === undefined) return [];
+  const age = ageOf(newest.lastGood?.at, now);
+  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${placeText(newest)})`}`;
+  return [{ name: 'backupAgeSeconds', value: age === Infinity ? -1 : Math.round(age / 1_000), text }];
+}

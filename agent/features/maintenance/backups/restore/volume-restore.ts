@@ -1,0 +1,357 @@
+/** Restores volumes from a backup, by importing their archives. */
+import { nextForOrphaned } from '#agent/features/deploy/volumes/public/errors.ts';
+import type { AgentClient } from '#agent/api/client.ts';
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { localFault, patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { joinParts } from '#agent/platform/codec/parts-stream.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import { type Entry, totalBytes } from '../model/generations.ts';
+import { chooseGeneration, type Chosen } from '../format/choose-generation.ts';
+import { LOCAL, referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
+import type { RestoreStep } from '#agent/platform/contract/backup.ts';
+import { contentOf, verifyContent } from '../format/chunk-series.ts';
+import { VolumeReader } from '../format/volume-reader.ts';
+import { isTargetFault } from '../storage/errors.ts';
+import { isNodeSet, namesSet, nodeSetName, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+
+type Failures = TransferReport['failed'];
+type Archive = readonly [volume: string, entries: readonly Entry[]];
+
+interface VolumeOptions {
+  /** The node that gets new volumes. */
+  readonly on?: string | undefined;
+  readonly isDryRun?: boolean;
+}
+
+const serviceOf = (volume: string): string => volume.slice(0, volume.indexOf('/'));
+const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOCAL;
+const describeArchives = (archives: readonly Archive[]): { name: string; isLocal: boolean }[] =>
+  archives.map(([volume, entries]) => ({ name: volume.slice(volume.indexOf('/') + 1), isLocal: isLocal(entries) }));
+
+/** The volumes of one generation. Names are `SERVICE/VOLUME`. */
+export class VolumeRestore {
+  /** In a dry run, those that would be. */
+  readonly restored: string[] = [];
+  readonly damaged: string[] = [];
+  readonly #folder: BackupFolder;
+  readonly #client: AgentClient;
+  readonly #options: VolumeOptions;
+  readonly #context: WorkContext;
+  readonly #failed: Failures;
+  readonly #attempted = new Set<string>();
+  /** By their name in the mesh, the archives that services will import. */
+  readonly #planned = new Map<string, readonly Entry[]>();
+  #reader: VolumeReader;
+  #plannedOn: string | undefined;
+  #archives = new Map<string, Entry[]>();
+  #existing = new Set<string>();
+  /** Those of them whose holder has left the mesh. */
+  #orphaned = new Set<string>();
+  /** The service whose existing volumes are replaced, because they are lost. */
+  #lost: string | undefined;
+  /** With `--volume SERVICE`, the volumes that the generation lacks stay as they are. */
+  #keepsOthers = false;
+
+  constructor(
+    client: AgentClient,
+    context: WorkContext,
+    backup: BackupFolder,
+    failed: Failures,
+    options: VolumeOptions = {},
+  ) {
+    this.#folder = backup.volumes();
+    this.#reader = new VolumeReader(this.#folder, 0);
+    this.#client = client;
+    this.#options = options;
+    this.#context = context;
+    this.#failed = failed;
+  }
+
+  /** Takes the preferred generation if it is intact, and otherwise goes by the time. */
+  async choose(preferred: number | undefined, asOf: number | undefined): Promise<void> {
+    const numbers = await this.#folder.numbers();
+    if (numbers.length > 0)
+      await this.#attempt('volumes', async () => {
+        const found = preferred === undefined ? undefined : (await this.#folder.readGeneration(preferred)).generation;
+        await this.#load(
+          found === undefined
+            ? await chooseGeneration(this.#folder, undefined, asOf)
+            : { generation: found, skipped: [] },
+        );
+      });
+    // Pruning never removes the newest generation.
+    const isLost = preferred !== undefined && numbers.every((number) => number < preferred);
+    const name = `generation ${preferred} of volumes`;
+    if (isLost && !this.#failed.some((each) => each.name === name)) this.#failed.push({ name, error: 'missing' });
+  }
+
+  bytesOf(volumes: readonly string[]): number {
+    return totalBytes(volumes.flatMap((volume) => this.#archiveOf(volume)));
+  }
+
+  read(volume: string): AsyncIterable<Uint8Array> {
+    return withProgress(contentOf(this.#folder, this.#archiveOf(volume)), this.#context, { bytes: 0 });
+  }
+
+  /** Whether the holder of the service's volumes is gone or has lost them, or the owner gives them up. `planService` then replaces them. */
+  async findLoss(service: string, node: string, isGivenUp: boolean): Promise<boolean> {
+    const archives = this.#archivesOf(service);
+    if (archives.length === 0 || !this.#hasVolumes(service)) return false;
+    const checked = this.nodeSetsOf(service).length > 0 ? undefined : await this.#check(service, archives, node);
+    if (checked?.isLost === true || isGivenUp) this.#lost = service;
+    return this.#lost === service;
+  }
+
+  /** Empty unless the service is global. */
+  nodeSetsOf(service: string): readonly string[] {
+    return [...new Set(this.#archivesOf(service).map(([volume]) => serviceOf(volume)))].filter(
+      (set) => set !== service,
+    );
+  }
+
+  /** The step throws if the import fails, so that the service never starts on empty data. */
+  planService(
+    service: string,
+    names: readonly string[],
+    newName: string,
+    node: string | undefined,
+    nodeFor = (name: string): string => name,
+  ): RestoreStep {
+    if (this.nodeSetsOf(service).length > 0) return this.#planNodeSets(service, newName, nodeFor);
+    const kept = names.map((name) => `${newName}/${name}`).filter((volume) => this.#existing.has(volume));
+    if (kept.length > 0 && newName !== service)
+      throw new Error(`the volume ${kept.join(', ')} exists; choose another name`);
+    const isLost = this.#lost === serviceOfSet(newName);
+    if (!isLost && kept.length === names.length) {
+      const notes = kept.map((volume) => `it uses the data that is in ${volume} now (--volume replaces that)`);
+      return { notes, apply: () => Promise.resolve() };
+    }
+    if (!isLost && kept.length > 0) throw new Error(onlySome(service));
+    const used = names.map((name): Archive => [`${newName}/${name}`, this.#archiveOf(`${service}/${name}`)]);
+    // Those that it no longer uses belong to it too, but not to a copy.
+    const all = newName === service ? this.#archivesOf(service) : used;
+    const archives = all.filter(([volume]) => isLost || !this.#existing.has(volume));
+    for (const [volume, entries] of archives) this.#planned.set(volume, entries);
+    this.#plannedOn = isNodeSet(service) ? undefined : node;
+    return {
+      notes: isLost ? ['its data returns to the backup, and any newer copy is kept as a snapshot'] : [],
+      apply: () => this.#import(newName, archives, node),
+    };
+  }
+
+  /** Each node gets at most one set, and its own before that of a node which it replaces. */
+  #planNodeSets(service: string, newName: string, nodeFor: (name: string) => string): RestoreStep {
+    const formerNodes = this.nodeSetsOf(service).map((set) => set.slice(service.length + 1));
+    const steps = formerNodes.map((former): RestoreStep => {
+      const set = nodeSetName(service, former);
+      const target = nodeSetName(newName, former);
+      const names = this.#archivesOf(set).map(([volume]) => volume.slice(set.length + 1));
+      if (this.#hasVolumes(target)) {
+        const step = this.planService(set, names, target, undefined);
+        // A node that is offline keeps its data, and does not hold up the others.
+        return { ...step, apply: () => this.#attempt(`volume ${set}`, step.apply) };
+      }
+      const node = nodeFor(former);
+      const heir = formerNodes.includes(node) ? node : formerNodes.find((other) => nodeFor(other) === node);
+      if (heir === former) return this.planService(set, names, target, node);
+      return { notes: [`without ${set}, for which no node is left`], apply: () => Promise.resolve() };
+    });
+    return {
+      notes: [...new Set(steps.flatMap(({ notes = [] }) => notes))],
+      apply: () => Array.fromAsync(steps, (step) => step.apply()),
+    };
+  }
+
+  /** For a dry run. */
+  verifyPlanned(): Promise<void> {
+    return this.#importAll([...this.#planned], this.#plannedOn);
+  }
+
+  /** For a dry run: reads the archives of the volumes that a restore would leave as they are. */
+  async verifyExisting(): Promise<void> {
+    for (const [name, entries] of this.#archives)
+      if (this.#existing.has(name)) await this.#attempt(`volume ${name}`, () => verifyContent(this.#folder, entries));
+  }
+
+  /** Those that no service has imported. It replaces no volume. */
+  async restoreAbsent(): Promise<void> {
+    for (const name of [...this.#archives.keys()].filter((each) => this.#existing.has(each)))
+      if (this.#orphaned.has(name)) this.#failOrphaned(name);
+      else
+        this.#context.output.note(
+          printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
+        );
+    const absent = [...this.#archives].filter(([name]) => !this.#existing.has(name) && !this.#attempted.has(name));
+    const hasSibling = ([name]: Archive): boolean =>
+      this.#archivesOf(serviceOf(name)).some(([other]) => this.#existing.has(other));
+    for (const [name] of absent.filter(hasSibling))
+      this.#failed.push({ name: `volume ${name}`, error: onlySome(serviceOf(name)) });
+    await this.#importAll(absent.filter((archive) => !hasSibling(archive)));
+  }
+
+  /** For `replace`. Throws if the generation lacks that volume or service. */
+  async select(chosen: Chosen, wanted: string): Promise<void> {
+    await this.#load(chosen);
+    if (this.#archives.has(wanted) || this.#archivesOf(wanted).length > 0) return;
+    const text = `that generation has no volume "${wanted}"; it has ${[...this.#archives.keys()].join(', ') || 'none'}`;
+    throw new Fault(errors['RN-OBJECT-001'], printable(text), {
+      next: `See \`robonet backup list ${this.#folder.storage.name}\`.`,
+    });
+  }
+
+  /** `wanted` is a volume or a service. */
+  async replace(wanted: string): Promise<void> {
+    if (!wanted.includes('/')) return this.#replaceService(wanted);
+    await this.#attempt(`volume ${wanted}`, () =>
+      this.#importSingly(serviceOf(wanted), [[wanted, this.#archiveOf(wanted)]], this.#options.on),
+    );
+  }
+
+  async #replaceService(service: string): Promise<void> {
+    const others = [...this.#existing].filter(
+      (volume) => namesSet(service, serviceOf(volume)) && !this.#archives.has(volume),
+    );
+    for (const volume of others)
+      this.#context.output.note(`that generation lacks ${volume}, which stays as it is and may not match the others`);
+    this.#keepsOthers = true;
+    await this.#importAll(this.#archivesOf(service));
+  }
+
+  async #load({ generation, skipped }: Chosen): Promise<void> {
+    for (const each of skipped)
+      this.#failed.push({
+        name: `generation ${each.number} of volumes`,
+        error: `${each.why}; generation ${generation.number} was used instead`,
+      });
+    const { volumes } = await volumesOfMesh(this.#client, this.#context);
+    this.#existing = new Set(volumes.map(referenceOf));
+    this.#orphaned = new Set(volumes.filter(({ isOrphaned }) => isOrphaned === true).map(referenceOf));
+    this.#reader = new VolumeReader(this.#folder, generation.number);
+    this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
+  }
+
+  #archiveOf(volume: string): readonly Entry[] {
+    const entries = this.#archives.get(volume);
+    if (entries === undefined) throw new Fault(errors['RN-OBJECT-001'], `the backup lacks the volume ${volume}`);
+    return entries;
+  }
+
+  #archivesOf(service: string): readonly Archive[] {
+    return [...this.#archives].filter(([volume]) => namesSet(service, serviceOf(volume)));
+  }
+
+  #hasVolumes(service: string): boolean {
+    return [...this.#existing].some((volume) => namesSet(service, serviceOf(volume)));
+  }
+
+  async #importAll(archives: readonly Archive[], on = this.#options.on): Promise<void> {
+    for (const [service, own] of Map.groupBy(archives, ([volume]) => serviceOf(volume)))
+      await this.#attempt(
+        own.map(([volume]) => `volume ${volume}`),
+        () => this.#import(service, own, on),
+      );
+  }
+
+  #failOrphaned(volume: string): void {
+    const error = `its holder is no longer a member. ${nextForOrphaned(serviceOf(volume))}`;
+    this.#failed.push({ name: `volume ${volume}`, error });
+  }
+
+  /** Undefined if an agent is too old to import several volumes at once. */
+  #check(
+    service: string,
+    archives: readonly Archive[],
+    on: string | undefined,
+  ): Promise<{ isLost: boolean } | undefined> {
+    return this.#client
+      .call(
+        'volumes.import-all',
+        { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers, dryRun: true },
+        patient(this.#context),
+      )
+      .catch(ifUnsupported(undefined));
+  }
+
+  async #import(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
+    const context = this.#context;
+    for (const [volume] of archives) this.#attempted.add(volume);
+    const checked = await this.#check(service, archives, on);
+    if (checked === undefined) return this.#importSingly(service, archives, on);
+    await this.#verify(archives, this.#hasVolumes(service) && !checked.isLost);
+    if (this.#options.isDryRun === true) return;
+    const parts = joinParts(archives.map(([volume, entries]) => this.#reader.content(volume, entries)));
+    const { node, undo } = await this.#client.call(
+      'volumes.import-all',
+      { service, volumes: describeArchives(archives), on, keepsOthers: this.#keepsOthers },
+      { ...patient(context), body: withProgress(parts, context, { bytes: 0 }) },
+    );
+    for (const [index, [volume]] of archives.entries()) this.#report(volume, node, undo[index] ?? null);
+  }
+
+  /** For one volume of several, and for agents of version 0.3. */
+  async #importSingly(service: string, archives: readonly Archive[], on: string | undefined): Promise<void> {
+    const context = this.#context;
+    const client = this.#client;
+    const { volumes } = await volumesOfMesh(client, context);
+    if (archives.length > 1 && volumes.some((volume) => volume.service === service && volume.isInUse))
+      throw new Fault('RN-CLI-001', `${service} would start between the restores of its volumes`, {
+        next: `Upgrade with \`robonet update\`, or run \`robonet service update ${service} --replicas 0\` first.`,
+      });
+    for (const [volume] of archives)
+      await client.call('volumes.import', { volume, on, dryRun: true }, patient(context));
+    await this.#verify(archives, this.#hasVolumes(service));
+    if (this.#options.isDryRun === true) return;
+    for (const [volume, entries] of archives) {
+      const body = withProgress(this.#reader.content(volume, entries), context, { bytes: 0 });
+      const input = { volume, on, isLocal: isLocal(entries) };
+      const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
+      this.#report(volume, node, undo);
+    }
+  }
+
+  /** An import stops the service, so damage must show before it. A dry run ends here. */
+  async #verify(archives: readonly Archive[], mayBeRunning: boolean): Promise<void> {
+    const isDryRun = this.#options.isDryRun === true;
+    if (!isDryRun && !mayBeRunning) return;
+    for (const [volume, entries] of archives) {
+      const { signal } = this.#context;
+      const present = (path: string): AsyncIterable<Uint8Array> =>
+        this.#client.stream('volumes.export', { volume, path }, { signal });
+      await this.#reader.verify(volume, entries, mayBeRunning ? present : undefined).catch((error: unknown) => {
+        if (isFault(error, 'RN-OBJECT-008')) this.damaged.push(volume);
+        throw error;
+      });
+      if (isDryRun) this.#failed.push(...this.#reader.losses(volume));
+    }
+    if (isDryRun) this.restored.push(...archives.map(([volume]) => volume));
+  }
+
+  #report(volume: string, node: string, undo: string | null): void {
+    const earlier =
+      undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
+    this.#context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
+    this.restored.push(volume);
+    this.#failed.push(...this.#reader.losses(volume));
+  }
+
+  async #attempt(names: string | readonly string[], work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      this.#context.signal.throwIfAborted();
+      if (isTargetFault(error) || isFault(error, 'RN-CLI-001')) throw error;
+      const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
+      for (const name of [names].flat()) this.#failed.push({ name, error: messageOf(localFault(error)) + next });
+    }
+  }
+}
+
+function onlySome(service: string): string {
+  return `the mesh has only some volumes of ${service}, and the others would be from another time; replace them all with --volume ${service}`;
+}

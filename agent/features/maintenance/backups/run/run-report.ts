@@ -1,0 +1,192 @@
+/** Records how a run has ended, and words its report. */
+import type { TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import type { Destination, Failure, Outcome, Place } from '../model/schemas.ts';
+import { ALWAYS_OMITTED } from '../reports/coverage.ts';
+import { spaceOf } from '../target/disk.ts';
+import { totalBytes } from '../model/generations.ts';
+import { describeLoss, newLosses } from '../reports/history-report.ts';
+import { findingOf, shellWord } from '../reports/report.ts';
+import type { RunResult } from './run-backup.ts';
+import { type SavedItem, SERVICE } from '../state/manifest.ts';
+import type { StateResult } from './state-backup.ts';
+import type { VolumeResult } from './volume-backup.ts';
+import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+
+export interface WholeRun {
+  readonly place: Place;
+  readonly folder: BackupFolder;
+  readonly mountPoint: string;
+  /** What `status` knew before the run. */
+  readonly known: Destination | null;
+  readonly result: RunResult;
+  readonly volumes: VolumeResult | undefined;
+  readonly state: StateResult | undefined;
+  readonly record: (outcome: Outcome) => Promise<boolean>;
+}
+
+export interface RunReport {
+  /** The document `store-transfer`. */
+  readonly document: TransferReport;
+  readonly path: string;
+  readonly lines: readonly string[];
+  readonly notes: readonly string[];
+  /** Damage and failures. */
+  readonly findings: readonly string[];
+  readonly isGood: boolean;
+}
+
+export function countKinds(items: readonly SavedItem[]): string {
+  const groups = [...Map.groupBy(items, ({ kind }) => kind)];
+  return groups.map(([kind, { length }]) => counted(length, kind)).join(', ') || 'no apps or settings';
+}
+
+export async function reportRun(
+  run: WholeRun,
+  { isScheduled, verifiesAll }: { isScheduled: boolean; verifiesAll: boolean },
+): Promise<RunReport> {
+  const { place, folder, mountPoint, known, result, volumes, state, record } = run;
+  const { path } = folder;
+  const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
+  const offline = volumes?.offline ?? [];
+  omitted.push(...offline.map((set) => `the latest data of ${set}, whose node was offline`));
+  const { report, generation, policy, ...rest } = result;
+  const failure =
+    failureOf(result, shellWord(place.path)) ??
+    volumes?.failed.map(({ name: _name, ...each }) => each)[0] ??
+    stateFailureOf(state) ??
+    volumes?.pruneFailure ??
+    state?.pruneFailure;
+  const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0) + (state?.bytes ?? 0);
+  const apps = state?.items.filter(({ kind }) => kind === SERVICE);
+  const losses = state?.losses;
+  const good = {
+    mountPoint,
+    apps: apps?.map(({ name }) => name),
+    partialApps: apps
+      ?.filter((app) => app.omitted.length > 0 || offline.some((set) => namesSet(app.name, set)))
+      .map(({ name }) => name),
+    omitted,
+    lacksSecrets: state?.lacksSecrets,
+    sealedTo: state?.sealedTo,
+    withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,
+    generation: generation.number,
+    objects: generation.entries.length,
+    volumes: volumes?.names.length,
+    sample: generation.entries[0]?.version,
+    bytes,
+    keep: policy.keep,
+    reach: state?.reach,
+    losses,
+    space: folder.storage.isRemote ? undefined : await spaceOf(path),
+  };
+  const vanished = await folder.vanished();
+  const vanishedOfVolumes = await folder.volumes().vanished();
+  const vanishedOfState = await folder.mesh().vanished();
+  const repaired = [rest, volumes, state].flatMap((part) => part?.repaired ?? []);
+  const lost = {
+    lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0) + (state?.lostGenerations ?? 0),
+    lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0) + (state?.lostChunks ?? 0),
+    repaired: repaired.length,
+    vanished: vanished.length + vanishedOfVolumes.length + vanishedOfState.length,
+    wasEmptied: await folder.wasRestarted(),
+  };
+  if (
+    (await record(failure === undefined ? { good: { ...good, ...lost } } : { failure: { ...failure, losses } })) &&
+    failure === undefined
+  ) {
+    await folder.forgetLosses(vanished);
+    await folder.volumes().forgetLosses(vanishedOfVolumes);
+    await folder.mesh().forgetLosses(vanishedOfState);
+  }
+  const verifiedBytes = rest.verifiedBytes + (volumes?.verifiedBytes ?? 0);
+  report.failed.push(
+    ...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []),
+    ...(state?.failed ?? []),
+  );
+  const document = {
+    ...report,
+    ...(volumes && { volumes: volumes.names }),
+    backup: {
+      generation: generation.number,
+      ...rest,
+      repaired,
+      verifiedBytes,
+      vanished: lost.vanished,
+      wasEmptied: lost.wasEmptied,
+      omitted: [...omitted, ALWAYS_OMITTED],
+    },
+  };
+  const lines: string[] = [];
+  const notes: string[] = [];
+  lines.push(
+    `generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`,
+  );
+  if (volumes !== undefined)
+    lines.push(
+      `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
+    );
+  if (state !== undefined) lines.push(countKinds(state.items));
+  for (const text of document.backup.omitted) lines.push(`not in the backup: ${text}`);
+  const mostGenerations = Math.max(rest.generations, (await folder.mesh().numbers()).length);
+  if (mostGenerations > policy.keep && !(await folder.storage.canDelete()))
+    notes.push(`${path} refuses deletes, so it keeps all generations`);
+  // This run clears it, and it may not have been seen.
+  const earlier = known?.schedule == null ? undefined : findingOf(known);
+  const findings = [
+    ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
+    ...(lost.wasEmptied
+      ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`]
+      : []),
+    ...vanished.map((number) => `generation ${number} has vanished from the disk`),
+    ...vanishedOfVolumes.map((number) => `generation ${number} of the volumes has vanished from the disk`),
+    ...vanishedOfState.map((number) => `generation ${number} of apps and settings has vanished from the disk`),
+    ...(state !== undefined && state.lostChunks + state.lostGenerations > 0
+      ? ['damaged beyond repair: an earlier generation of apps and settings']
+      : []),
+    ...newLosses(losses ?? [], known, systemClock.wall()).map(describeLoss),
+    ...repaired.map((name) => `repaired: ${name}`),
+    ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
+    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0
+      ? ['damaged beyond repair: an earlier generation of volumes']
+      : []),
+    ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
+  ];
+  if (known === null)
+    notes.push('the backup is encrypted: keep the recovery key somewhere else; `robonet backup key` names its file');
+  // A schedule would repeat a run that is complete.
+  const hasLost = (lost.vanished > 0 && !isScheduled) || (verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
+  return { document, path, lines, notes, findings, isGood: failure === undefined && !hasLost };
+}
+
+function failureOf({ report, carried, damagedGenerations }: RunResult, path: string): Failure | undefined {
+  const [first] = report.failed;
+  if (carried.length > 0)
+    return {
+      cause: `the store has no record of ${counted(carried.length, 'object')} in the backup, such as ${carried[0]}`,
+      next: `Bring them back with \`robonet backup restore --from ${path} --missing\`, or let them go with \`robonet backup run ${path} --allow-shrink\`.`,
+    };
+  if (first !== undefined)
+    return {
+      cause: `${counted(report.failed.length, 'object')} could not be copied, such as ${first.name}: ${first.error}`,
+      next: 'Check the store with `robonet store status`, and run the backup again.',
+    };
+  if (damagedGenerations.length === 0) return undefined;
+  return {
+    cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`,
+    next: 'Check the disk, and run the backup again with --verify.',
+  };
+}
+
+function stateFailureOf(state: StateResult | undefined): Failure | undefined {
+  const [first] = state?.failed ?? [];
+  return (
+    first && {
+      cause: `${first.name} could not be copied: ${first.error}`,
+      next: 'Check `robonet status`, and run the backup again.',
+    }
+  );
+}

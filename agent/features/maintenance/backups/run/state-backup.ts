@@ -1,0 +1,301 @@
+/** Copies the features' state into the backup's folder `mesh`: the blobs, and then the manifest. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import type { OptionalPart } from '#agent/platform/contract/backup.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import { ChunkSeries, type SeriesOptions, type SeriesResult } from '../format/chunk-series.ts';
+import type { LastRestore } from '../model/schemas.ts';
+import { patternsWithin } from '../model/exclusions.ts';
+import { isTargetFault } from '../storage/errors.ts';
+import { type Entry, totalBytes } from '../model/generations.ts';
+import { stampOf } from '../model/history.ts';
+import { type Hold, type Loss, openLosses } from '../model/holds.ts';
+import type { Head } from '../format/inventory.ts';
+import { copiesOf, holdsAfter } from './loss-watch.ts';
+import { reachOf } from '../format/reach.ts';
+import {
+  blobName,
+  hostPathOf,
+  keyOf,
+  MANIFEST,
+  type Manifest,
+  restorableApps,
+  type SavedItem,
+  SERVICE,
+  titleOf,
+} from '../state/manifest.ts';
+import { readManifest } from '../format/saved-state.ts';
+import type { VolumeResult } from './volume-backup.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+
+export interface Listing {
+  readonly items: SavedItem[];
+  readonly omitted: string[];
+  readonly unlisted: { readonly kind: string; readonly error: string }[];
+}
+
+export interface StateResult extends SeriesResult {
+  readonly items: readonly SavedItem[];
+  readonly bytes: number;
+  readonly omitted: readonly string[];
+  /** The mesh has secrets, and no recovery key to seal them to. */
+  readonly lacksSecrets: boolean;
+  /** The public recovery key. Null if nothing is sealed. */
+  readonly sealedTo: string | null;
+  readonly losses: readonly Loss[];
+  /** By app, the date of its oldest generation. */
+  readonly reach: Readonly<Record<string, number>>;
+  /** The backup keeps its earlier copy of each. */
+  readonly failed: readonly { readonly name: string; readonly error: string }[];
+}
+
+export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted'>): string[] => [
+  ...new Set([...items.flatMap((item) => item.omitted), ...omitted]),
+];
+
+/** Undefined for an older agent. */
+export async function stateOfMesh(
+  client: AgentClient,
+  parts: readonly OptionalPart[],
+  { signal }: WorkContext,
+): Promise<Listing | undefined> {
+  const listing: Listing = { items: [], omitted: [], unlisted: [] };
+  try {
+    for await (const line of client.stream('backups.state', { parts }, { signal })) {
+      if ('item' in line) listing.items.push(line.item);
+      else if ('omitted' in line) listing.omitted.push(line.omitted);
+      else listing.unlisted.push(line);
+    }
+  } catch (error) {
+    if (isUnsupportedByPeer(error)) return undefined;
+    throw error;
+  }
+  return listing;
+}
+
+function withInconsistency(item: SavedItem, volumes: VolumeResult | undefined): SavedItem {
+  if (item.kind !== SERVICE || volumes?.inconsistent.includes(item.name) !== true) return item;
+  const text = `one point in time for the volumes of ${item.name} (all were copied, but a local one changed meanwhile; give it copies, or stop the service for the backup)`;
+  return { ...item, omitted: [...item.omitted, text] };
+}
+
+/** By volume, its app. A volume that was imported since has returned, unless the restore names it too. */
+function leftOutBy(last: LastRestore | null, volumes: VolumeResult | undefined): Map<string, string> {
+  const isMissing = (title: string): boolean => last?.missing.includes(title.slice(0, 100)) === true;
+  const leftOut = new Map<string, string>();
+  for (const name of volumes?.names ?? []) {
+    const [set = ''] = name.split('/');
+    const app = serviceOfSet(set);
+    const isAppMissing = isMissing(`${SERVICE} ${app}`) || isMissing(`volume ${set}`);
+    if (isMissing(`volume ${name}`) || (isAppMissing && volumes?.imported.includes(set) !== true))
+      leftOut.set(name, app);
+  }
+  return leftOut;
+}
+
+function withLeftOut(item: SavedItem, losses: readonly Loss[], leftOut: ReadonlyMap<string, string>): SavedItem {
+  const texts = losses
+    .filter(({ cause, path }) => cause === 'restore' && item.kind === SERVICE && leftOut.get(path) === item.name)
+    .map(
+      ({ path }) =>
+        `what the restore left out of ${path} (an earlier generation has it; to do without, run \`robonet backup restore --dismiss\`)`,
+    );
+  return { ...item, omitted: [...new Set([...item.omitted, ...texts])] };
+}
+
+export class StateBackup {
+  /** Those that were given, or else those of the last run. */
+  readonly excludes: readonly string[];
+  readonly #client: AgentClient;
+  readonly #context: WorkContext;
+  readonly #backup: BackupFolder;
+  readonly #options: SeriesOptions;
+  readonly #series: ChunkSeries;
+  readonly #earlier: Manifest | undefined;
+  /** By name, the blobs of the next generation. */
+  readonly #blobs = new Map<string, Entry[]>();
+
+  private constructor(
+    client: AgentClient,
+    context: WorkContext,
+    { backup, options, series }: { backup: BackupFolder; options: SeriesOptions; series: ChunkSeries },
+    earlier: Manifest | undefined,
+    excludes: readonly string[] | undefined,
+  ) {
+    this.excludes = excludes ?? earlier?.excludes ?? [];
+    this.#client = client;
+    this.#context = context;
+    this.#backup = backup;
+    this.#options = options;
+    this.#series = series;
+    this.#earlier = earlier;
+  }
+
+  /** Call it before the volumes are copied, so that a loss of their folder is noticed. */
+  static async open(
+    client: AgentClient,
+    context: WorkContext,
+    backup: BackupFolder,
+    options: SeriesOptions,
+    excludes?: readonly string[],
+  ): Promise<StateBackup> {
+    const series = await ChunkSeries.open(client, context, backup.mesh(), options);
+    const entries = series.unchanged(MANIFEST, '');
+    const earlier =
+      entries &&
+      (await readManifest(backup.mesh(), entries).catch(async (error: unknown) => {
+        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        await series.setDamagedAside(entries);
+        return undefined;
+      }));
+    if (earlier?.volumes !== undefined) await backup.volumes().expectGeneration(earlier.volumes);
+    return new StateBackup(client, context, { backup, options, series }, earlier, excludes);
+  }
+
+  /** The generations of the state that the backup has now. */
+  heads(): Head[] {
+    return this.#series.heads();
+  }
+
+  /** Without `given`, it includes the same parts as the last run. Undefined for an older agent. */
+  async run(
+    given: readonly OptionalPart[] | undefined,
+    volumes: VolumeResult | undefined,
+  ): Promise<StateResult | undefined> {
+    const parts = [...(given ?? this.#earlier?.parts ?? [])];
+    const listing = await stateOfMesh(this.#client, parts, this.#context);
+    if (listing === undefined) return undefined;
+    const { key, lineage } = await this.#client.call('backups.recovery-key', {});
+    const failed = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
+    const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
+    for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
+      try {
+        await this.#copyBlobs(item, key);
+        items.push(item);
+      } catch (error) {
+        this.#context.signal.throwIfAborted();
+        if (!isFault(error) || isTargetFault(error)) throw error;
+        failed.push({
+          name: titleOf(item),
+          error: messageOf(error) + (isFault(error, 'RN-BACKUP-020') ? ` (${error.next})` : ''),
+        });
+        const [earlier = item] = this.#carryOver((other) => keyOf(other) === keyOf(item));
+        // With an earlier copy of a host path, the present definition is whole, and it matches the volumes.
+        const isWhole = item.blobs.every(({ id }) => this.#blobs.has(blobName(item.kind, id)));
+        items.push(isWhole ? item : earlier);
+      }
+    const lastRestore = await this.#client.call('backups.last-restore', {});
+    const unrestored = lineage !== undefined && lineage.length > 1 ? this.#carryUnrestored(items, lastRestore) : [];
+    items.push(...unrestored);
+    // An earlier copy of an app may need an image or a secret that the mesh no longer has.
+    const needed = new Set(items.flatMap(({ needs }) => needs));
+    for (const item of items) needed.delete(keyOf(item));
+    if (failed.length + unrestored.length > 0) items.push(...this.#carryOver((item) => needed.has(keyOf(item))));
+
+    const leftOut = leftOutBy(lastRestore, volumes);
+    const holds = await this.#holds(volumes, new Set(leftOut.keys()));
+    const losses = openLosses(holds);
+    const nodes = (await this.#client.call('status', {})).nodes.map(({ name }) => name).sort();
+    const outdated = [...(volumes?.failed ?? []), ...failed].map(({ name }) => name);
+    const manifest: Manifest = {
+      parts,
+      ...(this.excludes.length > 0 && { excludes: [...this.excludes] }),
+      nodes,
+      lineage,
+      recoveryKey: key,
+      volumes: volumes?.generation,
+      items: items.map((item) => withLeftOut(item, losses, leftOut)),
+      omitted: [...listing.omitted, ...this.#omittedFiles(volumes)],
+      outdated,
+    };
+    const written = await this.#series.copy(MANIFEST, '', [Buffer.from(JSON.stringify(manifest))]);
+    const entries = [...written, ...[...this.#blobs.values()].flat()];
+    const hasSecrets = items.some(({ blobs }) => blobs.some(({ access }) => access === 'private'));
+    const lacksSecrets = key === null && hasSecrets;
+    const secrets = lacksSecrets ? ["secrets and apps' sources (run `robonet backup key`)"] : [];
+    const outcome = {
+      hasFailures: failed.length > 0,
+      isRunComplete: outdated.length === 0,
+      details: { volumes: volumes?.generation, apps: restorableApps(manifest), holds },
+    };
+    const result = await this.#series.finish(entries, outcome);
+    return {
+      ...result,
+      losses,
+      reach: await reachOf(this.#backup.mesh(), this.heads(), outcome.details.apps),
+      items: manifest.items,
+      bytes: totalBytes(entries),
+      omitted: [...secrets, ...omissionsOf(manifest)],
+      lacksSecrets,
+      sealedTo: hasSecrets ? key : null,
+      failed,
+    };
+  }
+
+  async #holds(volumes: VolumeResult | undefined, unrestored: ReadonlySet<string>): Promise<Hold[]> {
+    const previous = this.#series.newest;
+    if (previous === undefined) return [];
+    const { policy, time, isDue, allowsShrink } = this.#options;
+    const { elapsedMs } = stampOf(this.heads(), policy, { time, isDue, isComplete: true });
+    const copies = copiesOf(volumes?.entries ?? [], [...this.#blobs.values()].flat());
+    for (const path of this.#series.emptied) copies.set(path, []);
+    return holdsAfter(this.#backup, { previous, copies, unrestored, time, elapsedMs, allowsShrink });
+  }
+
+  #omittedFiles(volumes: VolumeResult | undefined): string[] {
+    const roots = [...(volumes?.names ?? []), ...[...this.#blobs.keys()].flatMap((name) => hostPathOf(name) ?? [])];
+    const applied = this.excludes.filter((path) => roots.some((root) => patternsWithin(root, [path]).length > 0));
+    for (const path of this.excludes.filter((each) => !applied.includes(each)))
+      this.#context.output.note(printable(`--exclude ${path} is in none of ${roots.join(', ') || 'the volumes'}`));
+    const advice = 'it changed while it was copied; if it holds a database, give it copies';
+    return [
+      ...applied.map((path) => `${path} (excluded)`),
+      ...this.#series.emptied.map(
+        (path) => `the deletion of all of ${path} (the backup keeps its files until a run with --allow-shrink)`,
+      ),
+      ...(volumes?.changed ?? []).map((name) => `one point in time for ${name} (${advice})`),
+    ];
+  }
+
+  async #copyBlobs({ kind, blobs }: SavedItem, recoveryKey: string | null): Promise<void> {
+    for (const { id, on, access } of blobs) {
+      const name = blobName(kind, id);
+      const etag = access === 'private' ? recoveryKey : '';
+      if (etag === null || this.#blobs.has(name)) continue;
+      const read = (): AsyncIterable<Uint8Array> => {
+        const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
+        return withProgress(content, this.#context, { bytes: 0 });
+      };
+      const source = { kind, id, node: on?.[0] ?? '' };
+      const files = { name, etag, path: hostPathOf(name) ?? name, source, excludes: this.excludes };
+      const entries =
+        access === 'host'
+          ? await this.#series.copyFiles(files, read)
+          : (this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, read())));
+      this.#blobs.set(name, entries);
+    }
+  }
+
+  /** What a restore has left out must stay in the backup, so that the restore can be repeated. */
+  #carryUnrestored(present: readonly SavedItem[], last: LastRestore | null): SavedItem[] {
+    if (last === null) return [];
+    const mayBeMissing = (item: SavedItem): boolean =>
+      !last.isFinished || last.more > 0 || last.missing.includes(titleOf(item).slice(0, 100));
+    const keys = new Set(present.map(keyOf));
+    return this.#carryOver((item) => !keys.has(keyOf(item)) && mayBeMissing(item));
+  }
+
+  #carryOver(isWanted: (item: SavedItem) => boolean): SavedItem[] {
+    const items = this.#earlier?.items.filter(isWanted) ?? [];
+    for (const name of items.flatMap(({ kind, blobs }) => blobs.map(({ id }) => blobName(kind, id)))) {
+      const entries = this.#blobs.get(name) ?? this.#series.earlier.get(name);
+      if (entries !== undefined) this.#blobs.set(name, entries);
+    }
+    return items;
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Copies the mesh's volumes into the backup's folder `volumes`, which has generations of its own. An entry's name is
+ * `SERVICE/VOLUME`, and its ETag the volume's snapshot.
+ */
+import type { AgentClient } from '#agent/api/client.ts';
+import { patient } from '#agent/features/storage/objects/public/transfer.ts';
+import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { ChunkSeries, type SeriesOptions, type SeriesResult } from '../format/chunk-series.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import type { Failure } from '../model/schemas.ts';
+import { diskFault } from '../target/disk.ts';
+import { isTargetFault } from '../storage/errors.ts';
+import { type Entry, totalBytes } from '../model/generations.ts';
+import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+
+/** The ETag of a volume that has no snapshots. */
+export const LOCAL = 'local';
+
+export interface VolumeResult extends SeriesResult {
+  /** The sets of global apps that were skipped. */
+  readonly offline: readonly string[];
+  readonly names: readonly string[];
+  readonly entries: readonly Entry[];
+  /** The services whose volumes were imported, as by a restore. */
+  readonly imported: readonly string[];
+  readonly bytes: number;
+  /** The backup keeps its earlier copy of each. */
+  readonly failed: readonly (Failure & { readonly name: string })[];
+  /** The services whose volumes are from different times, because a local one changed during the copy. */
+  readonly inconsistent: readonly string[];
+  /** The volumes that changed during the copy, and are their service's only one. */
+  readonly changed?: readonly string[];
+}
+
+interface ServiceCopy {
+  readonly archives: ReadonlyMap<string, Entry[]>;
+  readonly isConsistent: boolean;
+}
+
+export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
+  `${service}/${name}`;
+
+export async function volumesOfMesh(client: AgentClient, context: WorkContext): Promise<MeshVolumes> {
+  return client.call('volumes.inventory', {}, patient(context)).catch((error: unknown) => {
+    if (isUnsupportedByPeer(error)) return { volumes: [], removed: [] }; // an agent from before volumes
+    throw error;
+  });
+}
+
+export class VolumeBackup {
+  readonly #client: AgentClient;
+  readonly #context: WorkContext;
+  readonly #folder: BackupFolder;
+  readonly #excludes: readonly string[];
+  #series: ChunkSeries | undefined;
+
+  constructor(client: AgentClient, context: WorkContext, backup: BackupFolder, excludes: readonly string[] = []) {
+    this.#excludes = excludes;
+    this.#client = client;
+    this.#context = context;
+    this.#folder = backup.volumes();
+  }
+
+  /** Undefined if neither the mesh nor the backup has a volume. */
+  async run(options: SeriesOptions): Promise<VolumeResult | undefined> {
+    const folder = this.#folder;
+    const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
+    if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
+    const series = await ChunkSeries.open(this.#client, this.#context, folder, options);
+    this.#series = series;
+    // It may take longer than a holder keeps a snapshot.
+    await series.snapshots.verify();
+    const { earlier } = series;
+    const next = new Map(earlier);
+    const failed: VolumeResult['failed'][number][] = [];
+    const inconsistent: string[] = [];
+    const changed: string[] = [];
+    const offline: string[] = [];
+    for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
+      // One sensor that is off must not fail the backup of all apps. Its earlier archives stay.
+      if (isNodeSet(service) && own[0]?.isOffline === true) {
+        offline.push(service);
+        continue;
+      }
+      try {
+        // All of a service's volumes are from one run, or its database would not match its files.
+        const { archives, isConsistent } = await this.#copyService(service, own, series);
+        for (const [name, entries] of archives) next.set(name, entries);
+        if (!isConsistent && own.length > 1) inconsistent.push(service);
+        else if (!isConsistent) changed.push(...archives.keys());
+      } catch (cause) {
+        this.#context.signal.throwIfAborted();
+        if (isTargetFault(cause)) throw cause;
+        const error = diskFault(cause, folder.path);
+        const hasAdvice = isFault(error) && error.code.startsWith('RN-BACKUP-');
+        const next = hasAdvice ? error.next : `Check \`robonet volume show ${service}\` and \`robonet status\`.`;
+        failed.push({
+          name: service,
+          service,
+          cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`,
+          next,
+        });
+      }
+    }
+    for (const name of earlier.keys()) {
+      if (volumes.some((volume) => referenceOf(volume) === name)) continue;
+      if (options.allowsShrink || removed.some((volume) => referenceOf(volume) === name)) next.delete(name);
+      else {
+        const advice = `That may be its only copy. Restore it with \`robonet backup restore --from FOLDER --volume ${name}\`. Only if you no longer want its data, run \`robonet backup run FOLDER --allow-shrink\`.`;
+        failed.push({
+          name,
+          cause: `the mesh has no record of the volume ${name}, so the backup keeps it`,
+          next: advice,
+        });
+      }
+    }
+
+    const entries = [...next.values()].flat();
+    const result = await series.finish(entries, {
+      hasFailures: failed.length > 0,
+      isPartial: failed.length + offline.length > 0,
+    });
+    const imported = volumes.filter(({ lastImport }) => lastImport !== undefined).map(({ service }) => service);
+    return {
+      ...result,
+      entries,
+      imported,
+      names: [...next.keys()],
+      bytes: totalBytes(entries),
+      failed,
+      inconsistent,
+      changed,
+      offline,
+    };
+  }
+
+  /** Call it when the state has been copied, which may have ended the need for a generation of volumes. */
+  async expireReleased(): Promise<Failure | undefined> {
+    return this.#series?.expireReleased();
+  }
+
+  /** Repeats an inconsistent copy only once, because a busy service never stops writing. */
+  async #copyService(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
+    const first = await this.#copyOnce(service, volumes, series);
+    if (first.isConsistent) return first;
+    return this.#copyOnce(service, volumes, series).catch((error: unknown) => {
+      this.#context.signal.throwIfAborted();
+      if (isTargetFault(error)) throw error;
+      return first;
+    });
+  }
+
+  /** Local volumes have no snapshot. They match the others if they stay unchanged from before the snapshot until they are read. */
+  async #copyOnce(service: string, volumes: MeshVolumes['volumes'], series: ChunkSeries): Promise<ServiceCopy> {
+    const archives = new Map<string, Entry[]>();
+    const copy = async (volume: string, snapshot?: string, isFollowed?: boolean): Promise<void> => {
+      const name = referenceOf({ service, name: volume });
+      const etag = snapshot ?? LOCAL;
+      const source = { service, volume, ...(snapshot !== undefined && { snapshot, isFollowed }) };
+      const files = { name, path: name, etag, source, excludes: this.#excludes };
+      archives.set(name, await series.copyFiles(files, () => this.#export(name, etag)));
+    };
+    const local = volumes.filter(({ kind }) => kind === 'local');
+    const replicated = volumes.filter(({ kind }) => kind !== 'local');
+    const before = local.length > 0 ? await this.#fingerprint(service) : undefined;
+    // The holder keeps the snapshot only while it is read, so those volumes come first.
+    let snapshot: string | undefined;
+    for (const { name } of replicated) {
+      snapshot ??= await this.#client.call('volumes.checkpoint', { volume: service }, patient(this.#context));
+      await copy(name, snapshot, name !== replicated.at(-1)?.name);
+    }
+    for (const { name } of local) await copy(name);
+    return { archives, isConsistent: before === undefined || before === (await this.#fingerprint(service)) };
+  }
+
+  /** Undefined if the holder's agent is too old to tell. */
+  #fingerprint(service: string): Promise<string | undefined> {
+    return this.#client
+      .call('volumes.fingerprint', { volume: service }, patient(this.#context))
+      .catch(ifUnsupported(undefined));
+  }
+
+  #export(name: string, etag: string): AsyncIterable<Uint8Array> {
+    const archive = this.#client.stream(
+      'volumes.export',
+      { volume: name, snapshot: etag === LOCAL ? undefined : etag },
+      { signal: this.#context.signal },
+    );
+    return withProgress(archive, this.#context, { bytes: 0 });
+  }
+}

@@ -1,0 +1,33 @@
+/** Checks that a target holds a backup. */
+import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import type { Target } from './target.ts';
+
+export interface OpenBackup {
+  readonly folder: BackupFolder;
+  readonly keys: RecoveryFile;
+  /** The key was given, so the backup may be another mesh's. */
+  readonly isForeign: boolean;
+}
+
+export function requireBackup({ found, isNested }: Target, typed: string, keyFile: string | undefined): void {
+  if (found === 'other-key' || (found === 'empty' && isNested))
+    throw new Fault(
+      errors['RN-OBJECT-008'],
+      keyFile === undefined
+        ? 'the backup is from another mesh'
+        : `${keyFile} is not the key of this backup: it has a typing error, or is another mesh's`,
+      {
+        next:
+          keyFile !== undefined
+            ? 'Compare it with the printed key of the mesh that made the backup.'
+            : 'Add --key-file FILE with the recovery key, or the `store.key`, of the mesh that made it.',
+      },
+    );
+  if (found !== 'ours')
+    throw new Fault(errors['RN-OBJECT-008'], `${typed} holds no backup`, {
+      next: 'Check the path, and that its disk is mounted. To restore from the disk of a node, add --on NODE.',
+    });
+}

@@ -1,0 +1,60 @@
+/** One run at a time writes to a remote target. S3 has no lock, so the mesh holds a lease for the run. */
+import { once } from 'node:events';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { SECOND } from '#core/time/time.ts';
+import { errors } from '../storage/errors.ts';
+import { secretOf } from '../model/keys.ts';
+
+export const LEASE_MS = 60 * SECOND;
+
+/** Yields once it has the lock, and ends when the caller disconnects or the lease is lost. */
+export async function* holdLock(
+  { store, clock }: Platform,
+  path: string,
+  signal: AbortSignal,
+): AsyncGenerator<boolean> {
+  const lease = await store.lease(LEASE_MS);
+  try {
+    const take = async (): Promise<boolean> =>
+      (await store.put(`trusted/locks/${secretOf(path)}`, true, { ifRevision: 0, lease: lease.id })).succeeded;
+    // A run that has just ended may still be releasing it.
+    const isTaken = (await take()) || (await clock.sleep(SECOND, { signal }).then(take));
+    if (!isTaken) throw new Fault(errors['RN-BACKUP-003'], `another backup is writing to ${path}`);
+    yield true;
+    const ended = AbortSignal.any([signal, lease.signal]);
+    if (!ended.aborted) await once(ended, 'abort');
+  } finally {
+    await lease.release();
+  }
+}
+
+/** `work` must stop when its signal is aborted. */
+export async function withLock<Result>(
+  client: AgentClient,
+  path: string,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const ending = new AbortController();
+  const held = AbortSignal.any([signal, ending.signal]);
+  const lock = client.stream('backups.lock', { path }, { signal: held })[Symbol.asyncIterator]();
+  await lock.next();
+  const lose = (): void =>
+    ending.abort(
+      new Fault('RN-AGENT-001', `the mesh no longer holds the lock on ${path}, so the run has stopped`, {
+        effect: 'Earlier generations can be restored.',
+        next: 'Check `robonet status`, and run the backup again to resume.',
+      }),
+    );
+  lock.next().then(lose, lose);
+  try {
+    return await work(held);
+  } catch (error) {
+    if (!signal.aborted) ending.signal.throwIfAborted();
+    throw error;
+  } finally {
+    ending.abort();
+  }
+}

@@ -1,0 +1,256 @@
+/** One run of a backup, in a node's worker process or in a command whose computer has the disk. */
+import { mkdir } from 'node:fs/promises';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { RecoveryFile } from '#agent/features/storage/objects/public/recovery-file.ts';
+import type { OptionalPart } from '#agent/platform/contract/backup.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { BackupFolder } from '../format/backup-folder.ts';
+import type { Destination, Outcome, Place } from '../model/schemas.ts';
+import type { DrillResult } from '../public/backup-kinds.ts';
+import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from '../target/disk.ts';
+import { errors } from '../storage/errors.ts';
+import { addressOf } from '../storage/address.ts';
+import { ALWAYS_OMITTED } from '../reports/coverage.ts';
+import { describePolicy, type HistoryPolicy, historyPolicy } from '../model/history.ts';
+import { isSuccessor } from '../restore/restore-record.ts';
+import { omissionsOf, StateBackup, stateOfMesh } from '../run/state-backup.ts';
+import { openTarget, placeOf, type Target, type TargetAccess } from '../target/target.ts';
+import { withLock } from '../target/target-lock.ts';
+import { countKinds, reportRun, type RunReport, type WholeRun } from '../run/run-report.ts';
+import { BackupRun, type RunOptions } from '../run/run-backup.ts';
+import { referenceOf, VolumeBackup, volumesOfMesh } from '../run/volume-backup.ts';
+import { SavedState } from '../format/saved-state.ts';
+import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+
+export interface BackupInput extends Omit<RunOptions, 'policy'> {
+  /** It counts only for a target without a schedule. Default: as in the last run. */
+  readonly keep: number | undefined;
+  /** A folder of this computer, or an address. */
+  readonly target: string;
+  /** Undefined keeps those of the last run, as for `excludes`. */
+  readonly parts: readonly OptionalPart[] | undefined;
+  readonly excludes: readonly string[] | undefined;
+  /** It writes although no disk is mounted there. */
+  readonly systemDisk: boolean;
+  readonly isScheduled: boolean;
+  /** A drill follows a good run. */
+  readonly drill: boolean;
+}
+
+export interface BackupContext extends TargetAccess, WorkContext {
+  readonly keys: () => Promise<RecoveryFile>;
+  /** Called once the target is known to be usable, with the credentials that a restore needs. */
+  readonly beforeCopy?: (credentials: Target['toKeep']) => Promise<void>;
+}
+
+export interface BackupReport extends RunReport {
+  readonly drills?: readonly DrillResult[];
+}
+
+interface Job extends Target {
+  readonly input: BackupInput;
+  readonly place: Place;
+  /** What `status` knew before the run. */
+  readonly known: Destination | null;
+  readonly mountPoint: string;
+  readonly options: RunOptions;
+}
+
+/** Records the outcome for `status`, also if it throws. */
+export async function backUp(input: BackupInput, context: BackupContext): Promise<BackupReport> {
+  const { client, signal } = context;
+  const place = await placeOf(client, input.target);
+  const run = (held: AbortSignal): Promise<BackupReport> => {
+    const running = { ...context, signal: held };
+    return withTarget(input, place, running, (job) => write(job, running));
+  };
+  try {
+    return await (addressOf(input.target) === undefined ? run(signal) : withLock(client, place.path, signal, run));
+  } catch (cause) {
+    const error = diskFault(cause, input.target);
+    const isFailure = !signal.aborted && !isFault(error, 'RN-BACKUP-003') && !isFault(error, 'RN-AGENT-001');
+    const next = isFault(error) ? error.next : 'Run the backup again.';
+    if (isFailure) await record(place, { failure: { cause: messageOf(error), next } }, context);
+    throw error;
+  }
+}
+
+/** The dry run. */
+export async function previewBackup(input: BackupInput, context: BackupContext): Promise<Preview> {
+  const place = await placeOf(context.client, input.target);
+  return withTarget(input, place, context, (job) => preview(job, context)).catch((cause: unknown) => {
+    throw diskFault(cause, input.target);
+  });
+}
+
+/** Throws unless this process can write there. Returns the credentials that it has used. */
+export async function checkUsable(input: BackupInput, context: BackupContext): Promise<Target['toKeep']> {
+  const place = await placeOf(context.client, input.target);
+  return withTarget(input, place, context, ({ toKeep }) => Promise.resolve(toKeep));
+}
+
+/** Returns whether `status` has the outcome. */
+function record(place: Place, outcome: Outcome, { client, output }: BackupContext): Promise<boolean> {
+  return client.call('backups.record', { ...place, outcome }).then(
+    () => true,
+    (error: unknown) => {
+      if (isUnsupportedByPeer(error)) return true;
+      output.note(printable(`\`robonet status\` will not show this run: ${messageOf(error)}`));
+      return false;
+    },
+  );
+}
+
+async function withTarget<Result>(
+  input: BackupInput,
+  place: Place,
+  context: BackupContext,
+  work: (job: Job) => Promise<Result>,
+): Promise<Result> {
+  const { client } = context;
+  // A run may read back what an interrupted one has uploaded, which must not take as long again.
+  const target = await openTarget(input.target, await context.keys(), context, input.drill ? 'both' : 'uploads');
+  try {
+    const known = await client.call('backups.find', place).catch(ifUnsupported(null));
+    const job = { ...target, input, place, known };
+    const mountPoint = await checkTarget(job, client);
+    const { isDue, verifiesAll, allowsShrink } = input;
+    const options = { policy: policyOf(known, input.keep, context), isDue, verifiesAll, allowsShrink };
+    return await work({ ...job, mountPoint, options });
+  } finally {
+    await target.folder.storage.close();
+  }
+}
+
+async function write(job: Job, context: BackupContext): Promise<BackupReport> {
+  const { input, place, folder, known } = job;
+  const { client } = context;
+  if (!folder.storage.isRemote) await mkdir(folder.path, { recursive: true });
+  const unlock = folder.storage.isRemote ? undefined : await lockFolder(folder.path);
+  try {
+    await context.beforeCopy?.(job.toKeep);
+    // So that a first run that is killed is listed. If this fails, the record of the result says so.
+    if (known === null) await client.call('backups.record', place).catch(() => null);
+    if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
+      await folder.noteRestart();
+    const result = await copyAll(job, context);
+    const report = await reportRun({ ...job, ...result, record: (outcome) => record(place, outcome, context) }, input);
+    // A failed drill is reported by itself, and must not make the schedule repeat the run.
+    if (input.drill && report.isGood) {
+      const { drillApps, planDrill } = await import('../drill/drill.ts');
+      const plan = await planDrill(folder, undefined, context);
+      return { ...report, drills: await drillApps(client, plan, place.path, undefined, context) };
+    }
+    return report;
+  } finally {
+    unlock?.();
+  }
+}
+
+/** A single run cannot shorten the history of a schedule. */
+function policyOf(
+  known: Destination | null,
+  keep: number | undefined,
+  context: WorkContext,
+): HistoryPolicy | undefined {
+  if (known?.schedule == null) return keep === undefined ? undefined : { keep };
+  const policy = historyPolicy.parse(known.schedule);
+  if (keep !== undefined && keep !== policy.keep)
+    context.output.note(`its schedule keeps ${describePolicy(policy)}; to change that, give --keep with --every`);
+  return policy;
+}
+
+/** Throws unless this store may write there. Returns the mount point of the disk. */
+async function checkTarget(
+  { input, place, folder, found, isNested, known }: Omit<Job, 'mountPoint' | 'options'>,
+  client: AgentClient,
+): Promise<string> {
+  const disk = folder.storage.isRemote ? undefined : await locate(place.path);
+  if (disk !== undefined && !input.systemDisk) {
+    const expected = {
+      mountPoint: known?.lastGood?.mountPoint,
+      fstab: await readFstab(),
+      isNew: found !== 'ours',
+      isScheduled: input.isScheduled,
+    };
+    const why = whyUnmounted(disk, expected);
+    if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
+  }
+  const isForeign = isNested && found === 'empty' && !(await isSuccessor(client));
+  if (found === 'other-key' || found === 'other-files' || isForeign) {
+    const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
+    throw new Fault(objectErrors['RN-OBJECT-008'], `${place.path} ${why}`, { next: 'Choose a new folder.' });
+  }
+  if (found === 'ours') await refuseIfReplaced(folder, client);
+  return disk?.mountPoint ?? '/';
+}
+
+/** A mesh that returns after its backup was restored elsewhere would make its old data the newest generation. */
+async function refuseIfReplaced(folder: BackupFolder, client: AgentClient): Promise<void> {
+  const saved = await SavedState.open(folder, undefined, []).catch((error: unknown) =>
+    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+  );
+  const writers = saved?.manifest.lineage ?? [];
+  if (writers.length <= 1) return;
+  const { lineage = [] } = await client.call('backups.recovery-key', {});
+  if (writers.at(-1) === lineage.at(-1) || lineage.length > writers.length) return;
+  throw new Fault(
+    objectErrors['RN-OBJECT-008'],
+    `another mesh was restored from ${folder.path}, and backs up to it now`,
+    {
+      next: 'If it has replaced this mesh, switch these nodes off. Otherwise choose a new folder.',
+    },
+  );
+}
+
+interface Preview {
+  readonly would: readonly string[];
+  readonly isGood: boolean;
+}
+
+async function preview({ folder, input, options }: Job, context: BackupContext): Promise<Preview> {
+  const { client } = context;
+  const { toCopy, objects, carried, expired } = await new BackupRun(client, context, folder, options).preview();
+  const { volumes } = await volumesOfMesh(client, context);
+  const earlier = await SavedState.open(folder, undefined, []).catch(() => undefined);
+  const state = await stateOfMesh(client, input.parts ?? earlier?.manifest.parts ?? [], context);
+  const would = [
+    `copy ${toCopy} of ${counted(objects, 'object')} to ${folder.path}`,
+    ...volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
+    ...(state === undefined ? [] : [`copy ${countKinds(state.items)}`]),
+    ...[...(state === undefined ? [] : omissionsOf(state)), ALWAYS_OMITTED].map((text) => `leave out ${text}`),
+    ...(input.excludes ?? earlier?.manifest.excludes ?? []).map((path) => `leave out ${path}`),
+    ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
+    ...expired.map((number) => `delete generation ${number}`),
+  ];
+  return { would, isGood: carried === 0 };
+}
+
+async function copyAll(
+  { folder, input, options, known }: Job,
+  context: BackupContext,
+): Promise<Pick<WholeRun, 'result' | 'volumes' | 'state'>> {
+  const { client } = context;
+  collectBuffersEarly();
+  const startedAt = systemClock.wall();
+  // The objects are copied before it is known whether a retry succeeds.
+  const isDue = options.isDue && known?.lastFailure == null;
+  const result = await new BackupRun(client, context, folder, { ...options, isDue }).run();
+  const dated = result.generation.time;
+  // All kinds of generation get the corrected time if this computer's clock is behind.
+  const time = Math.max(startedAt, result.report.done.length > 0 ? (dated ?? 0) : 0);
+  const series = { ...options, policy: result.policy, time };
+  const stateBackup = await StateBackup.open(client, context, folder, series, input.excludes);
+  const volumeBackup = new VolumeBackup(client, context, folder, stateBackup.excludes);
+  const volumes = await volumeBackup.run({ ...series, referrers: () => stateBackup.heads() });
+  const state = await stateBackup.run(input.parts, volumes);
+  const pruneFailure = (await volumeBackup.expireReleased()) ?? volumes?.pruneFailure;
+  return { result, volumes: volumes && { ...volumes, pruneFailure }, state };
+}
