@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import { crypto, identityOf } from '#test/kit/identities.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Control } from './control.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 import { Mandates } from './mandates.ts';
+import { Records } from './records.ts';
+import { Runner } from './runner.ts';
+import { signOperation } from './signature.ts';
 
 const KIND = { name: 'test.run', input: z.string(), title: () => 'the test', locks: () => ['disk'], needsAdmin: false };
 const KIM = { kind: 'operator', name: 'kim', node: 'a', role: 'admin', key: 'key' };
@@ -81,5 +85,52 @@ describe('an unsigned operation', () => {
     ['its parent has ended', { by: { ...KIM, operation: { id: '0' } } }, 'no longer runs'],
   ])('does not act once %s', async (_, situation, message) => {
     await expect(mandateOf(situation)).rejects.toThrow(message);
+  });
+});
+
+test.each([
+  ['an admin', 'admin', 'input', 'kim'],
+  ['an admin, for another input', 'admin', 'other', expect.stringContaining('is not what was signed')],
+  ['a user', 'user', 'input', expect.stringContaining('is no longer an admin')],
+])('the signer of an operation that was signed by %s', async (_, role, input, expected) => {
+  const ticket = { mesh: 'mesh', id: '1', created: 1 };
+  const { signKey } = identityOf('kim');
+  const signer = { publicKey: signKey.publicKey, sign: async (message) => crypto.sign(signKey, message) };
+  const signature = await signOperation(signer, ticket, { kind: KIND.name, input: 'input', acceptLosses: [] });
+  const intent = { kind: KIND.name, input: JSON.stringify(input), acceptLosses: [], signature };
+  const mandates = new Mandates(
+    { members, node: { credentials: { operator: () => ({ name: 'kim', role }) } } },
+    stub(),
+  );
+  expect(await Promise.try(() => mandates.signerOf(intent, ticket).name).catch(String)).toEqual(expected);
+});
+
+describe('the records', () => {
+  function recordsWith(calls) {
+    const keys = stub({ cached: () => keys, local: { list: () => ({ entries: [] }) } });
+    const state = { file: () => stub({ readJson: () => ({}) }) };
+    return new Records({ members, state, store: stub({ at: () => keys }, calls) });
+  }
+
+  test('refuse a change of a local operation that has changed meanwhile', async () => {
+    const records = recordsWith([]);
+    records.keep('1', { local: { progress: { state: 'running' }, revision: 1 } });
+    const seen = records.get('1');
+    await records.update(seen, { state: 'cancelled' });
+    expect(await records.update(seen, { state: 'done' })).toBeUndefined();
+    expect(records.get('1').progress.state).toBe('cancelled');
+  });
+
+  test('write nothing to the store if there is nothing to prune', async () => {
+    const calls = [];
+    await recordsWith(calls).prune();
+    expect(calls).toEqual([]);
+  });
+
+  test.each([true, false])('are pruned only by a member that may start work: %s', async (work) => {
+    const calls = [];
+    const records = stub({ list: () => [], ownIds: () => [] }, calls);
+    await new Runner({ records, platform: { members: { self: () => ({ access: { rights: { work } } }) } } }).review();
+    expect(calls).toEqual(work ? ['prune'] : []);
   });
 });

@@ -1,18 +1,24 @@
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
+import { hideFromAgents } from '#test/kit/builtins.ts';
 import { stub } from '#test/kit/stub.ts';
 import { Copy } from './copy.ts';
 import { linuxLogs } from './disk/linux-logs.ts';
 import { packFolder } from './folders.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import { Nesting } from './nesting.ts';
+import { NodeLeases } from './node-leases.ts';
 import { Pool } from './pool.ts';
 import { archiveOf, extractEntry } from './public/archive.ts';
+import { missingSupport } from './public/support.ts';
 import { Reclaimer } from './reclaimer.ts';
+import { KEYS } from './records.ts';
 import { Recovery } from './recovery.ts';
 import { relocationOf } from './relocation.ts';
+import { Removals } from './removals.ts';
 import { StreamLog } from './stream-log.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 
@@ -180,6 +186,12 @@ describe("a standby's log", () => {
     await expect(readLog(root)).rejects.toMatchObject({ code: 'EISDIR' });
   });
 
+  test('does not acknowledge a record that the disk took only in part', async () => {
+    await using file = await open(import.meta.filename);
+    using _write = vi.spyOn(Object.getPrototypeOf(file), 'write').mockResolvedValue({ bytesWritten: 1 });
+    await expect(writeLog(join(root, 'short'), 0, Buffer.from('one'))).rejects.toThrow('is full');
+  });
+
   test('is not continued behind records that it has lost', async () => {
     const path = join(root, 'log');
     await writeLog(path, 0, Buffer.from('one'));
@@ -251,4 +263,51 @@ test('the search for space pauses after it has found nothing to delete', async (
   await reclaimer.makeRoom();
   await reclaimer.makeRoom();
   expect(all).toHaveBeenCalledOnce();
+});
+
+test('a move of the pool fails if a subvolume cannot be read and no file is the cause', async () => {
+  const copy = vi.fn(async () => []).mockResolvedValueOnce([{ kind: 'unreadable', copy: 'db.1', name: 'live-1' }]);
+  const parts = { platform: { machine: { use: () => ({ copy }) } }, pool: stub({ exists: true }) };
+  await expect(relocationOf(parts, { all: () => [] }).copyPool('/new', false, {})).rejects.toThrow('cannot be read');
+});
+
+test.each([
+  ['its name', 'logs', 2],
+  ['a path', '../other', 0],
+])('the approved removal of one volume by %s deletes its folders at most once', async (_, key, deletions) => {
+  const entriesAt = (prefix) => (prefix.startsWith(KEYS.removedVolumes) ? [{ key, value: 1, revision: 1 }] : []);
+  const platform = {
+    store: { at: (prefix) => ({ local: { list: () => ({ entries: entriesAt(prefix) }) } }) },
+    workloads: { services: { hasSystemd: () => true } },
+  };
+  const parts = { platform, pool: { folder: () => '/pool', disk: { deleteFolder: vi.fn() } } };
+  const set = stub({
+    parts,
+    service: 'db',
+    id: ID,
+    self: 'a',
+    record: RECORD,
+    copy: { livePath: () => '/live' },
+    disk: { run: (work) => work() },
+  });
+  const removals = new Removals(parts);
+  await removals.carryOut(set);
+  await removals.carryOut(set);
+  expect(parts.pool.disk.deleteFolder).toHaveBeenCalledTimes(deletions);
+});
+
+test('a renewal that has failed is not repeated as if the standby were of an older release', async () => {
+  const call = vi.fn(async () => ({ snapshots: null, acceptsBatches: true }));
+  const leases = new NodeLeases({ rpc: { call } });
+  await leases.renew('b', { service: 'db' });
+  call.mockRejectedValueOnce(new Error('no response'));
+  await expect(leases.renew('b', { service: 'db' })).rejects.toThrow('no response');
+});
+
+describe('a node without systemd', () => {
+  hideFromAgents('systemd');
+
+  test('does not replicate', () => {
+    expect(missingSupport()).toBe('it has no systemd');
+  });
 });

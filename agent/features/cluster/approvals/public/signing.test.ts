@@ -3,6 +3,8 @@ import { expect, test, vi } from 'vitest';
 import { hex } from '#core/bytes/bytes.ts';
 import { encodeRequestEntry } from '#mesh/approvals/request.ts';
 import { MESH_ID, requestOf, restartOf } from '#test/kit/electorates.ts';
+import { stub } from '#test/kit/stub.ts';
+import { approved } from './approval.ts';
 import { confirm } from './run-operation.ts';
 import { sign } from './signing.ts';
 
@@ -39,4 +41,26 @@ test.each([
   using _question = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const [{ status }] = await Promise.allSettled([confirm(new AbortController().signal)]);
   expect(status).toBe(isConfirmed ? 'fulfilled' : 'rejected');
+});
+
+test.each([
+  ['was denied', { phase: 'vetoed' }, Infinity, 'RN-MESH-072'],
+  ['has stalled', { phase: 'certified' }, -1, 'RN-ACT-004'],
+])('a command does not report a request that %s as done', async (_, fields, patienceMs, code) => {
+  const view = {
+    id: '0'.repeat(32),
+    what: 'reboot',
+    outcomes: [],
+    decisions: [],
+    targets: [],
+    waitingFor: null,
+    ...fields,
+  };
+  const call = vi.fn(async () => ({ ...view, phase: 'done' })).mockResolvedValueOnce(view);
+  const context = {
+    env: { ROBONET_OPERATOR_KEY: '/absent/key' },
+    output: stub(),
+    signal: new AbortController().signal,
+  };
+  await expect(approved(stub({ call }), { request: view.id }, context, patienceMs)).rejects.toMatchObject({ code });
 });
