@@ -40,7 +40,7 @@ import { Confirmations } from './preparation/confirmations.ts';
 import { Preparation } from './preparation/preparation.ts';
 import { listVersions } from './status/version-history.ts';
 import { delegateUpdates, witnessUpdate } from './deployment/delegate-updates.ts';
-import { Drills } from './backups/drill/drill.ts';
+import { Drills } from './backups/drill.ts';
 import { fillHostPath } from './backups/host-paths.ts';
 import { Layouts } from './cluster/layouts.ts';
 import { moveApp, spreadApps } from './scheduling/spread.ts';
