@@ -59,7 +59,8 @@ async function tryExamples(world: World, voters: number, selection: string): Pro
     // The simulated machine has refused to start these programs, and the handlers have reported that.
     refusedCalls.length = 0;
   }
-  if (await isRateLimited(scene).catch(() => true)) findings.push("the voters no longer hear b's requests");
+  const doubt = await isRateLimited(scene).then((isLimited) => isLimited && 'they are rate limited', String);
+  if (doubt !== false) findings.push(`b's refused requests prove nothing: ${doubt}`);
   removeStandIns();
   world.history.note(`${calls} calls of ${examples.length} examples`);
   if (findings.length > 0) world.history.fail('effects', findings.join('\n'));

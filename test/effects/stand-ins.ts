@@ -17,7 +17,7 @@ export interface Observer {
   readonly workers: Set<object>;
 }
 
-/** `sleep` runs until it is stopped. Any other program prints a line and succeeds. */
+/** `sleep` runs for the given seconds. Any other program prints a line and succeeds. */
 function launch({ command }) {
   const stdout = new PassThrough();
   const stderr = new PassThrough();
@@ -28,7 +28,7 @@ function launch({ command }) {
     setTimeout(resolve, 1, code);
   };
   stdout.write('done\n');
-  if (!command[0].endsWith('sleep')) setTimeout(end, 5, 0);
+  setTimeout(end, command[0].endsWith('sleep') ? 1_000 * Number(command[1]) : 5, 0);
   const stdin = new PassThrough().resume();
   return { stdin, stdout, stderr, exited, stop: () => end(143), describeExit: () => 'ended', killedBy: () => null };
 }

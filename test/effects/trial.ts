@@ -27,6 +27,8 @@ export class Trial {
   #owner!: Caller;
   /** A caller has made the change without a request, which proves the example valid. Those with more rights add little. */
   #isDone = false;
+  /** The voters have approved a lesser caller's request. */
+  #isRoutine = false;
   #facts!: Facts;
   #knownRequests = new Set<string>();
 
@@ -48,7 +50,8 @@ export class Trial {
         if (this.#isFullRun || !this.#isDone || checksUndo) await this.#tryChange(caller);
       }
       const mustFail = this.#example.options.fails !== undefined;
-      if (this.#isDone && !this.#isFullRun && !mustFail) return;
+      // A second routine request would use up the ten an hour that voters approve by themselves.
+      if (this.#isDone && !mustFail && (!this.#isFullRun || this.#isRoutine)) return;
       await this.#prepare();
       const isForOwner = this.#method.section === 'peer' || this.#example.options.from !== undefined;
       let result = isForOwner ? undefined : await this.#tryChange(admin);
@@ -87,6 +90,7 @@ export class Trial {
     const approved = result.output?.request == null ? undefined : scene.request(result.output.request);
     if (approved?.operation !== 'store-write' && ['certified', 'done', 'stopped'].includes(approved?.phase))
       changes.push(`approval of ${approved.operation}`);
+    if (approved !== undefined && changes.includes(`approval of ${approved.operation}`)) this.#isRoutine = true;
     const isKeyless = caller.standing === 'member' && this.#method.section === 'api';
     const lasting = isKeyless && !this.#method.isUndoable ? changes.filter(isLasting) : [];
     if (lasting.length > 0) this.#report(`no undo reverts that ${caller.title} changed ${lasting.join(', ')}`);

@@ -8,7 +8,7 @@ async function task(scene, command = ['true']) {
 }
 
 const ended = async (scene) => ({ task: await task(scene) });
-const running = async (scene) => ({ task: await task(scene, ['sleep', '1']) });
+const running = async (scene) => ({ task: await task(scene, ['sleep', '2']) });
 const runningHere = async (scene) => ({ id: (await running(scene)).task });
 
 export const api: Examples = {
