@@ -102,12 +102,14 @@ test('a single run records a result only for its target', () => {
 test("a whole restore may call every method of the features' steps", async () => {
   const contracts = await Array.fromAsync(features, async (feature) => (await feature.contract?.())?.contract.api);
   const api = Object.assign({}, ...contracts);
-  const files = globSync(['*/*/backup.ts', '*/*/backup-restore.ts'], { cwd: `${import.meta.dirname}/../..` });
+  const files = globSync(['*/*/backup.ts', 'deploy/services/backups/restore.ts'], {
+    cwd: `${import.meta.dirname}/../..`,
+  });
   const text = files.map((file) => readFileSync(`${import.meta.dirname}/../../${file}`, 'utf8')).join('');
   const methods = Array.from(text.matchAll(/\.(?:call|stream)\(\s*'([^']+)'/g), ([, method]) => method);
   const inputs = { 'approvals.add-operator': kim, 'approvals.request': { name: 'workflows.grant' } };
   const isRefused = (method) => !restoreKind.permits(whole, { method, input: inputs[method] ?? {} });
-  expect(methods.length).toBeGreaterThan(40);
+  expect(methods).toEqual(expect.arrayContaining(['services.deploy', 'secrets.set']));
   expect(methods.filter((method) => api[method].role !== 'viewer' && isRefused(method))).toEqual([]);
 });
 
