@@ -152,7 +152,7 @@ async function mutate(selection: Selection, all: readonly Guard[], flags: Flags)
 }
 
 function refuse({ wrong }: Wrong): number {
-  process.stderr.write(`mutate: ${wrong}. See npm run mutate -- --help\n`);
+  process.stderr.write(`mutate: ${wrong}\nSee npm run mutate -- --help.\n`);
   return EXIT.usage;
 }
 
