@@ -38,6 +38,7 @@ export function follows<Input>(
   call: Call,
 ): boolean {
   const { acceptLosses = [] } = call.input;
-  const acceptsNoMore = Array.isArray(acceptLosses) && acceptLosses.every((id) => signed.acceptLosses.includes(id));
+  const acceptsNoMore =
+    Array.isArray(acceptLosses) && acceptLosses.every((id: string) => signed.acceptLosses.includes(id));
   return acceptsNoMore && kind.permits(signed.input, call);
 }

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
+import type { Envelope } from '#agent/lib/secrets/schemas.ts';
 import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
@@ -36,7 +37,9 @@ async function tasksOf({ tasks, node }: Application, platform: Platform): Promis
     error.code === 'ENOENT' ? undefined : Promise.reject(error),
   );
   const isIntact = bytes !== undefined && hash('sha256', bytes) === tasks;
-  const text = isIntact ? (await platform.use('secrets')).open(TASKS_LABEL, JSON.parse(bytes.toString())) : undefined;
+  const text = isIntact
+    ? (await platform.use('secrets')).open(TASKS_LABEL, JSON.parse(bytes.toString()) as Envelope)
+    : undefined;
   if (text === undefined) throw new Fault(errors['RN-APPLY-001'], 'the uploaded files are missing or damaged');
   return JSON.parse(text) as Task[];
 }

@@ -68,7 +68,7 @@ const unsignedFeatures = (calls) => {
     writes.map((each) => ({ ...each, value: each.value && unpack(each.value) })),
   );
   const unsigned = transactions.filter((writes) => !coversRequest(signed, { writes, stored: () => undefined }));
-  return [...new Set(unsigned.map(([{ key }]) => key.split('/')[0]))].sort();
+  return [...new Set(unsigned.map(([{ key }]) => key.split('/')[0]))].sort((a, b) => a.localeCompare(b));
 };
 const savedState = () => {
   const key = new StoreKey(Buffer.from(readRecoveryFile(path('key')).storeKey, 'hex'));

@@ -152,7 +152,6 @@ export const logLine = z.object({
   version: z.string().optional(),
   container: z.string().optional(),
 });
-export type LogLine = z.infer<typeof logLine>;
 export const nodeLogLine = logLine.extend({
   node: z.string(),
   isError: z.boolean().describe("`text` says why this node's log cannot be read"),

@@ -3,9 +3,12 @@ import { expect, test } from 'vitest';
 import { Inventory } from './inventory.ts';
 
 test('whichever generations expire, exactly the files that no kept one lists are deleted', async () => {
-  const generations = fc.array(fc.record({ versions: fc.subarray([...'abcde']), isPinned: fc.boolean() }), {
-    minLength: 1,
-  });
+  const generations = fc.array(
+    fc.record({ versions: fc.subarray(['a', 'b', 'c', 'd', 'e']), isPinned: fc.boolean() }),
+    {
+      minLength: 1,
+    },
+  );
   const property = fc.asyncProperty(generations, async (all) => {
     const removed = [];
     const inventory = await Inventory.read({

@@ -37,8 +37,10 @@ export class VolumeReader {
     const { repository } = this.#folder;
     const [entry] = entries;
     const snapshot = entry && snapshotOf(entry);
-    if (entry === undefined || snapshot === undefined || (await repository.root(snapshot.tree)).type !== 'dir')
-      return yield* contentOf(this.#folder, entries);
+    if (entry === undefined || snapshot === undefined || (await repository.root(snapshot.tree)).type !== 'dir') {
+      yield* contentOf(this.#folder, entries);
+      return;
+    }
     const sources = { recovered: this.#recovered, earlier: () => this.#earlierSnapshots(entry.name) };
     const salvage = new Salvage(repository, sources);
     this.#readings.set(volume, salvage);
@@ -121,7 +123,7 @@ async function* firstFileOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<
   source.on('error', (error) => members.destroy(error)).pipe(members);
   try {
     for await (const member of members) {
-      if (member.header.type === 'file') return yield* member as AsyncIterable<Uint8Array>;
+      if (member.header.type === 'file') return yield* member as AsyncIterable<Uint8Array, void>;
       member.resume();
     }
   } finally {
