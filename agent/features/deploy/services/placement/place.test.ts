@@ -8,7 +8,7 @@ import { place } from './place.ts';
 import { serviceSpec } from '../public/spec.ts';
 import { versionOf } from '../public/versions.ts';
 import { Preloader } from '../replicas/preloader.ts';
-import { Spreader } from '../scheduling/spread.ts';
+import { moveApp, spreadApps } from '../scheduling/spread.ts';
 
 const ALL = 'abcd'.split('');
 const hostsOf = (ids, more = {}) =>
@@ -177,30 +177,43 @@ test('a spread leaves no data behind, and puts no two apps on one port', () => {
 
 vi.mock('../status/views.ts', () => ({ listServices: () => [{ name: 'x', state: 'healthy', spec: {} }] }));
 
-test.each([
-  ['is protected', { isClosed: true, folders: [] }, 'only an admin may move it'],
-  ['has just written to its home', { isClosed: false, folders: [{ name: 'x' }] }, 'data outside a volume'],
-  ['a revoked device asked to move', { isRevoked: true, folders: [] }, 'revoked'],
-])('a spread does not move a service that %s', async (_, { isClosed, isRevoked, folders }, refusal) => {
-  const { signal } = new AbortController();
-  const watch = (_principal, revoke) => {
-    if (isRevoked) revoke('revoked');
-    return vi.fn();
+function spreadParts({ isProtected = false, folders = [] }) {
+  const check = (_principal, touches) => {
+    if (isProtected && touches.length > 0) throw new Error(`only an admin may ${touches[0]}`);
   };
+  const transact = vi.fn();
+  const use = vi.fn();
   const parts = {
-    platform: { rpc: { call: () => folders }, authority: { watch }, log: vi.fn(), signal },
+    platform: { rpc: { call: () => folders }, policy: { check }, store: { transact }, use },
     volumes: { connect: vi.fn() },
     nodes: { nameOf: String, reports: () => () => ({ refusal: null }) },
     layouts: { cluster: () => ({ hosts: hostsOf('ab'), apps: [plain('x', 'a'), plain('y', 'a')] }) },
-    permissions: { isClosedTo: () => isClosed },
+    permissions: { touchOf: (_name, action) => action },
     records: {
       find: () => ({ value: { spec: {} } }),
+      definitions: new Map(),
       placements: new Map([['x', { value: { replicas: [{ node: 'a' }] } }]]),
     },
   };
-  await expect(
-    Array.fromAsync(new Spreader(parts).run(false, { signal, principal: { kind: 'node', name: 'b' } })),
-  ).rejects.toThrow(refusal);
+  return { parts, transact, use };
+}
+
+const MEMBER = { signal: new AbortController().signal, principal: { kind: 'node', name: 'b' } };
+
+test('a spread that would move a protected service does not start', async () => {
+  const { parts, use } = spreadParts({ isProtected: true });
+  await expect(Array.fromAsync(spreadApps(parts, false, MEMBER))).rejects.toThrow('only an admin may move it');
+  expect(use).not.toHaveBeenCalled();
+});
+
+test.each([
+  ['has become protected', { isProtected: true }, 'only an admin may move it'],
+  ['has just written to its home', { folders: [{ name: 'x' }] }, 'data outside a volume'],
+])('a spread does not move a service that %s', async (_, state, refusal) => {
+  const { parts, transact } = spreadParts(state);
+  const move = { name: 'x', from: 'a', fromId: 'a', to: 'b', toId: 'b' };
+  await expect(moveApp(parts, move, MEMBER)).rejects.toThrow(refusal);
+  expect(transact).not.toHaveBeenCalled();
 });
 
 test('a higher memory use is recorded at once, and a lower one after an hour, with its peak', () => {
