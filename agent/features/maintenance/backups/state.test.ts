@@ -11,6 +11,7 @@ import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
+import { freePort } from '#test/kit/ui.ts';
 import { tinyImage } from '#test/lan/stage/container-image.ts';
 import { replaceBuiltins } from '#test/kit/builtins.ts';
 import { unpack } from '#agent/platform/codec/payload.ts';
@@ -125,7 +126,7 @@ test('a smaller mesh with other names gets the same state, and a second restore 
   const wiki = ({ client }) => client.call('catalog.render', { app: 'wiki', name: 'wiki' });
   expect(await wiki(node)).toEqual(await wiki(a));
   const { urls } = await node.client.call('s3.enable', {
-    listen: { host: '127.0.0.1', port: 19453, tls: 'off', allowedHosts: [] },
+    listen: { host: '127.0.0.1', port: await freePort(), tls: 'off', allowedHosts: [] },
   });
   const signed = ['--aws-sigv4', 'aws:amz:us-east-1:s3', '-u', `${s3Key.accessKeyId}:${s3Key.secretAccessKey}`];
   const { stdout } = await promisify(execFile)('curl', [

@@ -50,7 +50,8 @@ transfer() {
   code=0
   errors=$(rsync -aHAXS --numeric-ids --modify-window=-1 "$@" "$from/" "$to/" 2>&1) || code=$?
   if [ $code = 0 ] || { [ $code = 24 ] && [ "$is_final" = false ]; }; then return; fi
-  [ $code = 23 ] && printf '%s\n' "$errors" | grep -aq '^rsync: \[sender\] .* (5)$' || fail "$errors"
+  [ $code = 23 ] || fail "$errors"
+  printf '%s\n' "$errors" | grep -aq '^rsync: \[sender\] .* (5)$' || fail "$errors"
   echo unreadable
   exit 0
 }

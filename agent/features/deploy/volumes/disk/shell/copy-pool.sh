@@ -140,7 +140,7 @@ copy_service() {
         fail "$entry contains a subvolume, which a snapshot leaves out"
       fi
       advance "$entry" || {
-        [ $? = $UNREADABLE ] && [ "$is_final" = false ] || fail "$entry could not be copied"
+        if [ $? != $UNREADABLE ] || [ "$is_final" = true ]; then fail "$entry could not be copied"; fi
         report unreadable "${entry##*/}"
         is_complete=false
         return
