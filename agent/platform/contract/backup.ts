@@ -42,6 +42,8 @@ export interface Restore {
   readonly copy: { readonly from: string; readonly to: string } | undefined;
   /** The node of this name, or else the one that takes its place. */
   nodeFor(this: void, name: string): string;
+  /** Adds a line to the result. */
+  report(this: void, text: string): void;
   /** Signs the request, and waits until it is done. */
   approve(this: void, response: { readonly request?: string | null | undefined }): Promise<void>;
   /** A blob of the item. Both throw at once if the backup lacks it, or the key does not open it. */

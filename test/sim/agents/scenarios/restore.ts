@@ -113,6 +113,12 @@ export const scenarios: Record<string, Scenario> = {
       await world.must('backup restore app1 --yes');
       assert(String(hostFolders.get('/srv/media')).includes(present || 'earlier'));
     }
+    hostFolders.delete('/srv/media');
+    const failed = await world.robonet(`backup run ${BACKUP} --system-disk`);
+    assert.match(failed.out + failed.err, /Check that the disk with \/srv\/media is connected/);
+    hostFolders.set('/srv/media', Buffer.from('later'));
+    await world.must('app down app1 --yes');
+    assert.match(await world.must('backup restore app1 --yes'), /\/srv\/media holds files and was NOT restored/);
   },
 
   async 'a restore needs no settings of that date, and status keeps the damage that it finds'(world) {

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import type { DeploymentView } from '../public/deployment.ts';
 import { describePrivileges, describeNodes } from '../public/containers.ts';
-import { dataPathsOf } from '../public/host-data.ts';
+import { dataPathsOf, describeFill } from '../public/host-data.ts';
 import { definitionWrite } from '../public/restored-writes.ts';
 import { appSource, type AppSource } from '../public/source.ts';
 import { serviceName, type ServiceSpec } from '../public/spec.ts';
@@ -127,12 +127,15 @@ async function fillHostPaths(
   spec: ServiceSpec,
   node: string,
   archives: ReadonlyMap<string, AsyncIterable<Uint8Array>>,
-  { api, approve }: Restore,
+  { api, approve, report }: Restore,
 ): Promise<void> {
   const ifRevision = (await api.call('services.list', {})).find((each) => each.name === name)?.revision ?? 0;
   await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision }));
   try {
-    for (const [path, body] of archives) await api.call('services.fill-host-path', { name, node, path }, { body });
+    for (const [path, body] of archives) {
+      const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
+      report(describeFill(path, node, isFilled));
+    }
   } catch (error) {
     // Otherwise the next restore would take it for complete. This also runs after Ctrl-C.
     await api.call('services.stop', { name }, { signal: new AbortController().signal });

@@ -15,3 +15,9 @@ export function dataPathsOf({ containers = {}, grant }: ServiceSpec): string[] {
 export function hostPathWarnings(spec: ServiceSpec): string[] {
   return dataPathsOf(spec).map((path) => `${path} is a folder of the node, and stays as it is.`);
 }
+
+/** The result of `services.fill-host-path`, as a restore reports it. */
+export function describeFill(path: string, node: string, isFilled: boolean): string {
+  if (isFilled) return `restored ${path} on ${node}`;
+  return `${path} holds files and was NOT restored; \`robonet backup get\` copies them from the backup`;
+}

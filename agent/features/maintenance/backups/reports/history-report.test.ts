@@ -49,6 +49,12 @@ test('a loss is reported for 35 days or until it is accepted, and held for a yea
   expect([364, 365].map((days) => hasExpired(losses[0], days * DAY))).toEqual([false, true]);
 });
 
+test('a restore is offered for a volume, but not for a host path that still holds files', () => {
+  const adviceFor = (path) => problemsOf({ lastGood: { losses: withHold([], { ...lossOn(0, GB, 9), path }) } })[0].next;
+  expect(adviceFor('notes/data')).toContain('or restore it');
+  expect(adviceFor('/p')).toContain('only if it is empty');
+});
+
 test('a log that is rotated after a loss neither ends nor displaces its hold', () => {
   let holds = withHold([], lossOn(0, GB, 100));
   for (let day = 1; day < 20; day += 1) holds = withHold(holds, lossOn(day, 9_000, 100));

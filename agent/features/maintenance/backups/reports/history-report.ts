@@ -64,7 +64,9 @@ function lossProblem(loss: Loss, backup: Destination): Problem {
   const asOf = new Date(Math.ceil(heldFrom / SECOND) * SECOND).toISOString().replace('.000', '');
   const words = `backup ls ${shellWord(path)} --from ${shellWord(backup.path)} --as-of ${asOf}`;
   const list = remedy('reads', words, null, { role: 'admin-key' });
-  const check = path.startsWith('/') ? 'Check that its disk is mounted. ' : '';
+  const recover = path.startsWith('/')
+    ? advise`Check that its disk is mounted. List that copy with ${list}, and fetch files with \`get\` in place of \`ls\`. A restore fills the folder only if it is empty.`
+    : advise`List that copy with ${list}, and give the same --as-of to get or restore it.`;
   return {
     code: DATA_LOST,
     severity: 'warning',
@@ -72,7 +74,7 @@ function lossProblem(loss: Loss, backup: Destination): Problem {
     subject: `${backup.path} ${keyOfLoss(loss)}`,
     text: `${describeLoss(loss)} in ${backup.path}`,
     risks: [keyOfLoss(loss)],
-    ...advise`${check}List that copy with ${list}, and give the same --as-of to get or restore it. If this was intended, run ${acceptance(DATA_LOST)}.`,
+    ...advise`${recover} If this was intended, run ${acceptance(DATA_LOST)}.`,
   };
 }
 

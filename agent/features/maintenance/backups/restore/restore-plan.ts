@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { dataPathsOf, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
+import { dataPathsOf, describeFill, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
@@ -205,8 +205,7 @@ async function planHostPaths(
       for (const [path, id] of held) {
         const body = saved.salvage(SERVICE, id, failed);
         const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
-        const kept = `${path} holds files and was NOT restored; \`robonet backup get\` copies them from the backup`;
-        output.line(printable(isFilled ? `restored ${path} on ${node}` : kept));
+        output.line(printable(describeFill(path, node, isFilled)));
       }
     },
   };
@@ -365,6 +364,7 @@ async function restoreContext(
     copy,
     nodeFor,
     replacedNodes: new Map(absent.map((name) => [name, nodeFor(name)])),
+    report: (text) => context.output.line(printable(text)),
     approve: (response) => approve(response.request ?? null),
     planVolumes: (service, names, node) =>
       attempt?.isImported === true ? NO_STEP : volumes.planService(service, names, copy?.to ?? service, node, nodeFor),

@@ -105,7 +105,7 @@ export async function reportRun(
   const verifiedBytes = rest.verifiedBytes + (volumes?.verifiedBytes ?? 0);
   report.failed.push(
     ...(volumes?.failed.map(({ name, cause }) => ({ name, error: cause })) ?? []),
-    ...(state?.failed ?? []),
+    ...(state?.failed.map(({ name, error }) => ({ name, error })) ?? []),
   );
   const document = {
     ...report,
@@ -186,7 +186,7 @@ function stateFailureOf(state: StateResult | undefined): Failure | undefined {
   return (
     first && {
       cause: `${first.name} could not be copied: ${first.error}`,
-      next: 'Check `robonet status`, and run the backup again.',
+      next: first.next ?? 'Check `robonet status`, and run the backup again.',
     }
   );
 }

@@ -51,7 +51,13 @@ export interface StateResult extends SeriesResult {
   /** By app, the date of its oldest generation. */
   readonly reach: Readonly<Record<string, number>>;
   /** The backup keeps its earlier copy of each. */
-  readonly failed: readonly { readonly name: string; readonly error: string }[];
+  readonly failed: readonly FailedItem[];
+}
+
+interface FailedItem {
+  readonly name: string;
+  readonly error: string;
+  readonly next?: string | undefined;
 }
 
 export const omissionsOf = ({ items, omitted }: Pick<Listing, 'items' | 'omitted'>): string[] => [
@@ -106,6 +112,13 @@ function withLeftOut(item: SavedItem, losses: readonly Loss[], leftOut: Readonly
         `what the restore left out of ${path} (an earlier generation has it; to do without, run \`robonet backup restore --dismiss\`)`,
     );
   return { ...item, omitted: [...new Set([...item.omitted, ...texts])] };
+}
+
+/** For an app whose node has refused to read a host path. */
+function hostPathAdvice({ kind, blobs }: SavedItem): string | undefined {
+  const paths = blobs.flatMap(({ id }) => hostPathOf(blobName(kind, id)) ?? []);
+  if (paths.length === 0) return undefined;
+  return `Check that the disk with ${paths.join(', ')} is connected to the app's node and mounted.`;
 }
 
 export class StateBackup {
@@ -171,7 +184,7 @@ export class StateBackup {
     const listing = await stateOfMesh(this.#client, parts, this.#context);
     if (listing === undefined) return undefined;
     const { key, lineage } = await this.#client.call('backups.recovery-key', {});
-    const failed = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
+    const failed: FailedItem[] = listing.unlisted.map(({ kind, error }) => ({ name: `each ${kind}`, error }));
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
     for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
       try {
@@ -183,6 +196,7 @@ export class StateBackup {
         failed.push({
           name: titleOf(item),
           error: messageOf(error) + (isFault(error, 'RN-BACKUP-020') ? ` (${error.next})` : ''),
+          next: isFault(error, 'RN-SERVICE-002') ? hostPathAdvice(item) : undefined,
         });
         const [earlier = item] = this.#carryOver((other) => keyOf(other) === keyOf(item));
         // With an earlier copy of a host path, the present definition is whole, and it matches the volumes.
