@@ -32,3 +32,13 @@ test.each([
   const error = { code: 'RN-OPERATION-002', message: 'the disk is full' };
   expect(() => resultOf({ id: '1', title: 'the backup', state, error })).toThrow(message);
 });
+
+test.each([
+  [0, /^Nothing was changed/],
+  [1, /^The earlier steps/],
+])('a refusal after %i finished steps says what stays', (steps, effect) => {
+  const error = { code: 'RN-MESH-131', message: 'refused', effect: 'Nothing was changed.' };
+  expect(() => resultOf({ state: 'stopped', steps, error })).toThrow(
+    expect.objectContaining({ effect: expect.stringMatching(effect) }),
+  );
+});

@@ -123,6 +123,12 @@ test('an update schedule is neither pruned, nor removed by a user', async () => 
   await agent.client.call('autoupdate.schedule-nodes', { isOff: true });
 });
 
+test('a service that fails is reported with its cause and its log from another node', async () => {
+  const { code, err } = await apply('services: {broken: {command: echo no database; exit 1, on: b}}', '--yes');
+  expect([code, err]).toEqual([1, expect.stringMatching(/b \| no database[^]*RN-SERVICE-003/)]);
+  await mesh.agents[0].client.call('services.stop', { name: 'broken' });
+});
+
 test('services restart for packages and files only on a new replacement', async () => {
   const joined = { replacement: Date.now(), added: Date.now(), settled: 1 };
   const plans = Object.entries(joined).map(([name, joinedAt]) => ({ node: { aid: name, name, joinedAt } }));

@@ -47,6 +47,7 @@ test.each([
   ['approvals.request', { ...provide, name: 'disks.format' }, false],
   ['services.compare-files', { name: 'wiki' }, true],
   ['services.compare-files', { name: 'notes' }, false],
+  ['services.logs', { name: 'notes' }, false],
 ])('its signature permits %s with %j: %s', (method, input, isPermitted) => {
   expect(application.permits(signed, { method, input })).toBe(isPermitted);
 });

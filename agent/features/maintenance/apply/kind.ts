@@ -38,6 +38,9 @@ export const TASKS_LABEL = 'apply';
 /** Methods of the API, which no other node serves to a member. The running node takes their inputs from the signed upload. */
 const OWN_METHODS = ['config.change', 'workflows.apply', 'workflows.remove', 'services.stop', 'services.cancel'];
 
+/** A failed rollout shows the last lines of its log. */
+const LOG_METHODS = ['services.logs', 'services.tail'];
+
 export const application: OperationKind<Application> = {
   name: 'apply.file',
   input,
@@ -49,11 +52,15 @@ export const application: OperationKind<Application> = {
   permits: ({ names, machines }, call) =>
     OWN_METHODS.includes(call.method) ||
     machines.some((machine) => provides(machine, call)) ||
-    names.some((name) => plansOrDeploys(name, call)),
+    names.some((name) => plansOrDeploys(name, call) || readsLog(name, call)),
   approves: ({ settings, changes }, request) =>
     (settings !== null && makesChange(settings, request)) ||
     changes.some((change) => changeOfApp.approves?.(change, request) === true),
 };
+
+function readsLog(name: string, { method, input: call }: Call): boolean {
+  return LOG_METHODS.includes(method) && call['name'] === name;
+}
 
 function provides({ node, what, manifest }: MachineWork, { method, input: call }: Call): boolean {
   const { name, input: given, nodes } = call;

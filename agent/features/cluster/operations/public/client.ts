@@ -7,7 +7,7 @@ import { isTransient } from '#agent/platform/operations/rules.ts';
 import { signOperation } from '#agent/platform/operations/signature.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, faultFromReport } from '#core/errors/fault.ts';
+import { afterEarlierSteps, Fault, faultFromReport } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 
@@ -65,14 +65,15 @@ export async function followOperation(
 }
 
 /** Throws unless it is done. */
-export function resultOf({ id, title, state, activity, result, error }: OperationView): unknown {
+export function resultOf({ id, title, state, activity, steps, result, error }: OperationView): unknown {
   if (state === 'done') return result;
   if (state === 'cancelled') throw new Fault(errors['RN-OPERATION-005'], `${title} was cancelled`);
   if (state === 'running')
     throw new Fault(errors['RN-OPERATION-004'], `${title} has not finished: ${activity}`, {
       next: `Follow it with \`robonet operations follow ${id}\`, or end it with \`robonet operations cancel ${id}\`.`,
     });
-  throw faultFromReport(error);
+  const fault = faultFromReport(error);
+  throw fault.changedNothing && steps > 0 ? afterEarlierSteps(fault) : fault;
 }
 
 /** Its author has seen the error, and there is nothing to resume, so `status` need not report it. */

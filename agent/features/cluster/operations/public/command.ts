@@ -5,7 +5,7 @@ import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.t
 import type { Call, OperationEvent, OperationKind, StartOptions } from '#agent/platform/contract/operation.ts';
 import { follows } from '#agent/platform/operations/rules.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
-import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
@@ -31,11 +31,7 @@ export async function operate<Input>(
   const maySign = (origin: Call): boolean => follows(kind, { input, acceptLosses }, origin);
   const ended = await waitFor(client, started, context, { maySign, ...options });
   await dismissIfUnbegun(client, ended);
-  try {
-    return resultOf(ended);
-  } catch (error) {
-    throw isFault(error) && error.changedNothing && ended.steps > 0 ? afterEarlierSteps(error) : error;
-  }
+  return resultOf(ended);
 }
 
 /** Undefined unless the user is an admin whose key is available. */
