@@ -20,7 +20,7 @@ import { ALWAYS_OMITTED } from '../reports/coverage.ts';
 import { excludesOf, partsOf } from './content-options.ts';
 import { describeLoss, newLosses } from '../reports/history-report.ts';
 import { handOverKey } from './key-command.ts';
-import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
+import { DEFAULT_PERIODS, describePolicy, isShorter } from '../model/history.ts';
 import { checkedCredentials } from './schedule-credentials.ts';
 import { addressOf } from '../storage/address.ts';
 import { findingOf, problemOf } from '../reports/report.ts';
@@ -165,6 +165,9 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
       if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
         output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
+    const former = before.find((each) => each.host === place.host && each.path === path)?.schedule;
+    if (former != null && isShorter({ keep, everyMs, periods }, former))
+      output.note(`it keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit`);
     const credentials = address && (await checkedCredentials(address, invocation, context));
     const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
     if (dryRun) return sayWould(context, `back up ${what}`);

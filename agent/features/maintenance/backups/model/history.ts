@@ -213,6 +213,12 @@ export function keepForOlderVersions(policy: HistoryPolicy): number {
   return policy.periods === undefined ? policy.keep : LIMITS.keepMax;
 }
 
+/** Whether `next` lets generations expire that `former` keeps. */
+export function isShorter(next: HistoryPolicy, former: HistoryPolicy): boolean {
+  const spanOf = ({ keep, everyMs = DAY }: HistoryPolicy): number => keep * everyMs;
+  return spanOf(next) < spanOf(former) || (next.periods === undefined && former.periods !== undefined);
+}
+
 /** Completes "keeping …". */
 export function describePolicy({ keep, everyMs = DAY, periods: kept }: HistoryPolicy): string {
   const runs = `${keep} ${keep === 1 ? 'generation' : 'generations'}`;
