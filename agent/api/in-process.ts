@@ -5,7 +5,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { checkCallInDryRun, outsideDryRun } from '#agent/platform/control/dry-run.ts';
-import { principalFor } from '#agent/platform/policy/roles.ts';
+import { authorize, principalFor } from '#agent/platform/policy/roles.ts';
 
 export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {
   const call = async (
@@ -17,6 +17,8 @@ export function inProcessCaller(router: ApiRouter, principalOf: () => Principal,
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
     checkCallInDryRun(method, route.spec, input);
     const principal = principalFor(principalOf(), method);
+    // The dispatcher checks the role too, but only after the input has been validated. It alone knows a step's role.
+    if (principal.operation === undefined) authorize(principal, route.spec);
     const context = { principal, signal, body: body ?? Readable.from([]), hasBody: body !== undefined };
     return outsideDryRun(() => route.invoke(validate(route.spec.input, input), context));
   };

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { robonetProgram } from '#agent/program.ts';
 import { features } from '#agent/features.ts';
-import { restartContainer } from '#agent/features/deploy/services/replicas/local-containers.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -304,15 +303,17 @@ test('a manager rolls a service back, removes it and reinstalls it', async () =>
 });
 
 test("another node restarts a protected app's container for a manager, but for no other user and no workflow", async () => {
-  const parts = { platform: attic.platform('services'), permissions: { isClosedTo: () => true } };
-  const local = { restartContainer: vi.fn(async () => {}) };
   const phone = { kind: 'operator', name: 'phone', node: 'another', role: 'user', key: manager.key };
-  for (const other of [{ key: '0'.repeat(64) }, { via: 'workflow nightly' }, { role: 'viewer' }])
-    await expect(restartContainer(parts, local, { name: 'reader' }, { ...phone, ...other })).rejects.toThrow(
-      'only an admin',
-    );
-  await restartContainer(parts, local, { name: 'reader' }, phone);
-  expect(local.restartContainer).toHaveBeenCalledOnce();
+  const restartAs = (principal) =>
+    attic
+      .platform('services')
+      .as(principal)
+      .rpc.call(attic.node.status().self.aid, 'services.restart-here', { name: 'reader' });
+  for (const other of [{ key: '0'.repeat(64) }, { via: 'workflow nightly' }])
+    await expect(restartAs({ ...phone, ...other })).rejects.toThrow('only an admin');
+  await expect(restartAs({ ...phone, role: 'viewer' })).rejects.toThrow('may only view');
+  // The handler runs, and finds no replica.
+  await expect(restartAs(phone)).rejects.toMatchObject({ code: 'RN-SERVICE-002' });
 });
 
 test('a revoked device loses its login and its download links', async () => {
