@@ -185,6 +185,16 @@ describe('a client', () => {
     await expect(runRestore(api, { node: 'a', id: '1' }, { operators: [] }, follower)).rejects.toThrow(failure.message);
   });
 
+  test.each([
+    ['damaged in the backup; zeros stand in for the damaged part', false],
+    ['it is not healthy', true],
+  ])('after the failure "%s", ends the report in status: %s', async (error, isEnded) => {
+    const call = vi.fn(async () => ({}));
+    const stream = () => [{ kind: 'report', part: { failed: [{ name: 'notes', error }] } }, { kind: 'end' }];
+    await runRestore({ call, stream }, { node: 'a', id: '1' }, { operators: [] }, follower);
+    expect(call.mock.calls.some(([method]) => method === 'backups.cancel-restore')).toBe(isEnded);
+  });
+
   test('does not take the plan of a node that then failed', async () => {
     const api = {
       stream: () => [

@@ -10,6 +10,7 @@ import { idOf } from '../restic/format.ts';
 import { unusable } from '../restic/repository.ts';
 import { type Damage, Salvage } from '../restic/salvage.ts';
 import type { Snapshot } from '../restic/writer.ts';
+import { DAMAGED } from '../storage/errors.ts';
 
 const NAMED_FILES_MAX = 100;
 /** They are kept in memory. */
@@ -57,7 +58,7 @@ export class VolumeReader {
     if (reading === undefined || present === undefined) return;
     for (const damage of reading.damage.slice(0, NAMED_FILES_MAX)) await this.#recover(damage, present);
     const lost = this.#damageOf(volume).filter(({ replacedFrom }) => replacedFrom === undefined).length;
-    if (2 * lost > reading.intactFiles + reading.damage.length) throw unusable('damaged in the backup');
+    if (2 * lost > reading.intactFiles + reading.damage.length) throw unusable(DAMAGED);
   }
 
   /** What the last reading of the volume lacked. */
@@ -65,12 +66,10 @@ export class VolumeReader {
     const all = this.#damageOf(volume);
     const named = all.slice(0, NAMED_FILES_MAX).map((damage) => ({
       name: `${damage.node.type === 'dir' ? 'folder' : 'file'} ${volume}/${pathOf(damage)}`,
-      error: `damaged in the backup; ${describeOutcome(damage)}`,
+      error: `${DAMAGED}; ${describeOutcome(damage)}`,
     }));
     const others = all.length - named.length;
-    return others === 0
-      ? named
-      : [...named, { name: `${others} more files of ${volume}`, error: 'damaged in the backup' }];
+    return others === 0 ? named : [...named, { name: `${others} more files of ${volume}`, error: DAMAGED }];
   }
 
   #damageOf(volume: string): readonly Damage[] {

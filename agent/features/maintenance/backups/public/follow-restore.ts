@@ -10,7 +10,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { restoreKind } from './restore-kind.ts';
 import { emptyReport, type RestoreEvent, type RestoreReport, type RestoreSummary } from './restore.ts';
-import { errors, isTargetFault } from '../storage/errors.ts';
+import { DAMAGED, errors, isTargetFault } from '../storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
 /** The restore is gone, a request was not the planned one, or the browser that signs has left. */
@@ -113,7 +113,9 @@ export async function runRestore(
   }
   // The person sees the failure now. The record stays if the backup is damaged, or for --resume if it is unreachable.
   const hasFailed = found.end !== null || found.report.failed.length > 0;
-  if (hasFailed && found.report.damaged.length === 0 && !isTargetFault(found.end))
+  const isDamaged =
+    found.report.damaged.length > 0 || found.report.failed.some(({ error }) => error.startsWith(DAMAGED));
+  if (hasFailed && !isDamaged && !isTargetFault(found.end))
     await api.call('backups.cancel-restore', { id: job.id }).catch(() => null);
   if (found.end !== null) throw found.end;
   return found.report;

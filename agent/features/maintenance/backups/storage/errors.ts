@@ -128,6 +128,9 @@ export const errors = defineErrors({
   },
 });
 
+/** Begins the error of each file that a restore could not bring back intact. */
+export const DAMAGED = 'damaged in the backup';
+
 export const backupGone = (path: string): Fault =>
   new Fault(errors['RN-BACKUP-007'], `the backup is no longer in ${path}: its disk is not mounted, or it was moved`, {
     effect: 'What was copied until then stays.',
