@@ -5,7 +5,9 @@
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { reportSchema } from '#agent/features/security/sentinel/model.ts';
+import { messageOf } from '#agent/features/cluster/voters/public/rejoin.ts';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
+import { isSignatureOf } from '#agent/platform/operations/signature.ts';
 import { concat, fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { genesisVoterKeys, makeMembershipRecord, verifyMembershipRecord } from '#mesh/admission/membership-record.ts';
 import { makeGenesis, verifyGenesis } from '#mesh/admission/genesis.ts';
@@ -102,6 +104,8 @@ const SIGNED: Readonly<Record<string, { readonly good: number; readonly bad: num
     bad: byHand.objects.length,
   },
   'HCTH1:log': { good: byHand.objects.filter(({ label }) => label === 'HCTH1:log').length, bad: byHand.objects.length },
+  'HCTH1:operation': { good: byHand.operation.sig.length === 86 ? 1 : 0, bad: byHand.operation.refused.length },
+  'HCTH1:follow': { good: byHand.follow.sig.length === 128 ? 1 : 0, bad: byHand.follow.refused.length },
   'HCTH1:snap': {
     good: snapshots.accepted.length,
     bad: snapshots.refused.filter(({ gate }) => gate === 'signature').length,
@@ -476,6 +480,22 @@ describe('objects written byte by byte from the protocol pages', () => {
     const message = Buffer.from(byHand.author.message);
     expect(hex(sign(message))).toBe(byHand.author.sig);
     expect([message, other].map((each) => verify('node', each, bytes(byHand.author.sig)))).toEqual([true, false]);
+  });
+
+  test("an admin's signature holds for one operation and one record", () => {
+    const { ticket, request, sig, refused } = byHand.operation;
+    const signature = { id: ticket.id, key: hex(seven.publicKey), value: sig };
+    const holds = (change) =>
+      isSignatureOf(signature, { ...ticket, ...change.ticket }, { ...request, ...change.request });
+    expect(holds({})).toBe(true);
+    expect(refused.filter(holds)).toEqual([]);
+  });
+
+  test("C-82: an admin's consent holds for one member to follow, plan and challenge", () => {
+    const { consent, sig, refused } = byHand.follow;
+    const holds = (change) => crypto.verify(seven.publicKey, bytes(sig), messageOf({ ...consent, ...change }));
+    expect(holds({})).toBe(true);
+    expect(refused.filter(holds)).toEqual([]);
   });
 
   test('H-64: the next key on paper, and what only looks like it', () => {

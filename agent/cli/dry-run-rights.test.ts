@@ -24,7 +24,7 @@ const WITHOUT_ENTRY = {
     volume import, volume export, volume get, backup get, volume retention, volume limit, volume prune, volume remove, volume dismiss,
     auto-update app, auto-update nodes, apply, requests cancel, sentinel undo, state dismiss`,
   'it passes dryRun to its method, or plans with the same role':
-    'ui enable, ui disable, app install, app catalog add, app catalog remove',
+    'ui enable, ui disable, app install, app catalog add, app catalog remove, operations cancel, operations resume',
   'it previews a high-risk request, which checks the role': `node forget, node close, node bar, node unbar, federation add, federation allow,
     federation remove, operator add, operator revoke, ui pair, drill, policy quorum, policy admission, voters add, voters remove, update`,
   'it concerns only this computer': `init, join, leave, seed apply, colonize on, colonize off, plugin new, plugin sign, voice setup, context add,

@@ -40,8 +40,6 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'pools.submit': 'pool submit',
   'pools.undeploy': 'worker stop',
   'pools.work': 'worker start',
-  'operations.cancel': 'operations cancel',
-  'operations.resume': 'operations resume',
   report: 'invite failed',
   'revoke-invitation': 'invite revoke',
   run: 'run, plugin script',

@@ -76,8 +76,8 @@ export type Next<Step> =
   /** `text` completes "waiting for". */
   | { readonly kind: 'wait'; readonly text: string }
   | { readonly kind: 'stop'; readonly fault: Fault }
-  /** `result` is JSON of at most 16 KiB. */
-  | { readonly kind: 'done'; readonly result?: unknown };
+  /** `result` is JSON of at most 16 KiB. `omission` says what was planned and left undone. */
+  | { readonly kind: 'done'; readonly result?: unknown; readonly omission?: string | undefined };
 
 export interface StepContextOn<Platform, Input = unknown, Checkpoint = unknown> {
   readonly id: string;

@@ -125,7 +125,8 @@ export class Attempt {
       const context = this.#contextOf(mandate, await openPrivate(platform, operation.own?.privateData));
       const next = steps.nextStep(input, await steps.observe(context));
       if (next.kind === 'stop') throw next.fault;
-      if (next.kind === 'done') await this.#end('done', { result: boundedJson(next.result, 'result') });
+      if (next.kind === 'done')
+        await this.#end('done', { result: boundedJson(next.result, 'result'), activity: cut(next.omission ?? '') });
       if (next.kind === 'wait') await this.#wait(`waiting for ${next.text}`);
       if (next.kind === 'step') await this.perform(next.text, () => steps.perform(next.step, context));
       return next.kind === 'done';

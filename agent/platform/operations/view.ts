@@ -27,7 +27,7 @@ export const operationView = z.object({
   node: z.string().describe('the identity of the node that runs it'),
   nodeName: z.string(),
   canMove: z.boolean().describe('another node continues it if its own fails'),
-  activity: z.string().describe('its present step, or what it waits for'),
+  activity: z.string().describe('its present step, or what it waits for; once it is done, what it has left out'),
   isStuck: z.boolean(),
   steps: z.int().describe('the number of finished steps'),
   startedAt: z.number(),

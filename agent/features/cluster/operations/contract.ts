@@ -25,6 +25,7 @@ const named = z.strictObject({
   id: operationId,
   node: nodeReference.optional().describe('its node; needed for an operation that only that node records'),
 });
+const control = named.extend({ dryRun: z.boolean().default(false) });
 const cursor = z.object({ log: z.string(), after: z.int() });
 
 export const contract = {
@@ -79,7 +80,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'resume the operation {id}',
-      input: named,
+      input: control,
       output: operationView,
     },
     'operations.cancel': {
@@ -89,7 +90,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'cancel the operation {id}',
-      input: named,
+      input: control,
       output: operationView,
     },
   },
@@ -105,7 +106,7 @@ export const contract = {
       summary: 'Resume or cancel an operation of this node.',
       access: 'work',
       touches: 'unprotected',
-      input: z.object({ id: operationId, action: z.enum(['resume', 'cancel']) }),
+      input: z.object({ id: operationId, action: z.enum(['resume', 'cancel']), dryRun: z.boolean().default(false) }),
       output: operationView,
     },
     'operations.list-here': {

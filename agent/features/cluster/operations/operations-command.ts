@@ -45,8 +45,9 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
   const client = clientFor(invocation);
   const { id, node, title, state } = await find(client, invocation, context);
   if (!isOpen({ state })) throw new Fault(errors['RN-OPERATION-002'], `${title} has ended`);
-  if (invocation.flag('dryRun')) return sayWould(context, `continue ${title}`);
-  const resumed = await client.call('operations.resume', { id, node }, { signal: context.signal });
+  const dryRun = invocation.flag('dryRun');
+  const resumed = await client.call('operations.resume', { id, node, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, `continue ${title}`);
   return report(await waitFor(client, resumed, context), context);
 }
 
@@ -54,8 +55,9 @@ export async function cancel(invocation: Invocation, context: VerbContext): Prom
   const client = clientFor(invocation);
   const found = await find(client, invocation, context);
   const { id, node, title } = found;
-  if (invocation.flag('dryRun')) return sayWould(context, isOpen(found) ? [`end ${title}`] : []);
-  const operation = await client.call('operations.cancel', { id, node }, { signal: context.signal });
+  const dryRun = invocation.flag('dryRun');
+  const operation = await client.call('operations.cancel', { id, node, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, isOpen(found) ? [`end ${title}`] : []);
   context.output.document('operation', { operation });
   const text = isOpen(found)
     ? `Ended ${title}. Its finished steps stay in effect.`

@@ -65,15 +65,15 @@ export function start(platform: Platform): Service<'operations'> {
       'operations.prepare': () => control.prepare(),
       'operations.start': (input, { principal }) => startAnywhere(parts, input as Start, principal),
       'operations.follow': ({ id, node }, { signal }) => follow(parts, id, signal, node),
-      'operations.resume': (input, { principal }) => controlAnywhere(parts, 'resume', input, principal),
-      'operations.cancel': (input, { principal }) => controlAnywhere(parts, 'cancel', input, principal),
+      'operations.resume': (input, { principal }) => controlAnywhere(parts, { ...input, action: 'resume' }, principal),
+      'operations.cancel': (input, { principal }) => controlAnywhere(parts, { ...input, action: 'cancel' }, principal),
     },
     rpc: {
       'operations.start-here': (input, { principal }) => {
         const by = platform.authority.actsAsAdmin(principal) ? { ...principal, role: 'admin' as const } : principal;
         return startHere(parts, input as Start, by);
       },
-      'operations.control-here': ({ id, action }, { principal }) => controlHere(parts, action, id, principal),
+      'operations.control-here': (order, { principal }) => controlHere(parts, order, principal),
       'operations.list-here': () =>
         records
           .list()
@@ -126,23 +126,28 @@ async function startAnywhere(parts: Parts, given: Start, by: Principal): Promise
   return startOn(self.aid);
 }
 
+interface Order {
+  readonly id: string;
+  readonly action: 'resume' | 'cancel';
+  readonly dryRun: boolean;
+}
+
 async function controlAnywhere(
   parts: Parts,
-  action: 'resume' | 'cancel',
-  { id, node }: { readonly id: string; readonly node?: string | undefined },
+  { node, ...order }: Order & { readonly node?: string | undefined },
   by: Principal,
 ): Promise<OperationView> {
   const { platform, records } = parts;
+  const { id } = order;
   if (node !== undefined && records.get(id) === undefined)
-    return platform.as(by).rpc.call(node, 'operations.control-here', { id, action });
+    return platform.as(by).rpc.call(node, 'operations.control-here', order);
   if (records.get(id) === undefined) await records.sync();
-  return controlHere(parts, action, id, by);
+  return controlHere(parts, order, by);
 }
 
 async function controlHere(
   { platform, control }: Parts,
-  action: 'resume' | 'cancel',
-  id: string,
+  { id, action, dryRun }: Order,
   by: Principal,
 ): Promise<OperationView> {
   const { title, author, byNode } = control.find(id).progress;
@@ -151,6 +156,6 @@ async function controlHere(
     throw new Fault('RN-MESH-131', `${author} started ${title}, and ${describePrincipal(by)} is no admin`, {
       next: USE_ADMIN_KEY,
     });
-  await control[action](id);
+  if (!dryRun) await control[action](id);
   return viewOf(platform, control.find(id));
 }

@@ -80,6 +80,11 @@ interface Spread {
   readonly uncertain: readonly string[];
 }
 
+function omissionOf(moved: Outcomes): string | undefined {
+  const skipped = Object.keys(moved).filter((name) => moved[name] === false);
+  return skipped.length === 0 ? undefined : `${skipped.join(', ')} did not move, because a node was offline`;
+}
+
 const spread: OperationSteps<{ moves: PlannedMove[] }, Spread, PlannedMove, Outcomes> = {
   kind: spreading,
   checkpoint: outcomes,
@@ -91,7 +96,7 @@ const spread: OperationSteps<{ moves: PlannedMove[] }, Spread, PlannedMove, Outc
   },
   nextStep({ moves }, observed) {
     const move = moves.find(({ name }) => !Object.hasOwn(observed.outcomes, name));
-    if (move === undefined) return { kind: 'done', result: observed.outcomes };
+    if (move === undefined) return { kind: 'done', result: observed.outcomes, omission: omissionOf(observed.outcomes) };
     if (observed.uncertain.includes(move.fromId)) return { kind: 'wait', text: move.from };
     if (observed.uncertain.includes(move.toId)) return { kind: 'wait', text: move.to };
     return { kind: 'step', step: move, text: `moving ${move.name} to ${move.to}` };

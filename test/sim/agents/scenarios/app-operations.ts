@@ -58,6 +58,8 @@ async function spread(world: World, failsOver: boolean): Promise<void> {
   });
 
   assert.deepEqual([operation.state, operation.error, cuts.length], ['done', null, 2]);
+  const hasSkipped = Object.values(operation.result).includes(false);
+  assert.equal(operation.activity.includes('did not move'), hasSkipped);
   assert(await world.until(() => world.apps.every((app) => world.serves(app))));
 }
 

@@ -32,8 +32,9 @@ export const statementForPage = (text: string): string =>
 
 /** Rewords the messages in a response. Fields, questions, logs and code stay as they are. */
 export function forPage(response: unknown, methods: ReadonlySet<string>): unknown {
+  // A kind of operation may have the name of a method.
   const withoutMethods = (text: string): string =>
-    text.replace(/['`]?(?<![\w./-])([a-z]\w*\.[a-z-]+)\b['`]?/g, (all, name: string) =>
+    text.replace(/['`]?(?<![\w./-]|the operation )([a-z]\w*\.[a-z-]+)\b['`]?/g, (all, name: string) =>
       methods.has(name) ? 'a request' : all,
     );
   const reword = (value: unknown, key: string): unknown => {
