@@ -143,6 +143,9 @@ const STAYS: ReadonlySet<string> = new Set([
   'HCTH1:snap',
 ]);
 
+/** Signed as text, not as objects with fields. Each has its own entry in `by-hand.json`. */
+const TEXTS: ReadonlySet<string> = new Set(['HCTH1:operation', 'HCTH1:follow']);
+
 /** Labels of what never leaves the node; its own tests read back what they wrote. */
 const LOCAL: readonly string[] = ['HCTH1:hw', 'HCTH1:identity-file'];
 
@@ -431,7 +434,7 @@ function taken(label: string, object: SignedObject): boolean {
 
 describe('objects written byte by byte from the protocol pages', () => {
   test('there is one for each label under which something travels', () => {
-    const labels = Object.keys(SIGNED).filter((label) => !STAYS.has(label)); // that one has a second implementation: scripts/check-trust.mjs
+    const labels = Object.keys(SIGNED).filter((label) => !STAYS.has(label) && !TEXTS.has(label)); // that one has a second implementation: scripts/check-trust.mjs
     expect(byHand.objects.map(({ label }) => label).toSorted()).toEqual(labels.toSorted());
   });
 

@@ -283,7 +283,7 @@ describe('without a signature', () => {
   test("a member cancels its own operation, and not an admin's", async () => {
     const { id } = await begin('others', [gate()]);
     await expect(b.client.call('operations.cancel', { id })).rejects.toThrow('is no admin');
-    expect((await b.robonet(['operations', 'cancel', id, '--dry-run'])).err).toMatch('is no admin');
+    await expect(b.client.call('operations.cancel', { id, dryRun: true })).rejects.toThrow('is no admin');
     scripts.set('own', [gate()]);
     const own = await startOperation(b.client, open, { name: 'own' }, {}, undefined);
     await expect(c.client.call('operations.cancel', { id: own.id })).rejects.toThrow('is no admin');
