@@ -221,6 +221,14 @@ export class SimMachine implements NetworkHost, FakeHost {
     return this.inAgent(({ host }) => host.platformFor(features[0]!).api.call(method, input));
   }
 
+  /** As root on this node, without an operator's key. `api` has the rights of the agent itself. */
+  apiWithoutKey(method: string, input: object = {}) {
+    return this.inAgent(({ host }) => {
+      const platform = host.platformFor(features[0]!);
+      return platform.as(platform.authority.ofClient(undefined, undefined)).api.call(method, input);
+    });
+  }
+
   async call<Result>(name: string, typicalMs: number, effect: () => Result): Promise<Result> {
     const delayMs = Math.ceil(typicalMs * (0.5 + this.#kernel.rng.next()));
     this.#busyUntil = Math.max(this.#busyUntil, now() + delayMs);

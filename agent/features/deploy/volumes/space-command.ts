@@ -2,12 +2,14 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes, parseBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+
+const NOTHING_TO_PRUNE = 'delete nothing, unless files were deleted since the last snapshot';
 
 function parseLimit(text: string): number | null {
   if (text === 'none') return null;
@@ -45,9 +47,11 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
   let what: string;
   if (path === undefined) {
     output.note('Comparing the snapshots.');
+    // Only a new snapshot shows the latest deletions. A full disk is pruned without one.
+    if (!invocation.flag('dryRun')) await client.call('volumes.checkpoint', { volume }, options).catch(ignoreFault);
     const { service, description, bytes } = await client.call('volumes.prune', { volume, dryRun: true }, options);
     if (description === null)
-      return invocation.flag('dryRun') ? sayWould(context, 'delete nothing') : report(service, 0);
+      return invocation.flag('dryRun') ? sayWould(context, NOTHING_TO_PRUNE) : report(service, 0);
     what = `delete ${description}, which hold about ${formatBytes(bytes)} of deleted or overwritten data`;
   } else {
     const { service } = await client.call('volumes.delete-file', { volume, path, dryRun: true }, options);

@@ -39,7 +39,9 @@ async function revoke(world: World, nodes: number, failsOver = false): Promise<v
 
   assert.deepEqual([operation.state, operation.error, operation.result], ['done', null, []]);
   assert.equal(cuts[0], `shutting ${lost} out`);
-  assert.equal(cuts.length, 4, cuts.join());
+  // The backup's run is an operation too.
+  const own = cuts.filter((step) => !step.startsWith('copying to'));
+  assert.equal(own.length, 4, cuts.join());
   assert.doesNotMatch(await world.must('operator list'), new RegExp(`^${lost} `, 'm'));
   assert(await world.until(() => world.serves(app)));
   await sleep(30_000);

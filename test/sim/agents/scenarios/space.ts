@@ -27,7 +27,7 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(10_000);
     assert.equal(large.programs(app.name).length, 0);
     const deletion = { volume: 'unprotected/data', path: 'photo' };
-    await assert.rejects(small.api('volumes.delete-file', deletion), /only an admin/);
+    await assert.rejects(small.apiWithoutKey('volumes.delete-file', deletion), /only an admin/);
     await cleanUp(world, app);
   },
 
@@ -135,6 +135,8 @@ export const scenarios: Record<string, Scenario> = {
     await checkpoint();
     assert.match(await world.must('volume prune app1 --yes'), /No snapshot/);
     await writeAndDelete('dump', 30 * 2 ** 20);
+    assert.match(await world.must('volume prune app1 --dry-run'), /unless files were deleted since/);
+    assert.match((await world.robonet('volume prune app1')).err, /about 30 MiB/);
     assert.match(await world.must('volume prune app1 --dry-run'), /about 30 MiB/);
     app.holder.callFaults.add((name) =>
       name === 'volumeDisk.snapshot' ? Promise.reject(new Error('No space left on device')) : undefined,

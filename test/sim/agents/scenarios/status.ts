@@ -57,7 +57,7 @@ export const scenarios: Record<string, Scenario> = {
     await Owner.setUp(world, 3, 0);
     const [, member] = world.members;
     const code = 'ALERT_RECEIVER_MISSING';
-    await assert.rejects(member.api('status.accept', { code }), /only an admin/);
+    await assert.rejects(member.apiWithoutKey('status.accept', { code }), /only an admin/);
     const write = ({ host }) => host.platformFor(statusFeature).store.put(ACCEPTED_KEYS + code, ['alerts']);
     await assert.rejects(member.inAgent(write), /approv/);
     assert.match(await world.must('status'), /no alert receiver/);
