@@ -142,6 +142,8 @@ export const peer: Examples = {
     ...onApps(async (scene, app) => ({ service: app, epoch: await epochOf(scene, app), isHolderOff: true }), {
       to: standby,
       fails: ({ voters }) => (voters === 1 ? /may still be running/ : undefined),
+      // The app starts on the new holder only once the former holder's lease has ended.
+      after: () => sleep(60_000),
     }),
     example(stranded, { to: 'c', isLast: true }),
   ],

@@ -11,6 +11,7 @@ const EXCEPTIONS = {
   "the private key is made on the admin's computer": /https local --renew|name certificate|backup key/,
   "it installs the command's own release": /update --everywhere/,
   'the owner must tell the clones apart at the machines': /\['settle'/,
+  'the page of the backups has its button, "Keep a year of backups"': /history-report.ts: 'repairs', words/,
   'the command reads or writes the backup itself': /^agent\/features\/maintenance\/backups\/.*, null\b/s,
 };
 
