@@ -204,6 +204,10 @@ async function readInput(request: IncomingMessage, takesUpload: boolean): Promis
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {
+  // A short body arrives with its headers, and needs no iterator.
+  const declaredBytes = Number(request.headers['content-length']);
+  const isBuffered = declaredBytes > 0 && declaredBytes === request.readableLength;
+  if (isBuffered && declaredBytes <= BODY_BYTES_MAX) return parseInput(request.read() as Buffer);
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request.iterator({ destroyOnReturn: false })) {

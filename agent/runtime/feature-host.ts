@@ -6,6 +6,7 @@ import { Activity } from '#agent/platform/contract/activity.ts';
 import { Announcer } from '#agent/platform/peers/announcer.ts';
 import { Authority } from '#agent/platform/authority/authority.ts';
 import type {
+  ApiMethodSpec,
   ApiRouter,
   Contract,
   OperationContext,
@@ -48,7 +49,7 @@ import { type CallContext, Dispatcher, type Method } from './dispatcher.ts';
 import { isPairedManager, isProtected, isReserved } from '#agent/platform/definitions/protected-services.ts';
 
 export class FeatureHost {
-  readonly route: ApiRouter = (method) => this.#route('api', method);
+  readonly route: ApiRouter = (method) => this.#routeApi(method);
   readonly authority: Authority;
   readonly #clock: MeshClock;
   readonly #environment: AgentEnvironment;
@@ -57,6 +58,8 @@ export class FeatureHost {
   readonly #activity = new Activity();
   readonly #policy: Policy;
   readonly #dispatcher: Dispatcher;
+  /** Holds only declared methods, so a client cannot grow it. */
+  readonly #apiRoutes = new Map<string, Route<ApiMethodSpec, CallContext>>();
   readonly #dataDisk: DataDisk;
   readonly #rpc: PeerRpc;
   readonly #streams: PeerStreams;
@@ -228,6 +231,14 @@ export class FeatureHost {
   #clients(principalOf: () => Principal): Pick<Platform, 'api' | 'rpc' | 'streams'> {
     const api = inProcessCaller(this.route, principalOf, this.#stopping.signal);
     return { api, rpc: this.#rpc.clientFor(principalOf), streams: this.#streams.clientFor(principalOf) };
+  }
+
+  async #routeApi(name: string): Promise<Route<ApiMethodSpec, CallContext> | undefined> {
+    const known = this.#apiRoutes.get(name);
+    if (known !== undefined) return known;
+    const route = await this.#route('api', name);
+    if (route !== undefined) this.#apiRoutes.set(name, route);
+    return route;
   }
 
   async #route<Section extends Method['section']>(

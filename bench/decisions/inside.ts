@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { processorMs } from '#bench/processor-time.ts';
+import { inTurns } from '#bench/turns.ts';
 import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import type { Deciders } from './deciders.ts';
 import { startEtcd } from './etcd.ts';
@@ -10,8 +11,12 @@ import { startRobonet } from './robonet.ts';
 import type { FailoverSample, System, WriteSample } from './run.ts';
 
 const IN_FLIGHT = [64, 1];
-/** Long enough for an agent to change its engine's settings, and to compile the write path. */
-const WARM_MS = 15_000;
+/** An agent changes its engine's settings and discards its compiled code ten seconds after its start. */
+const SETTLE_MS = 12_000;
+const TURN_MS = 500;
+const TURNS_PER_ROUND = 4;
+/** Enough to compile the write path. */
+const WARM_TURNS = 20;
 const MEASURE_MS = 2_000;
 const IDLE_MS = 5_000;
 /** For a leader that was frozen to become a follower. */
@@ -39,20 +44,21 @@ async function withBoth<Result>(measure: (systems: ReadonlyMap<System, Deciders>
   }
 }
 
-/** The systems take turns. */
+/** The systems also warm up in turns, because an agent that rests returns its memory. */
 async function writes(systems: ReadonlyMap<System, Deciders>): Promise<readonly WriteSample[]> {
   const samples: WriteSample[] = [];
-  for (const voters of systems.values()) await voters.load(64, WARM_MS);
+  await sleep(SETTLE_MS);
+  for (const voters of inTurns([...systems.values()], WARM_TURNS)) await voters.load(64, TURN_MS);
   for (let round = 0; round < Number(rounds); round += 1)
     for (const inFlight of IN_FLIGHT)
-      for (const [system, voters] of systems) {
+      for (const [system, voters] of inTurns([...systems], TURNS_PER_ROUND)) {
         const before = processorMs(voters.pids);
-        const perSecond = await voters.load(inFlight, MEASURE_MS);
+        const perSecond = await voters.load(inFlight, TURN_MS);
         samples.push({
           system,
           inFlight,
           perSecond,
-          cpuUsEach: (1e6 * (processorMs(voters.pids) - before)) / (perSecond * MEASURE_MS),
+          cpuUsEach: (1e6 * (processorMs(voters.pids) - before)) / (perSecond * TURN_MS),
         });
       }
   return samples;

@@ -6,6 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { median } from '../statistics.ts';
+import { inTurns } from '../turns.ts';
 import type { Measure, Phase } from './process.ts';
 import type { WireSystem } from './system.ts';
 import { systems } from './systems.ts';
@@ -35,7 +36,17 @@ export interface WireOptions {
 
 type Contestant = WireSystem & { readonly label?: string; readonly script?: string };
 
+interface Running {
+  readonly name: string;
+  readonly server: ChildProcess;
+  readonly client: ChildProcess;
+}
+
+type Sample = Phase & { readonly totalCpuUs: number };
+
 export const OTHER_BUILD = 'other build';
+/** Two builds differ by less than the machine's speed varies, so they run side by side and take short turns. */
+const BUILD_TURNS = { turns: 10, turnMs: 200 };
 
 /** Payload sizes of the issue at 64 in flight, and 256 B alone in flight. */
 const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
@@ -48,29 +59,25 @@ const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
 
 /** Run all systems over all cases; one row per system and case. */
 export async function runWire(options: WireOptions): Promise<readonly WireRow[]> {
-  const samples = new Map<string, (Phase & { totalCpuUs: number })[]>();
+  const samples = new Map<string, Sample[]>();
+  const { turns, turnMs } = options.beside === undefined ? { turns: 1, turnMs: options.measureMs } : BUILD_TURNS;
   for (let round = 0; round < options.rounds; round += 1) {
-    for (const system of contestantsOf(options)) {
-      const server = start('server', system, '');
-      const { address } = await answer<{ address: unknown }>(server);
-      const client = start('client', system, JSON.stringify(address));
-      await answer(client);
+    for (const group of groupsOf(options)) {
+      const running = await Promise.all(group.map(connect));
       for (const wanted of CASES.filter(({ bytes }) => !options.isBrief || bytes === 256)) {
-        const cpuBefore = await serverCpu(server);
-        client.send({ ...wanted, warmUpMs: 0, measureMs: options.warmUpMs } satisfies Measure);
-        await answer<Phase>(client);
-        const cpuStart = await serverCpu(server);
-        client.send({ ...wanted, warmUpMs: 0, measureMs: options.measureMs } satisfies Measure);
-        const phase = await answer<Phase>(client);
-        const serverUs = (await serverCpu(server)) - cpuStart;
-        if (serverUs <= 0 || cpuStart < cpuBefore)
-          throw new Error(`${system.name}: the server's CPU clock did not move`);
-        const key = JSON.stringify([system.label ?? system.name, wanted.bytes, wanted.inFlight]);
-        samples.set(key, [...(samples.get(key) ?? []), { ...phase, totalCpuUs: phase.cpuUs + serverUs }]);
+        for (const system of inTurns(running, turns))
+          await measure(system, { ...wanted, warmUpMs: 0, measureMs: options.warmUpMs / turns });
+        for (const system of inTurns(running, turns)) {
+          const sample = await measure(system, { ...wanted, warmUpMs: 0, measureMs: turnMs });
+          const key = JSON.stringify([system.name, wanted.bytes, wanted.inFlight]);
+          samples.set(key, [...(samples.get(key) ?? []), sample]);
+        }
       }
-      options.say(`round ${String(round + 1)}/${String(options.rounds)}: ${system.label ?? system.name}`);
-      await stop(client);
-      await stop(server);
+      for (const { name, client, server } of running) {
+        options.say(`round ${String(round + 1)}/${String(options.rounds)}: ${name}`);
+        await stop(client);
+        await stop(server);
+      }
     }
   }
   return [...samples].map(([key, phases]) => {
@@ -83,14 +90,33 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
       cpuUsPerCall: median(phases.map((phase) => phase.totalCpuUs / phase.calls)),
       p50Ms: median(phases.map((phase) => phase.p50Ms)),
       p99Ms: median(phases.map((phase) => phase.p99Ms)),
-      rounds: phases.length,
+      rounds: options.rounds,
     };
   });
 }
 
-function contestantsOf({ isBrief, beside }: WireOptions): readonly Contestant[] {
-  if (beside === undefined) return systems.filter(({ name }) => !isBrief || /^(HTTP|roboNet)/.test(name));
-  return [robonet, { ...robonet, label: OTHER_BUILD, script: join(beside, 'bench/wire/process.ts') }];
+/** The contestants of a group are running at the same time. */
+function groupsOf({ isBrief, beside }: WireOptions): readonly (readonly Contestant[])[] {
+  if (beside === undefined)
+    return systems.filter(({ name }) => !isBrief || /^(HTTP|roboNet)/.test(name)).map((system) => [system]);
+  return [[robonet, { ...robonet, label: OTHER_BUILD, script: join(beside, 'bench/wire/process.ts') }]];
+}
+
+async function connect(system: Contestant): Promise<Running> {
+  const server = start('server', system, '');
+  const { address } = await answer<{ address: unknown }>(server);
+  const client = start('client', system, JSON.stringify(address));
+  await answer(client);
+  return { name: system.label ?? system.name, server, client };
+}
+
+async function measure({ name, server, client }: Running, wanted: Measure): Promise<Sample> {
+  const cpuBefore = await serverCpu(server);
+  client.send(wanted);
+  const phase = await answer<Phase>(client);
+  const serverUs = (await serverCpu(server)) - cpuBefore;
+  if (serverUs <= 0) throw new Error(`${name}: the server's CPU clock did not move`);
+  return { ...phase, totalCpuUs: phase.cpuUs + serverUs };
 }
 
 function start(
