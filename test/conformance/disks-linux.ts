@@ -1,5 +1,6 @@
 /** Runs the cases on the real ports, as root in a lab host. The argument is a blank loop device. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { globSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
@@ -13,11 +14,30 @@ function write(volume: string, file: string, content: string): void {
   utimesSync(join(volume, file), 1, 1);
 }
 
+/** Leaves the disk blank again. */
+async function desktopMount(disks, device: string): Promise<void> {
+  const point = '/media/pi/My Passport';
+  const sh = (script: string) => execFileSync('sh', ['-ec', script, device, point]);
+  const format = async () => disks.format(device, (await disks.describe([device]))[0].id);
+  sh('mkfs.ext4 -q "$0"; mkdir -p "$1"; mount "$0" "$1"');
+  await assert.rejects(format(), /busy/, 'the owner has mounted it');
+  sh('umount "$0"; mount -o uhelper=udisks2 "$0" "$1"');
+  for (const contents of ['touch backup.json', 'touch $(seq 60)', 'truncate -s 200M film']) {
+    sh(`mkdir "$1/own"; cd "$1/own"; ${contents}`);
+    await assert.rejects(format(), /busy/, contents);
+    sh('rm -r "$1/own"');
+  }
+  assert.equal((await disks.describe([device]))[0].contents[0].isSpare, true);
+  await format();
+  sh('wipefs -aq "$0"');
+}
+
 async function main(device: string): Promise<void> {
   assert.match(device, /^\/dev\/loop\d+$/);
   const folder = '/var/moved';
   const { use } = linuxMachine({ stateDirectory: folder, runDirectory: folder });
   const ports = { disks: use(DISKS), poolCopy: use(POOL_COPY), volumes: use(volumeDisk) };
+  await desktopMount(ports.disks, device);
   for (const run of Object.values(diskCases({ ...ports, device, folder, write }))) await run();
   assert.equal(globSync('/mnt/robonet-test/robonet-earlier-*/volumes/data/pool.img').length, 1);
   console.log('passed');

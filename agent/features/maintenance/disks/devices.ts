@@ -27,6 +27,7 @@ export function parseDevices(text: string): readonly Device[] {
         uuid: fields['ID_FS_UUID'] ?? null,
         label: fields['ID_FS_LABEL_ENC'] ?? null,
         mountedAt: fields['MOUNTPOINT'] || null,
+        ...(fields['SPARE'] === '1' && { isSpare: true }),
       })),
     };
   });

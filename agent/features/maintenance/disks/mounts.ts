@@ -104,7 +104,9 @@ export class Mounts {
     const { uuid, name } = disk.device;
     const found = this.withUuid(uuid);
     const isPresent = !('id' in disk) || this.#platform.dataDisk.isPresent(disk);
-    if (isPresent && found.some(({ mountedAt }) => mountedAt !== null)) return;
+    // A desktop mounts every disk that is plugged in, under /media.
+    const isMounted = found.some(({ mountedAt }) => mountedAt !== null && !mountedAt.startsWith('/media/'));
+    if (isPresent && isMounted) return;
     if (found.length > 1) throw new Error(`the disk ${name} and a clone of it are both plugged in; unplug one`);
     await this.#port.mount(disk.path, found[0]?.device ?? null);
     await this.#describe(attached);

@@ -10,7 +10,15 @@ const device = z.object({
   bytes: z.number(),
   abandoned: z.array(z.string()).optional().describe('the services whose volumes it held when it was replaced'),
   contents: z.array(
-    z.object({ device: z.string(), bytes: z.number(), type: text, uuid: text, label: text, mountedAt: text }),
+    z.object({
+      device: z.string(),
+      bytes: z.number(),
+      type: text,
+      uuid: text,
+      label: text,
+      mountedAt: text,
+      isSpare: z.boolean().optional().describe('nearly empty, and mounted only by a desktop'),
+    }),
   ),
 });
 const progress = z.object({

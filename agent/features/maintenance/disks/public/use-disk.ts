@@ -10,7 +10,8 @@ export const refusal = (text: string, next: string): Fault => new Fault(errors['
 
 export const mountPointOf = (uuid: string): string => `/mnt/robonet-${uuid.slice(0, 8)}`;
 
-export const isMounted = ({ contents }: Device): boolean => contents.some(({ mountedAt }) => mountedAt !== null);
+export const isMounted = ({ contents }: Device): boolean =>
+  contents.some(({ mountedAt, isSpare }) => mountedAt !== null && isSpare !== true);
 
 const isSystemDisk = ({ contents }: Device): boolean =>
   contents.some(({ mountedAt }) => /^\/(?:boot\b.*)?$/.test(mountedAt ?? ''));
