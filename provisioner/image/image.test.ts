@@ -214,6 +214,7 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
   });
 
   it('of an image that can be told nothing is refused with what to do', async () => {
+    await expect(prepare(await smallDisk('preseed', { 'rpi-preseed.toml': '' }))).rejects.toThrow('rpi-preseed');
     await expect(prepare(await smallDisk('bare', { 'cmdline.txt': '' }))).rejects.toMatchObject({
       code: 'RN-PROV-073',
     });

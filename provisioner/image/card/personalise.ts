@@ -28,6 +28,10 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
     throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {
       next: 'Use 64-bit Raspberry Pi OS; it needs a Pi 3, a Zero 2 W or newer.',
     });
+  if (names.includes('rpi-preseed.toml') && !names.includes(SEED_NAME))
+    throw new Fault('RN-PROV-073', 'this card is set up by rpi-preseed, through which the agent cannot be added', {
+      next: 'Write it with SSH turned on in Raspberry Pi Imager, start the board, and run `provision HOST`.',
+    });
   if (CLOUD_INIT_FILES.every((name) => names.includes(name))) {
     const { files, hostname } = await raspberryPiOsChanges(partition, seed);
     const { invitation, mesh, setup_code, name, labels, peers } = seed;

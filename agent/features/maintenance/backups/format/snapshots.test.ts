@@ -287,6 +287,16 @@ test('a file that vanishes does not fail the run, unless the whole folder has', 
   expect(backUp('rm -r data')).toContain('vanished');
 });
 
+test('an unreadable extended attribute does not fail the run, and hides no unreadable file', () => {
+  const backUp = (other) =>
+    sh(
+      `sh -euc "$(cat)" sh password cache back_up $PWD/data false 2>&1 || true`,
+      `restic() { printf 'error: can not obtain extended attribute user.a for data/x: denied\\n\\n${other}' >&2; return 3; }\nmkdir -p cache\n${RUN_RESTIC}`,
+    );
+  expect(backUp('')).toBe('');
+  expect(backUp('error: read data/y: input/output error')).toContain('data/y');
+});
+
 test('restic reuses the packs of an interrupted run', async () => {
   restic = real;
   await run();

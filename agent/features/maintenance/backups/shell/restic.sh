@@ -61,7 +61,8 @@ back_up() {
   [ $code != 0 ] || return 0
   if [ $code = $INCOMPLETE_SNAPSHOT ]; then
     # restic gives a file that has vanished the same exit code as one that it cannot read.
-    errors=$(printf '%s\n' "$errors" | grep -avE ': (no such file or|not a) directory$|changed type, refusing to archive$|^Warning: at least one|^$') || return 0
+    # From 0.19 on, so it does for a file that it has stored without one of its extended attributes.
+    errors=$(printf '%s\n' "$errors" | grep -avE ': (no such file or|not a) directory$|changed type, refusing to archive$|^(error: )?can not obtain extended attribute |^Warning: at least one|^$') || return 0
   fi
   printf '%s\n' "$errors" | head -n 3 >&2
   fail $code
