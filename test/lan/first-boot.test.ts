@@ -188,10 +188,13 @@ test('PHYS-01 a board with a typo in its seed says so everywhere, joins nothing,
   expect(row?.because).toContain(complaint);
   expect((await robonet<{ readonly state: string }>(board, ['status'])).document.state).toBe('unjoined');
   expect(await board.readFile(SEED_PATH)).toBe(wrong);
+  const note = () => board.check(['sh', '-c', 'cat /boot/firmware/robonet-status.txt || true']);
+  await waitFor('the card has the reason', { withinMs: WITHIN_MS }, async () => (await note()).includes(complaint));
   await board.writeFile(SEED_PATH, wrong.replace('invitaton', 'invitation'));
   await board.reboot();
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic-pi', 'shed-pi', 'cellar-pi'], lan.evidence);
   await expectHealthy([lan.host('laptop')], ['laptop', 'attic-pi', 'shed-pi', 'cellar-pi']);
+  await waitFor('the reason is removed', { withinMs: WITHIN_MS }, async () => (await note()) === '');
 });
 
 test('PHYS-01 a board with a full card, and one that gets no address from the network, say so on their screens and on the LAN', async () => {

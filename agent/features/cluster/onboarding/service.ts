@@ -1,5 +1,6 @@
 /** The onboarding feature inside the running agent. */
 import { ColonizeRole } from './colonize/role.ts';
+import { CardNote } from './face/card-note.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
 import { CardWatch } from './reports/card-watch.ts';
@@ -45,6 +46,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     facts: () => faceFacts(appearance),
     isAppliance: newcomer.hasSeed,
     light: Light.find(),
+    note: new CardNote(log),
     log,
   });
   discovery.onChange(() => face.refresh());

@@ -7,6 +7,7 @@ import { nodeNameOf } from '#agent/platform/config/load-config.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { Discovery } from '#agent/features/cluster/discovery/public/discovery.ts';
+import { CardNote } from './face/card-note.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
 import { openFacts } from '#agent/lib/facts/facts-root.ts';
@@ -48,6 +49,7 @@ export async function showStartFailure({ error, runDirectory, facts, log, signal
     runDirectory,
     isAppliance: true,
     light: Light.find(),
+    note: new CardNote(log),
     log,
     facts: () => ({
       name,

@@ -1,4 +1,4 @@
-/** What a board shows locally: the text above the login prompt on each screen and serial line, and its LED. */
+/** What a board shows locally: the text above the login prompt on each screen and serial line, its LED, and the note on its card. */
 import { join } from 'node:path';
 import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
@@ -6,8 +6,9 @@ import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { Log } from '#core/log/log.ts';
 import { SECOND, type Millis } from '#core/time/time.ts';
+import type { CardNote } from './card-note.ts';
 import type { Light, LightState } from './light.ts';
-import { type ScreenFacts, screenText } from './screen.ts';
+import { noteText, type ScreenFacts, screenText } from './screen.ts';
 
 export interface StatusDisplayOptions {
   readonly runDirectory: string;
@@ -15,6 +16,7 @@ export interface StatusDisplayOptions {
   /** On a dedicated machine, roboNet owns the screen and drives the LED without being asked. */
   readonly isAppliance: boolean;
   readonly light: Light | null;
+  readonly note?: CardNote;
   readonly log: Log;
 }
 
@@ -41,6 +43,7 @@ export class StatusDisplay {
     const text = screenText({ ...screen, isSought });
     if (text === this.#text) return;
     this.#text = text;
+    this.#options.note?.show(noteText(screen));
     try {
       ensureDirectory(runDirectory, 0o750);
       replaceFile(join(runDirectory, 'issue'), utf8(text), 0o644);
@@ -71,6 +74,7 @@ export class StatusDisplay {
 
   stop(): void {
     clearTimeout(this.#timer);
+    this.#options.note?.stop();
     this.#options.light?.show('fine');
   }
 }

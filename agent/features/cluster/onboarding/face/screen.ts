@@ -42,6 +42,14 @@ export function screenText({
   return `\n${lines.map((line) => printable(line).replaceAll('\\', '/')).join('\n')}\n\n`;
 }
 
+/** The same for the card, with the line ends of Windows. Null for a member that has a network. */
+export function noteText(facts: Omit<ScreenFacts, 'isSought'>): string | null {
+  if (facts.mesh !== null && !facts.addresses.every(isSelfGiven)) return null;
+  const state = screenText({ ...facts, conditions: [], isSought: false }).trimStart();
+  const advice = 'This file is removed once the board is in its mesh.\n';
+  return (state + advice).replaceAll('\n', '\r\n');
+}
+
 /** Whether this is a link-local address, assigned because DHCP failed. */
 export function isSelfGiven(address: string): boolean {
   return address.startsWith('169.254.');
