@@ -7,6 +7,7 @@ import { approvals } from './features/cluster/approvals/feature.ts';
 import { apps } from './features/deploy/apps/feature.ts';
 import { autoupdate } from './features/maintenance/autoupdate/feature.ts';
 import { backups } from './features/maintenance/backups/feature.ts';
+import { board } from './features/maintenance/board/feature.ts';
 import { catalog } from './features/deploy/catalog/feature.ts';
 import { config } from './features/cluster/config/feature.ts';
 import { discovery } from './features/cluster/discovery/feature.ts';
@@ -36,6 +37,7 @@ import { services } from './features/deploy/services/feature.ts';
 import { sentinel } from './features/security/sentinel/feature.ts';
 import { state } from './features/cluster/state/feature.ts';
 import { status } from './features/cluster/status/feature.ts';
+import { support } from './features/maintenance/support/feature.ts';
 import { tasks } from './features/work/tasks/feature.ts';
 import { terminal } from './features/work/terminal/feature.ts';
 import { ui } from './features/interfaces/ui/feature.ts';
@@ -65,6 +67,7 @@ export const features: readonly Feature[] = [
   s3,
   volumes,
   disks,
+  board,
   images,
   tasks,
   metrics,
@@ -74,6 +77,7 @@ export const features: readonly Feature[] = [
   drills,
   config,
   logs,
+  support,
   ingress,
   services,
   apps,

@@ -273,8 +273,10 @@ declare module '#core/node/command-line/invocation.ts' {
     allowHost: true;
     bucket: true;
     device: true;
+    disable: true;
     domain: true;
     door: true;
+    enable: true;
     env: true;
     envFile: true;
     envOn: true;

@@ -32,6 +32,7 @@ const FEATURE_OPERATIONS: ReadonlyMap<string, Wording> = new Map([
     },
   ],
   ['services.prepare-node', { text: 'give {name} what services need', omitted: ['node'] }],
+  ['board.change', { text: 'turn hardware interfaces on or off' }],
   ['disks.use', { text: "keep the node's data on the disk {disk}" }],
   ['disks.mount', { text: 'use the disk {disk} for backups' }],
   ['disks.control', { text: '{action} the move to another disk' }],

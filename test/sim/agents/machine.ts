@@ -3,6 +3,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
+import { BOARD } from '#agent/features/maintenance/board/port.ts';
+import { DIAGNOSTICS } from '#agent/features/maintenance/support/port.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';
 import { volumeDisk } from '#agent/features/deploy/volumes/disk/port.ts';
 import { BACKUP_DISK } from '#agent/features/maintenance/backups/target/backup-disk.ts';
@@ -278,6 +280,7 @@ export class SimMachine implements NetworkHost, FakeHost {
 
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === DISKS) return this.drives.connect();
+    if (port === BOARD || port === DIAGNOSTICS) return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);

@@ -10,6 +10,7 @@ export const ui: Feature = {
     'approvals',
     'apps',
     'backups',
+    'board',
     'catalog',
     'config',
     'discovery',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
-import { gapsOf, inOrder, maskCredentials, mergeShared } from './lines.ts';
+import { gapsOf, inOrder, mergeShared } from './lines.ts';
+import { maskCredentials } from './public/credentials.ts';
 import { formatLocal, parseMoment } from '#agent/cli/moment.ts';
 
 const line = (node, run, sequence, at) => ({ aid: node, node, run, sequence, at }) as never;

@@ -1,15 +1,7 @@
-/** Masks, matches and orders log lines. Pure. */
+/** Matches and orders log lines. Pure. */
 import { isLogged } from '#core/log/log.ts';
 import type { Line } from './public/line.ts';
 import type { Scan } from './contract.ts';
-
-/** Credentials that the secret store does not know, in the forms that commands and URLs give them. */
-const CREDENTIALS = [
-  /(rnj1\.)[\w.-]+/g,
-  /(\bBearer )[\w.~+/=-]+/gi,
-  /(:\/\/[^\s/:@]*:)[^\s/@]+(?=@)/g,
-  /((?:password|passwd|secret|token|api[_-]?key)=|--(?:password|token|api-key) )(?:"[^"]*"|'[^']*'|[^\s&'"]+)/gi,
-];
 
 /** Events that every node observes by itself, at about the same time. */
 const OBSERVED = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
@@ -19,10 +11,6 @@ const REPLICATED =
   /^(VOTERS_|COMMAND_(?!TURN|REFUSED|FORWARDED)|WORKFLOW_(SAVED|REMOVED|FAILED|MISSED)|SCHEDULE_|SERVICE_CHANGED|ALERT_(RULES_CHANGED|SILENCE)|PLUGIN_SUSPENDED)/;
 /** Their text names the request, so a repetition is a replay of the log after a restart. */
 const UNIQUE = /^COMMAND_(REQUESTED|APPROVED|VETOED|EXPIRED|DONE|STOPPED|OUTCOME)$/;
-
-export function maskCredentials(text: string): string {
-  return CREDENTIALS.reduce((masked, pattern) => masked.replace(pattern, '$1***'), text);
-}
 
 export function matches({ level, text }: Line, filter: Pick<Scan, 'level' | 'text'>): boolean {
   return isLogged(level, filter.level) && text.toLowerCase().includes(filter.text.toLowerCase());

@@ -6,7 +6,8 @@ import type { LogLine } from '#agent/platform/health/telemetry.ts';
 import type { Line } from './public/line.ts';
 import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { gapsOf, maskCredentials, matches } from './lines.ts';
+import { gapsOf, matches } from './lines.ts';
+import { maskCredentials } from './public/credentials.ts';
 import { LogStore } from './log-store.ts';
 
 export function start(platform: Platform): Service<'logs'> {

@@ -37,6 +37,7 @@ export async function nodePage({ api, status, sinceMs }: PanelRequest & Snapshot
       notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
     },
     details(node),
+    { kind: 'toolbar', links: [{ label: 'Interfaces', panel: 'interfaces', item: node.name }] },
     ...charts,
   ];
 }

@@ -1,4 +1,5 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
 import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
 import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
 import { randomBytes } from 'node:crypto';
@@ -176,7 +177,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   },
   'approvals.request': (_, input, api) => {
     const { data } = preparation.safeParse(input);
-    return data === undefined ? diskActionFor(api, input) : prepareAction(api, data.input.name);
+    if (data !== undefined) return prepareAction(api, data.input.name);
+    return diskActionFor(api, input) ?? interfaceActionFor(api, input);
   },
   forget: ({ node = '' }, _, api) => forgetAction(api, node),
   'autoupdate.schedule-nodes': () => ({

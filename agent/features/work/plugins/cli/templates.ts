@@ -58,7 +58,7 @@ queries:
     columns: { sensor: text, degrees: celsius }
     metrics: true
 permissions:
-  # On a Raspberry Pi, add dtoverlay=w1-gpio to /boot/firmware/config.txt and reboot.
+  # On Raspberry Pi OS, first run: robonet node interfaces NODE --enable 1-wire
   read: [/sys/devices/w1_bus_master1]
 `,
   'main.ts': `import type { Context, Plugin, Row } from './robonet.d.ts';

@@ -1,0 +1,39 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { interfaceChange, nodeInterfaces } from './public/schemas.ts';
+
+export const contract = {
+  events: {
+    INTERFACE_NEEDS_REBOOT: 'a hardware interface was turned on or off, and that takes effect at the next reboot',
+    USB_BRIDGE_UNRELIABLE: "a USB disk's adapter is known to hang a Raspberry Pi 4 while it uses UAS",
+  },
+  operations: {
+    'board.change': { summary: 'Turn hardware interfaces on or off.', risk: 'policy', input: interfaceChange },
+  },
+  rpc: {
+    'board.report': {
+      summary: 'The hardware interfaces of this node.',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: nodeInterfaces,
+    },
+  },
+  api: {
+    'board.interfaces': {
+      summary: "Whether a node's I²C, SPI, 1-Wire, serial port and UAS are on.",
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ node: nodeReference }),
+      output: nodeInterfaces,
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    board: typeof contract;
+  }
+}

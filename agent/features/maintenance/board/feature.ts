@@ -1,0 +1,24 @@
+/** Turns a board's hardware interfaces on and off (docs/reference/devices.md#interfaces). */
+import type { Feature } from '#agent/platform/feature.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { commands } from './commands.ts';
+import { unreliableBridges } from './usb-bridges.ts';
+
+export const board: Feature = {
+  name: 'board',
+  requires: ['approvals', 'hardware', 'status'],
+  commands: () => commands,
+  contract: () => import('./contract.ts'),
+  documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
+  vocabulary: () => import('./vocabulary.ts'),
+  service: () => import('./service.ts'),
+  background: (platform, wake) => {
+    platform.loop('looking for USB disk adapters', { every: 5 * MINUTE }, async () => {
+      const { facts } = await platform.use('hardware');
+      if (unreliableBridges(facts).length > 0) wake();
+    });
+    return undefined;
+  },
+  backup: "the settings belong to one board's system",
+};

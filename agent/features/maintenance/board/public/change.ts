@@ -1,0 +1,37 @@
+/** What a change of interfaces means. The command and the page ask with it, and the node checks with it again. */
+import { Fault } from '#core/errors/fault.ts';
+import { TITLES } from './names.ts';
+import type { BoardInterface, InterfaceChange, NodeInterfaces } from './schemas.ts';
+
+export const STATES: Readonly<Record<BoardInterface['state'], string>> = {
+  on: 'on',
+  off: 'off',
+  'on-after-reboot': 'on after the next reboot',
+  'off-after-reboot': 'off after the next reboot',
+  'not-working': 'turned on, but its device is missing',
+  unsupported: 'cannot be changed on this system',
+};
+
+export const needsReboot = ({ state }: BoardInterface): boolean => state.endsWith('-after-reboot');
+
+/** Completes "Would …". Throws if the node would refuse. */
+export function describeChange({ node, interfaces }: NodeInterfaces, { enable, disable }: InterfaceChange): string {
+  for (const name of [...enable, ...disable]) {
+    if (enable.includes(name) && disable.includes(name))
+      throw new Fault('RN-AGENT-008', `${name} cannot be turned both on and off`, { next: 'Name it once.' });
+    const isSupported = interfaces.some((each) => each.name === name && each.state !== 'unsupported');
+    if (!isSupported)
+      throw new Fault('RN-AGENT-008', `the system of ${node} has no setting for ${TITLES[name]}`, {
+        next:
+          name === 'uas'
+            ? 'This setting is for a Raspberry Pi. Plug the disk in first.'
+            : 'On a Raspberry Pi, write its card with Raspberry Pi OS Lite. Elsewhere, use a USB adapter.',
+      });
+  }
+  const steps = [
+    ...enable.map((name) => `turn on ${TITLES[name]}`),
+    ...disable.map((name) => `turn off ${TITLES[name]}`),
+  ];
+  const consequence = enable.includes('serial') ? ', which ends its serial console' : '';
+  return `${steps.join(' and ')} on ${node}${consequence}`;
+}

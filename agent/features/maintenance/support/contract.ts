@@ -1,0 +1,42 @@
+import * as z from 'zod';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { SUPPORT_LIMITS } from './limits.ts';
+
+const section = z.object({
+  title: z.string().max(200),
+  text: z.string().max(SUPPORT_LIMITS.sectionCharactersMax),
+  isMissing: z.boolean().describe('`text` says why it could not be collected'),
+});
+export type Section = z.output<typeof section>;
+
+export const contract = {
+  api: {
+    'support.bundle': {
+      summary:
+        "The sections of a support bundle: the mesh's problems, and each node's checks and logs, without secrets.",
+      role: 'user',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ nodes: z.array(nodeReference).max(1_000).default([]) }),
+      output: section,
+      streams: 'items',
+    },
+  },
+  streams: {
+    'support.sections': {
+      summary: "This node's sections of a support bundle.",
+      access: 'work',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: section,
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    support: typeof contract;
+  }
+}

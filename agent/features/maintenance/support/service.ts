@@ -1,0 +1,40 @@
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Section } from './contract.ts';
+import { SUPPORT_LIMITS as LIMITS } from './limits.ts';
+import { meshSections, ownSections, section } from './sections.ts';
+
+export function start(platform: Platform): Service<'support'> {
+  const { members } = platform;
+  return {
+    api: {
+      async *'support.bundle'({ nodes }, { principal, signal }) {
+        const asCaller = platform.as(principal);
+        const everyone = members.list().filter(({ liveness }) => liveness !== 'left');
+        const chosen = nodes.length === 0 ? everyone : nodes.map((node) => members.find(node));
+        yield* meshSections(asCaller);
+        for (const batch of batchesOf(chosen, LIMITS.parallelNodes))
+          yield* (await Promise.all(batch.map((node) => sectionsOf(asCaller, node, signal)))).flat();
+      },
+    },
+    streams: { 'support.sections': () => ownSections(platform) },
+  };
+}
+
+/** Keeps what arrived before a failure. */
+async function sectionsOf(platform: Platform, node: NodeView, signal: AbortSignal): Promise<readonly Section[]> {
+  const sections: Section[] = [];
+  const outcome = await section(platform, node.name, async () => {
+    if (!node.self && node.liveness === 'down') throw new Error('it is offline');
+    const source = node.self
+      ? ownSections(platform)
+      : platform.streams.open(node.aid, 'support.sections', {}, { signal, idleTimeoutMs: LIMITS.silenceMs });
+    for await (const each of source) {
+      sections.push({ ...each, title: `${node.name}: ${each.title}` });
+      if (sections.length === LIMITS.sectionsMax) break;
+    }
+    return [];
+  });
+  return outcome.isMissing ? [...sections, outcome] : sections;
+}

@@ -1,0 +1,9 @@
+import type { Examples } from '../example.ts';
+
+export const api: Examples = {
+  'support.bundle': {},
+};
+
+export const peer: Examples = {
+  'support.sections': {},
+};
