@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import { Attempt } from '#agent/platform/operations/attempt.ts';
 import { Control } from '#agent/platform/operations/control.ts';
+import { isOpen } from '#agent/platform/operations/view.ts';
 import type { SimMachine } from './machine.ts';
+import { MESH_SIZES, powerCutScenario } from './job.ts';
 import { currentProcess } from './os/processes.ts';
 import { sleep } from './os/time.ts';
-import type { World } from './world.ts';
+import { Owner } from './owner.ts';
+import type { Scenario, World } from './world.ts';
 
 const REBOOT_MS = 3_000;
 /** Long enough for another node to take over. */
@@ -16,7 +19,43 @@ interface Options {
   readonly on?: SimMachine;
   /** Leaves each node off until another has taken over. It needs three voters. */
   readonly failsOver?: boolean;
+  /** The first node also loses power before its first step, and stays off until the operation has ended. */
+  readonly losesFirstNode?: boolean;
   readonly withinMs?: number;
+}
+
+interface Sizes {
+  /** The size that `npm test` runs. */
+  readonly quick?: number;
+  /** For a kind that needs a second node: a command, and what it prints on a single one instead of starting. */
+  readonly alone?: readonly [line: string, printed: RegExp];
+}
+
+/** The kinds that have finished in spite of power cuts. */
+const finishedKinds = new WeakMap<World, readonly string[]>();
+
+/** The scenarios that every kind must have. `play` builds a mesh of that size, and finishes the kind through `interrupted`. */
+export function onEachSize(
+  kind: string,
+  play: (world: World, nodes: number) => Promise<unknown>,
+  { quick, alone }: Sizes = {},
+): Record<string, Scenario> {
+  const scenarioOf = (nodes: number) => async (world: World) => {
+    if (nodes === 1 && alone !== undefined) return startsNothing(world, ...alone);
+    await play(world, nodes);
+    assert(finishedKinds.get(world)?.includes(kind), `no ${kind} has finished after a power cut`);
+    assert.equal(world.machines.length, nodes);
+  };
+  const nameOf = (nodes: number) => powerCutScenario(kind, nodes) + (nodes === quick ? '' : ' (long)');
+  return Object.fromEntries(MESH_SIZES.map((nodes) => [nameOf(nodes), scenarioOf(nodes)]));
+}
+
+async function startsNothing(world: World, line: string, printed: RegExp): Promise<void> {
+  await Owner.setUp(world, 1, 1);
+  const { out, err } = await world.robonet(line);
+  assert.match(out + err, printed);
+  assert.deepEqual((await world.machines[0].api('operations.list')).filter(isOpen), []);
+  assert(await world.until(() => world.serves(world.apps[0])));
 }
 
 /**
@@ -26,7 +65,7 @@ interface Options {
 export async function interrupted(
   world: World,
   line: string | (() => Promise<unknown>),
-  { on, failsOver, withinMs = 900_000 }: Options = {},
+  { on, failsOver, losesFirstNode, withinMs = 900_000 }: Options = {},
 ) {
   const { perform } = Attempt.prototype;
   const { start } = Control.prototype;
@@ -34,6 +73,7 @@ export async function interrupted(
   const killing = new AbortController();
   let id: string | undefined;
   let outages = 0;
+  let lost: { machine: SimMachine; endFault: () => void } | undefined;
 
   Control.prototype.start = async function (...all) {
     const started = await start.apply(this, all);
@@ -44,6 +84,11 @@ export async function interrupted(
   Attempt.prototype.perform = function (text, step) {
     const machine = currentProcess().host as SimMachine;
     return perform.call(this, text, async () => {
+      if (losesFirstNode && lost === undefined) {
+        lost = { machine, endFault: world.faults.begin([machine]) };
+        void world.main.run(() => sleep(0).then(() => machine.powerCut()));
+        await new Promise(() => undefined);
+      }
       await step();
       if (cuts.includes(text)) return;
       cuts.push(text);
@@ -77,7 +122,15 @@ export async function interrupted(
     );
     const hasEnded = async () => outages === 0 && ((await find())?.state ?? 'running') !== 'running';
     assert(await world.until(hasEnded, withinMs, 1_000), `it has not ended: ${JSON.stringify(await find())}`);
-    return { operation: await find(), cuts };
+    const operation = await find();
+    if (operation.state === 'done' && cuts.length > 0)
+      finishedKinds.set(world, [...(finishedKinds.get(world) ?? []), operation.kind]);
+    if (lost !== undefined) {
+      lost.machine.powerOn();
+      await world.until(() => lost.machine.agent !== undefined);
+      lost.endFault();
+    }
+    return { operation, cuts };
   } finally {
     Attempt.prototype.perform = perform;
     Control.prototype.start = start;

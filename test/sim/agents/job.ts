@@ -1,5 +1,11 @@
 /** The messages between the launcher and a simulator process. */
 
+export const MESH_SIZES = [1, 2, 3];
+
+/** The name of a scenario that each kind of operation has for each size. */
+export const powerCutScenario = (kind: string, nodes: number): string =>
+  `${kind} outlasts power cuts in a mesh of ${nodes}`;
+
 export interface Job {
   readonly seed: number;
   /** Instead of the seed's random plan. */
