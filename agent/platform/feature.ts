@@ -129,6 +129,8 @@ export interface Feature {
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
+  /** The wire calls that a remote device may make. */
+  readonly remoteWire?: readonly string[];
   /** The wire calls that are recorded for Sentinel, with their refusals. With `by-handler` the platform records only the refusals. */
   readonly wireActivities?: Readonly<Record<string, ActivityKind | 'by-handler'>>;
   /**

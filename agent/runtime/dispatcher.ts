@@ -30,6 +30,8 @@ interface Parts {
   readonly activity: Activity;
   /** This node's identity. */
   readonly self: () => string;
+  /** The member's name if it is a remote device other than this node. */
+  readonly remoteName: (aid: string) => string | undefined;
 }
 
 export class Dispatcher {
@@ -46,6 +48,15 @@ export class Dispatcher {
         next: 'This is a bug in roboNet. Please report it.',
       });
     if (method.section === 'api') authorize(principal, method.spec);
+  }
+
+  /** For a call from a member that is not declared for remote devices. No proof changes that, since the device has seen it. */
+  refuseRemote(name: string, from: string): void {
+    const device = this.#parts.remoteName(from);
+    if (device !== undefined)
+      throw new Fault('RN-MESH-030', `${device} is a remote device, and may not call ${name} on other members`, {
+        next: 'Run this on a node at the main site, or on your own computer.',
+      });
   }
 
   /** For an admitted call. It is recorded first, so that the timeline and Sentinel also see a refused one. */

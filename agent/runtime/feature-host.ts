@@ -47,6 +47,7 @@ import { principalFor } from '#agent/platform/policy/roles.ts';
 import type { Loss } from '#core/errors/loss.ts';
 import { type CallContext, Dispatcher, type Method } from './dispatcher.ts';
 import { isPairedManager, isProtected, isReserved } from '#agent/platform/definitions/protected-services.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export class FeatureHost {
   readonly route: ApiRouter = (method) => this.#routeApi(method);
@@ -108,6 +109,10 @@ export class FeatureHost {
     });
     const calls = new CallRecorder(node, environment.clock);
     this.#dispatcher = new Dispatcher({
+      remoteName: (aid) => {
+        const member = this.#members.get(aid);
+        return isRemote(member) && member?.self === false ? member.name : undefined;
+      },
       policy: this.#policy,
       calls,
       activity: this.#activity,
@@ -250,7 +255,9 @@ export class FeatureHost {
     const { feature, spec } = declared;
     const method = { section, name, spec } as Method;
     const dispatcher = this.#dispatcher;
+    const isForRemote = method.section === 'api' || method.spec.forRemote === true;
     const invoke = (input: unknown, context: CallContext): unknown => {
+      if (!isForRemote && context.from !== undefined) dispatcher.refuseRemote(name, context.from);
       dispatcher.admit(method, context.principal);
       const started = section === 'rpc' ? this.#started.get(feature) : undefined;
       return started === undefined
@@ -301,6 +308,7 @@ export class FeatureHost {
   }
 
   async #callWire(feature: Feature, name: string, body: Uint8Array, from: string): Promise<Uint8Array> {
+    if (feature.remoteWire?.includes(name) !== true) this.#dispatcher.refuseRemote(name, from);
     const activity = feature.wireActivities?.[name];
     if (activity !== undefined && activity !== 'by-handler') this.#activity.record(from, activity);
     const handler = (await this.#service(feature)).wire?.[name];

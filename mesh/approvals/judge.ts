@@ -30,6 +30,8 @@ export interface VoterKnowledge {
   readonly isUp: (target: Aid) => boolean;
   /** Whether this voter trusts the target enough to make it a voter. */
   readonly mayVote: (target: Aid) => boolean;
+  /** Whether the target is a remote device. */
+  readonly isRemote?: (target: Aid) => boolean;
   /** The evidence that the command names was verified here. */
   readonly isProven: (target: Aid) => boolean;
   /** Wall clock of this voter. */
@@ -57,6 +59,8 @@ export function judgeRequest(
   if (!hasSay(order, knows.self, electorate)) refuse.push('the command is against this node, which cannot vote on it');
   if (knows.initiatorHeld) refuse.push('the requester is quarantined or has an identity conflict');
   if (knows.verdictOpen) refuse.push('a verdict against the requester or the leader is open');
+  if (order.operation === 'voter-add' && order.targets.some((target) => knows.isRemote?.(target) === true))
+    refuse.push('a remote device cannot vote');
   const { requester } = splitReason(state.request.reason);
   if (requester !== undefined && ![...approvals.operators.values()].some(({ name }) => name === requester))
     refuse.push(`${requester} is no longer an operator`);

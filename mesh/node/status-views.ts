@@ -298,6 +298,7 @@ function accessView(member: Member | undefined, basis: RightsBasis, isClean: boo
   const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
   return {
     admission,
+    ...(basis.isRemote === true && { remote: true }),
     rights,
     grants,
     suspended,

@@ -35,7 +35,8 @@ export interface StoreHost {
   view(): StoreView | null;
   /** Why waiting for a leader is pointless; undefined while a quorum is reachable. */
   outage(): StoreError | undefined;
-  rightsOf(member: string): 'none' | 'member' | 'trusted';
+  /** `own` is a remote device, which writes only its own keys. */
+  rightsOf(member: string): 'none' | 'own' | 'member' | 'trusted';
   send(to: string, message: StoreMessage): void;
   /** `done` is called once: after the entry is applied, or with the reason why it may not be. */
   append(kind: 'store' | 'checkpoint', body: Uint8Array, done: (failure: string | undefined) => void): void;

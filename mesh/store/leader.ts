@@ -1,5 +1,6 @@
 /** The leader's side of the store: it packs the members' batches into log entries, confirms reads and expires leases. */
 import { type Millis, NEVER } from '#core/time/time.ts';
+import { refusalOfRemote } from './own-writes.ts';
 import { batchBytes, encodeStoreEntry, ID_BYTES_MAX } from './codec.ts';
 import type { StoreHost, StoreView } from './host.ts';
 import { LeaseTimers } from './lease-timers.ts';
@@ -112,7 +113,11 @@ export class StoreLeader {
       bytes += batchBytes(batch) + BATCH_HEAD_BYTES;
       if (batches.length > 0 && bytes > LIMITS.transactionBytesMax) break;
       this.#batches.delete(author);
-      if (batch.sequence >= state.nextSequence(author)) batches.push(batch);
+      if (batch.sequence < state.nextSequence(author)) continue;
+      const isRemote = this.#host.rightsOf(author) === 'own';
+      const reason = isRemote ? refusalOfRemote(state, author, batch.mutations) : undefined;
+      if (reason === undefined) batches.push(batch);
+      else this.#host.send(author, { kind: 'write-refused', nonce: batch.nonce, forbidden: true, reason });
     }
     return batches;
   }

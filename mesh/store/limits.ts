@@ -26,6 +26,10 @@ export const STORE_LIMITS = {
   /** Longest time to live of a lease. */
   leaseMsMax: 86_400_000,
 
+  /** Quota of one remote device. */
+  remoteBytesMax: 64 * KIB,
+  /** Leases of one remote device. */
+  remoteLeasesMax: 16,
   /** Recent changes kept for watchers; a watcher that falls further behind gets an error. */
   historyBytesMax: 4 * MIB,
   /** Bytes of writes waiting on one node; further writes are refused. */

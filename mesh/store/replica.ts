@@ -1,5 +1,7 @@
 /** The store on one node. Inputs only queue work; it is done at the end of the step, so that requests made together share a log entry. */
 import { type Millis, NEVER } from '#core/time/time.ts';
+import { refusalOfRemote } from './own-writes.ts';
+import { STORE_ERRORS } from './types.ts';
 import { StoreClient } from './client.ts';
 import type { StoreHost, StoreRequest } from './host.ts';
 import { StoreLeader } from './leader.ts';
@@ -29,8 +31,17 @@ export class StoreReplica {
   }
 
   request(id: number, request: StoreRequest, now: Millis): void {
+    const text = request.kind === 'write' ? this.#refusalHere(request.mutation) : undefined;
+    if (text !== undefined) return this.#host.reply(id, { code: STORE_ERRORS.forbidden, text });
     this.#hasWork = true;
     this.#client.request(id, request, now);
+  }
+
+  /** The leader would refuse the whole batch, and with it a remote device's permitted writes. */
+  #refusalHere(mutation: Uint8Array): string | undefined {
+    const { self } = this.#host;
+    const view = this.#host.rightsOf(self) === 'own' ? this.#host.view() : null;
+    return view === null ? undefined : refusalOfRemote(view.state, self, [mutation]);
   }
 
   onMessage(from: string, message: StoreMessage): void {

@@ -92,6 +92,11 @@ export class StoreState {
     return this.#usage.get(prefix) ?? 0;
   }
 
+  /** The first key segments in use, such as `kv/`. */
+  namespaces(): readonly string[] {
+    return [...this.#usage.keys()].filter((prefix) => /^[^/]*\/$/.test(prefix));
+  }
+
   get leases(): ReadonlyMap<number, LeaseRecord> {
     return this.#leases;
   }

@@ -37,8 +37,13 @@ it('role and suspension limit what the owner gave', () => {
   expect(held({ suspended: 'chain-break' })).toEqual([]);
 });
 
+it('no admission, grant or trust level widens the rights of a remote device', () => {
+  expect(held({ isRemote: true, level: 4, earnedLevel: 4 })).toEqual(['own', 'fullSpeed']);
+  expect(held({ isRemote: true, earnedLevel: 4, suspended: 'identity-conflict' })).toEqual([]);
+});
+
 it('a vote gives site access but no sensitive data', () => {
-  expect(held({ grants: [], level: 2 })).toEqual(['read', 'host', 'work', 'fullSpeed']);
+  expect(held({ grants: [], level: 2 })).toEqual(['read', 'host', 'own', 'work', 'fullSpeed']);
   const rights = rightsFrom({ ...VERIFIED, admission: 'unattended' });
   expect([hasAccess(rights, 'site', true), hasAccess(rights, 'site', false), hasAccess(rights, 'work', true)]).toEqual([
     true,

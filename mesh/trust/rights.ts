@@ -11,6 +11,8 @@ export interface Rights {
   readonly read: boolean;
   /** Runs ordinary tasks and holds data. */
   readonly host: boolean;
+  /** Runs the work that is meant for it. A remote device has no other everyday right. */
+  readonly own: boolean;
   /** Starts ordinary work on other members. */
   readonly work: boolean;
   /** Has no limit on frames or bytes per second. */
@@ -31,6 +33,8 @@ export interface RightsBasis {
   readonly suspended: SuspensionCause | null;
   /** Sentinel has quarantined it. It loses earned rights too, but keeps its link speed, so that the log and the operator still reach it. */
   readonly isRestricted?: boolean;
+  /** An admin has marked it as a device at another site. No admission, grant or trust level widens its rights. */
+  readonly isRemote?: boolean;
   /** The trust level, raised to T2 for a voter. */
   readonly level: TrustLevel;
   /** The trust level from history alone. */
@@ -45,6 +49,17 @@ const ADMISSION_LEVELS: Readonly<Record<AdmissionKind, { readonly calls: TrustLe
   unattended: { calls: 0, hosts: 0 },
 };
 
+const NO_RIGHTS: Rights = {
+  read: false,
+  host: false,
+  own: false,
+  work: false,
+  fullSpeed: false,
+  receivesPrompts: false,
+  receivesAudio: false,
+  receivesSecrets: false,
+};
+
 export function rightsFrom({
   admission,
   grants,
@@ -54,26 +69,36 @@ export function rightsFrom({
   earnedLevel,
   levelMax: roleMax,
   isRestricted,
+  isRemote,
 }: RightsBasis): Rights {
   const levelMax = isRestricted === true ? 0 : roleMax;
   const isOwnerHeard = policy === 'admission' && suspended === null;
   const given = ADMISSION_LEVELS[isOwnerHeard ? admission : 'unattended'];
+  const fullSpeed = roleMax > 0 && given.calls > 0;
+  if (isRemote === true) {
+    const own = suspended === null && Math.min(levelMax, Math.max(earnedLevel, given.hosts)) >= 2;
+    return { ...NO_RIGHTS, own, fullSpeed: fullSpeed || own };
+  }
+  const host = Math.min(levelMax, Math.max(level, given.hosts)) >= 2;
   const calls = Math.min(levelMax, Math.max(level, given.calls));
   const receives = (grant: Grant): boolean =>
     levelMax >= 2 && suspended === null && (earnedLevel >= 2 || (isOwnerHeard && grants.includes(grant)));
   return {
     read: calls >= 1,
-    host: Math.min(levelMax, Math.max(level, given.hosts)) >= 2,
+    host,
+    own: host,
     work: calls >= 2,
-    fullSpeed: roleMax > 0 && given.calls > 0,
+    fullSpeed,
     receivesPrompts: receives('private-prompts'),
     receivesAudio: receives('audio'),
     receivesSecrets: receives('secrets'),
   };
 }
 
+/** A remote device passes `read` here. The agent then serves it only the methods that are declared for it. */
 export function hasAccess(rights: Rights, access: Access, isVoter: boolean): boolean {
-  return access === 'member' || (access === 'read' ? rights.read : rights.work || (access === 'site' && isVoter));
+  if (access === 'member') return true;
+  return access === 'read' ? rights.read || rights.own : rights.work || (access === 'site' && isVoter);
 }
 
 const ACTION_RIGHTS: Readonly<Partial<Record<TrustAction, keyof Rights>>> = {
@@ -97,7 +122,7 @@ export function permittedActions(rights: Rights, level: TrustLevel): readonly Tr
 
 /** Why a member lacks an everyday right, and the command that resolves it. */
 export function remedyFor(
-  { admission, policy, suspended, levelMax, isRestricted }: RightsBasis,
+  { admission, policy, suspended, levelMax, isRestricted, isRemote }: RightsBasis,
   { name, fingerprint }: { readonly name: string; readonly fingerprint: string },
 ): string {
   if (isRestricted === true)
@@ -111,6 +136,7 @@ export function remedyFor(
     case 'quarantine':
       return `it is suspended after ${suspended === 'quarantine' ? 'a quarantine' : 'a break in its history'}; read \`robonet trust ${name}\`, then run \`robonet identity settle ${name} --restored\``;
     case null:
+      if (isRemote === true) return 'it is a remote device, which runs only what is meant for it; use another node';
       if (levelMax === 1)
         return 'it is an observer; run `robonet leave` on it and join again with a token from `robonet invite --role member`';
       if (policy === 'strict')

@@ -77,6 +77,8 @@ export interface PeerEffects extends Effects {
   readonly risk?: 'read';
   /** It serves an API method that a paired manager may call, so a manager's proof counts as it does there. */
   readonly forManagers?: true;
+  /** A remote device may call it. The handler must then read and change only what belongs to the caller. */
+  readonly forRemote?: true;
 }
 
 /** What a service's `touches` and `losses` know about a call. */

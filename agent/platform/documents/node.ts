@@ -92,9 +92,11 @@ const contest = z.strictObject({
 
 const access = z.strictObject({
   admission: z.enum(ADMISSION_KINDS),
+  remote: z.literal(true).optional().describe('it is a remote device'),
   rights: z.strictObject({
     read: flag.describe('makes read-only queries'),
     host: flag.describe('runs ordinary tasks and holds data'),
+    own: flag.optional().describe('runs the work that is meant for it; absent up to release 0.4'),
     work: flag.describe('starts ordinary work on other members'),
     fullSpeed: flag.describe('has no rate limit'),
     receivesPrompts: flag.describe('may be sent private prompts'),

@@ -3,6 +3,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
+import { isRemote, mayRunOwn } from '../peers/remote.ts';
 import { hasFailedFeature } from '../health/health.ts';
 import { factsOf } from '../peers/selection.ts';
 import type { WorkloadKind } from './workloads.ts';
@@ -22,6 +23,8 @@ export interface Constraints {
   readonly kind?: WorkloadKind;
   /** Identities of the only nodes that may take it; empty for all. */
   readonly on: readonly string[];
+  /** It runs on every node that matches, remote devices too. */
+  readonly isGlobal?: boolean;
   /** As for `--needs`. */
   readonly needs: string;
   /** Further reasons for eviction that only the feature knows, such as a missing secret. */
@@ -48,7 +51,7 @@ export const RESTRICTED_BY_MAJORITY = 'majority';
 
 /** A node cannot know how much trust it has earned with the others. */
 function mayHost(node: NodeView): boolean {
-  return node.access?.rights.host !== false || (node.self && node.role === 'member' && !isSuspended(node));
+  return mayRunOwn(node) || (node.self && node.role === 'member' && !isSuspended(node));
 }
 
 /** A node as the routing engine sees it for one kind of workload. */
@@ -62,11 +65,13 @@ export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
 
 export function eligibility(
   node: NodeView,
-  { kind = 'service', on, needs, prohibitions: given = [] }: Constraints,
+  { kind = 'service', on, needs, isGlobal = false, prohibitions: given = [] }: Constraints,
 ): Eligibility {
   const terms = parseTerms(needs);
   const facts = factsFor(node, kind);
+  const isMeantForIt = isGlobal || on.includes(node.aid) || isMaintenance(kind);
   const prohibitions = [
+    ...(isRemote(node) && !isMeantForIt ? ['is a remote device, and not named by --on'] : []),
     ...(!mayHost(node) && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
     ...(terms.kind === 'problem'
       ? []

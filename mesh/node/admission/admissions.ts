@@ -38,6 +38,7 @@ import { decodeMessage } from '#mesh/wire/codec/messages.ts';
 import { payloadBytesMaxAt } from '#mesh/wire/limits.ts';
 import { MESSAGE_TYPE } from '#mesh/wire/message-type.ts';
 import { type Accept, GOSSIP_TOPIC, type HandshakePayload } from '#mesh/wire/message.ts';
+import { pendingInvitationKey } from '#mesh/admission/remote.ts';
 import type { InvitationSecrets } from './invitation-secrets.ts';
 import { lobbyLink } from './lobby-link.ts';
 import { invitationView, requestView } from './request-views.ts';
@@ -91,6 +92,8 @@ export class Admissions {
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     if (!this.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can admit nodes');
     const tokenId = session.tokenId;
+    if (tokenId !== null && mesh.store.get(pendingInvitationKey(hex(tokenId))) !== undefined)
+      return rejection('NOT_PERMITTED', 'this invitation is for a remote device, and no admin has approved it yet');
     const waiting = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const decision = decideAdmission(
       {

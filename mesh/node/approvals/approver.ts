@@ -152,6 +152,7 @@ export class Approver {
       isUp: (target) => !bytesEqual(target, self.aid) && this.#deps.presence.livenessOf(aidText(target)) === 'up',
       mayVote: (target) =>
         bytesEqual(target, self.aid) || permits(this.#levelOf(target), 'voter') || this.#hooks.mayVote(aidText(target)),
+      isRemote: (target) => mesh.isRemote(aidText(target)),
       isProven: (target) => this.#deps.evidence.proofOf(aidText(target)) !== undefined,
       wall: this.#node.now.wall,
     });

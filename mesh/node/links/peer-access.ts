@@ -56,7 +56,10 @@ export class PeerAccess {
       this.#node.options.levelFloor ?? 0,
       (member.voter || this.#node.mesh?.log.isServer(peer.text) === true) && peer.trust.suspension === null ? 2 : 0,
     );
-    const ceiling = roleLevelMax(effectiveRole(member));
+    const ceiling = Math.min(
+      roleLevelMax(effectiveRole(member)),
+      this.#node.mesh?.isRemote(peer.text) === true ? 1 : 4,
+    );
     return levelOf(Math.min(ceiling, Math.max(floor, this.earnedLevelOf(peer))));
   }
 
@@ -71,6 +74,7 @@ export class PeerAccess {
       policy: this.#node.mesh?.registry.strict === true ? 'strict' : 'admission',
       suspended: member?.suspended == null ? evidence : 'token-reused',
       isRestricted: peer?.restriction != null,
+      isRemote: member !== undefined && this.#node.mesh?.isRemote(member.text) === true,
       level: peer === null ? (member?.voter === true ? 2 : 0) : this.levelOf(peer),
       earnedLevel: peer === null ? 0 : this.earnedLevelOf(peer),
       levelMax: member === undefined ? 0 : roleLevelMax(effectiveRole(member)),

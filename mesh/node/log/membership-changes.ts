@@ -8,6 +8,7 @@ import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
+import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
 import type { LogReplica } from './log-replica.ts';
 
 interface Dependencies {
@@ -26,6 +27,23 @@ export class MembershipChanges {
     this.#deps = deps;
     deps.replica.restored.on((before, mesh) => this.#onLedgerReplaced(before, mesh));
     deps.replica.changed.on((effect, index) => this.#onDecision(index, effect));
+    deps.replica.approvalsChanged.on((effects) => {
+      const hasWritten = effects.some((each) => each.kind === 'done' && each.state.order.operation === 'store-write');
+      if (hasWritten && node.mesh !== null) this.#onApprovedWrite(node.mesh);
+    });
+  }
+
+  #onApprovedWrite(mesh: MeshState): void {
+    // The transaction is the last revision but one; the last records its outcome.
+    const changes = mesh.store.history.after(mesh.store.revision - 2, REMOTE_KEYS) ?? [];
+    for (const { text, name } of mesh.members()) {
+      if (!changes.some(({ key }) => key.endsWith(text))) continue;
+      const remote = mesh.isRemote(text);
+      const what = `${name} is ${remote ? 'now' : 'no longer'} a remote device`;
+      this.#node.event('MEMBER_REMOTE', 'notice', what, text, null, { remote });
+      const peer = this.#node.peers.get(text);
+      if (peer !== undefined) this.#deps.access.applyLevel(peer);
+    }
   }
 
   /** Handles a ledger that was replaced as a whole, without its entries being applied one by one. */

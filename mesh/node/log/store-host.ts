@@ -36,12 +36,13 @@ export function createStoreReplica(
       return upgradeRefusal(mesh) ?? (proposals.hasQuorum(mesh) ? undefined : { code: STORE_ERRORS.unavailable, text });
     },
     rightsOf: (member) => {
-      if (member === node.self.text) return 'trusted';
+      if (member === node.self.text) return node.mesh?.isRemote(member) === true ? 'own' : 'trusted';
       const peer = node.peers.get(member);
       if (peer === undefined) return 'none';
       const rights = access.rightsOf(peer);
       if (rights.work) return 'trusted';
-      return rights.host ? 'member' : 'none';
+      if (rights.host) return 'member';
+      return rights.own ? 'own' : 'none';
     },
     send: (to, message) => replica.send(to, encodeStoreMessage(message)),
     append: (kind, body, done) => proposals.enter({ kind, body }, (failed) => done(failed?.text)),

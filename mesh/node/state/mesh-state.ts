@@ -28,6 +28,7 @@ import { applyToStore, detachStore } from '#mesh/ledger/store-entries.ts';
 import { encodeStore } from '#mesh/store/snapshot.ts';
 import type { StoreState } from '#mesh/store/state.ts';
 import { SWIM_LIMITS } from '#mesh/membership/swim/limits.ts';
+import { isMarkedRemote } from '#mesh/admission/remote.ts';
 
 export class MeshState {
   readonly mesh: Mesh;
@@ -181,6 +182,13 @@ export class MeshState {
 
   find(who: string): Member | undefined {
     return findMember(this.registry, who);
+  }
+
+  /** Whether an admin has marked the member as a device at another site. */
+  isRemote(text: string): boolean {
+    if (this.#store.used('members/') === 0) return false;
+    const member = this.member(text);
+    return member !== undefined && isMarkedRemote(member, this.#store);
   }
 
   isVoter(text: string): boolean {

@@ -165,6 +165,8 @@ export interface NodeView {
 /** What a member may do, as this node sees it. A node's view of itself leaves out the trust it has earned with others. */
 export interface AccessView {
   readonly admission: AdmissionKind;
+  /** An admin has marked it as a device at another site. */
+  readonly remote?: true;
   readonly rights: Rights;
   readonly grants: readonly Grant[];
   readonly suspended: SuspensionCause | null;

@@ -58,6 +58,7 @@ export class QuorumRepair {
       const { ledger } = this.#deps.replica.preview(mesh, stored);
       const entry = this.#entry(mesh, lost, reason);
       const unfit =
+        (mesh.isRemote(node.self.text) ? 'a remote device cannot become the voter' : undefined) ??
         node.health.refused ??
         node.health.contested ??
         this.#deps.rotations.superseded ??

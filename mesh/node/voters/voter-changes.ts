@@ -62,6 +62,8 @@ export class VoterChanges {
       );
     if (!mesh.log.isVoter(member.text) && config.voters.length >= CONFIG_LIMITS.votersMax)
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
+    if (mesh.isRemote(member.text))
+      return refuse(`${member.name} is a remote device and cannot vote`, 'Choose a node at the main site.');
     if (effectiveRole(member) === 'quarantine' || member.role === 'observer')
       return refuse(`${member.name} is ${effectiveRole(member)} and cannot vote`);
     if (member.text !== this.#node.self.text && this.#deps.presence.livenessOf(member.text) !== 'up')

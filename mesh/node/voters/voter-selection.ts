@@ -198,6 +198,7 @@ export class VoterSelection {
       id: text,
       mayVote:
         ['member', 'voter'].includes(effectiveRole(member)) &&
+        !mesh.isRemote(text) &&
         !mesh.ledger.approvers.declined.has(text) &&
         capabilities?.drain === undefined &&
         !this.#deps.fence.isApart(text) &&

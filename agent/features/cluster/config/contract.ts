@@ -103,6 +103,7 @@ export const contract = {
     'config.former-identity': {
       summary: "The identity that the caller's board had before, as far as this node knows.",
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({}),
       output: z.string().nullable(),
@@ -110,6 +111,7 @@ export const contract = {
     'config.dial-back': {
       summary: 'Whether the caller accepts a new connection on a port.',
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       risk: 'read',
       input: z.object({ port: z.int().min(1).max(65_535) }),

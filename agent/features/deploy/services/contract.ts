@@ -444,6 +444,7 @@ export const contract = {
     'services.progress': {
       summary: "Tell the leader that a replica's state has changed.",
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: nothing.loose(),
       output: z.null(),

@@ -735,6 +735,7 @@ export const contract = {
       summary:
         "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: ofService.extend({ revision: z.int(), value: volumeSet }),
       output: z.int().nullable(),

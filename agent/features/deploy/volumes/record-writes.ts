@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { refused } from './public/errors.ts';
 import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -31,8 +32,10 @@ export async function swapFor(
   const before = stored?.value;
   const name = nameOf(parts, from);
   const change = changeBy(from, before, replacement.value);
+  const member = memberOf(parts, from);
   const mayHold =
-    memberOf(parts, from)?.access?.rights.host !== false &&
+    (member === undefined || mayRunOwn(member)) &&
+    (!isRemote(member) || change === 'update' || change === 'creation') &&
     (change === 'update' || servicePlanOf(parts, service)?.allowed.includes(from) !== false);
   if (change === undefined || !mayHold) throw refused(`${name} may not make this change to the volumes of ${service}`);
   if (change === 'takeover' && before !== undefined) {

@@ -119,6 +119,7 @@ export const contract = {
     'autoupdate.progress': {
       summary: "This node's last update of packages.",
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({}),
       output: nodeProgress.nullable(),

@@ -13,6 +13,7 @@ export const contract = {
     'update.download': {
       summary: 'The release that this node offers, from an offset.',
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object(range),
       output: 'bytes',

@@ -15,6 +15,7 @@ export const update: Feature = {
   background: ({ stateDirectory }, wake) => {
     if (hasPendingUpdate(stateDirectory)) wake();
   },
+  remoteWire: ['release.offer?', 'release.read?'],
   wire: {
     'release.offer?': 'read',
     'release.read?': 'read',

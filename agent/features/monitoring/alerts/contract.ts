@@ -80,6 +80,7 @@ export const contract = {
     'alerts.report': {
       summary: "The rules whose condition holds on the caller's node.",
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({ breaches: z.array(breach).max(2 * LIMITS.rulesMax), hasNewProblems: z.boolean().optional() }),
       output: z.null(),

@@ -38,7 +38,10 @@ export const contract = {
       output: z.custom<Ordered<null>>(),
     },
   },
-  events: { MEMBER_VERIFIED: 'the owner verified a member; it may start work on other nodes' },
+  events: {
+    MEMBER_VERIFIED: 'the owner verified a member; it may start work on other nodes',
+    MEMBER_REMOTE: 'an admin marked a member as a remote device, or removed that mark',
+  },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract/contract.ts' {

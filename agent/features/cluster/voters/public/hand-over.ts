@@ -37,7 +37,8 @@ export function planHandOver({ state, self, nodes }: StatusView): { readonly suc
 }
 
 function canTakeOver({ liveness, role, access, trust, capabilities }: NodeView): boolean {
-  const isEligible = (access?.admission === 'verified' && access.rights.work) || (trust?.level ?? 0) >= 3;
+  const isEligible =
+    (access?.admission === 'verified' && access.rights.work) || ((trust?.level ?? 0) >= 3 && access?.remote !== true);
   return (
     isEligible && liveness === 'up' && (role === 'member' || role === 'voter') && capabilities?.drain === undefined
   );

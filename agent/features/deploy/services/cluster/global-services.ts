@@ -2,6 +2,7 @@
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { canariesOf, selects } from '../records/node-selectors.ts';
 import { matches, refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
@@ -40,9 +41,7 @@ export function isMissingOn({ records }: Parts, node: NodeView, name: string, sp
   if (spec.needs !== '' || spec.on.length > 0) return true;
   const { skills, drain } = node.capabilities;
   const hasRuntime = spec.containers === undefined || skills.includes(CONTAINERS_SKILL);
-  return (
-    hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && node.access?.rights.host !== false
-  );
+  return hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && mayRunOwn(node);
 }
 
 export function whyUpdateWaits({ records, nodes }: Parts, name: string): string | null {

@@ -21,6 +21,7 @@ import { portsOf, isGlobal } from '../public/versions.ts';
 import type { Records } from '../records/records.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { mayRunOwn } from '#agent/platform/peers/remote.ts';
 
 export interface Placed {
   readonly cluster: Cluster;
@@ -169,7 +170,10 @@ export class Layouts {
     const allowed = this.#allowed({ on });
     const isCandidate = ({ aid, self, liveness, access, capabilities }: NodeView): boolean => {
       const isInService = (self || liveness === 'up') && capabilities?.drain === undefined;
-      return isInService && ([holder, ...standbys].includes(aid) || access?.admission === 'verified');
+      return (
+        isInService &&
+        ([holder, ...standbys].includes(aid) || (access?.admission === 'verified' && access.remote !== true))
+      );
     };
     const candidates = idsOf(allowed.filter(isCandidate));
     const volumes = Object.fromEntries(
@@ -181,7 +185,7 @@ export class Layouts {
   #allowed(spec: Pick<ServiceSpec, 'on'>): readonly NodeView[] {
     return this.#platform.members
       .list()
-      .filter((node) => node.liveness !== 'left' && isSelected(node, spec) && node.access?.rights.host !== false);
+      .filter((node) => node.liveness !== 'left' && isSelected(node, spec) && mayRunOwn(node));
   }
 
   #volumesOf(service: string, state: VolumeState, { volumes, candidates, allowed, receivers }: Wanted): AppVolumes {

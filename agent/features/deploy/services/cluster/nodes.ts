@@ -13,6 +13,7 @@ import type { Assignment, Placement, Records } from '../records/records.ts';
 import { portsOf, versionOf } from '../public/versions.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 /** Undefined for a node that does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
@@ -146,14 +147,19 @@ export class Nodes {
     return this.#records.placementOf(name).replicas.some((replica) => replica.node === node);
   }
 
-  #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
+  #eligibility(node: NodeView, spec: ServiceSpec): ReturnType<typeof eligibility> {
+    const { on, needs, secrets } = spec;
+    const wouldStandBy = on.includes(node.aid) && !isSelected(node, spec);
     const missing = Object.values(secrets).filter((name) => !this.#secrets.readers(name).includes(node.aid));
     return eligibility(node, {
       on,
       needs,
-      prohibitions: missing.map(
-        (name) => `has no secret ${name}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
-      ),
+      isGlobal: spec.mode === 'global',
+      prohibitions: wouldStandBy
+        ? ['is a remote device, which shares no volumes; name it alone with --on']
+        : missing.map(
+            (name) => `has no secret ${name}; see \`robonet secret set\` or \`robonet node prepare ${node.name}\``,
+          ),
     });
   }
 
@@ -207,14 +213,19 @@ export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): st
 function containerObstacles({ name, capabilities, access }: NodeView, { containers }: ServiceSpec): readonly string[] {
   if (containers === undefined || capabilities === null) return [];
   if (!capabilities.skills.includes(CONTAINERS_SKILL)) return [`no Podman; run \`robonet image setup --on ${name}\``];
-  if (access?.rights.work === false) return [`may not read the mesh's images; run \`robonet node verify ${name}\``];
+  if (access?.rights.work === false && !isRemote({ access }))
+    return [`may not read the mesh's images; run \`robonet node verify ${name}\``];
   const unfit = Object.values(containers).find(({ pin }) => pin?.architectures.includes(capabilities.arch) === false);
   return unfit === undefined ? [] : [`the image ${unfit.image} is not for its architecture, ${capabilities.arch}`];
 }
 
-/** Stored definitions name nodes by identity, which survives a rename. */
-export function isSelected({ aid }: NodeView, { on }: Pick<ServiceSpec, 'on'>): boolean {
-  return on.length === 0 || on.includes(aid);
+/** Stored definitions name nodes by identity, which survives a rename. A remote device is never a standby. */
+export function isSelected(
+  node: NodeView,
+  { on, mode, volumes = {} }: Pick<ServiceSpec, 'on' | 'mode' | 'volumes'>,
+): boolean {
+  if (!isRemote(node) || mode === 'global') return on.length === 0 || on.includes(node.aid);
+  return on.includes(node.aid) && (on.length === 1 || Object.keys(volumes).length === 0);
 }
 
 /** Whether a global service is meant for the node. */

@@ -1,0 +1,8 @@
+/** Remote devices: members at another site, which hold only their own (docs/internals/authority.md#remote-devices). */
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+export const isRemote = (node: Pick<NodeView, 'access'> | undefined): boolean => node?.access?.remote === true;
+
+/** Whether it may run what is meant for it. A remote device may, although it lacks the right `host`. */
+export const mayRunOwn = ({ access }: Pick<NodeView, 'access'>): boolean =>
+  access?.rights.host !== false || access.rights.own;
