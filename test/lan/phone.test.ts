@@ -193,7 +193,7 @@ describe.each([
     await page.getByLabel('Role').selectOption(role);
     await click('Show the plan');
     const device = await signIn(await dialog().locator('.copyable').innerText());
-    await confirmPlan('Pair', 'Pair', { staysOpen: true });
+    await confirmPlan('Pair');
     await reports(`${name} is paired`);
     await device.getByRole('heading', { name: 'Apps' }).waitFor();
     return device;
@@ -210,7 +210,7 @@ describe.each([
     await useDevice(admin, 'catalog');
     await click('Add a catalogue');
     await fill({ Address: `${site()}/store.zip` });
-    await click('Add a catalogue', dialog());
+    await confirm('Add a catalogue');
     await reports('is added');
   }
 
@@ -238,7 +238,7 @@ describe.each([
       .getByLabel('Open a file')
       .setInputFiles({ name: 'key.txt', mimeType: 'text/plain', buffer: Buffer.from(recoveryKey) });
     await inspect('key');
-    await click('Use this key');
+    await confirm('Use this key');
     await reports('opens the backups');
     if (isAlone) {
       disks.push(await UsbDisk.make(lan.host(nodes[0]), 'backup', 1_000));
@@ -258,12 +258,12 @@ describe.each([
   test('the checklist gives an alert receiver and a printed code', async () => {
     await click('Add a receiver');
     await fill({ Address: `${site()}/topic` });
-    await click('Add and test');
+    await confirm('Add and test');
     await reports('was delivered');
     expect(server.stdout()).toContain('test notification');
     await click('Print a sign-in code');
     printedCode = await dialog().locator('.copyable').innerText();
-    await confirmPlan('I have saved it', 'code', { staysOpen: true });
+    await confirmPlan('I have saved it', 'code');
     await reports('The code works');
     await inspect('checklist-done');
   });
@@ -552,6 +552,17 @@ describe.each([
     await click(`Go on without ${holder}`);
     await confirmPlan(`Go on without ${holder}`, 'take-over');
     await reports('goes on without');
+    await serves('hello');
+  });
+
+  test.skipIf(isAlone)('a board returns, and a phone that was paired meanwhile lets it rejoin', async () => {
+    await useDevice(await pair('cleo', 'admin'), 'apps');
+    const returning = nodes.find((name) => !lan.host(name).isOn);
+    await lan.host(returning).powerOn();
+    await shows(`Let ${returning} rejoin`);
+    await click(`Let ${returning} rejoin`);
+    await confirmPlan(`Let ${returning} rejoin`, 'rejoin');
+    await reports(`${returning} rejoined`);
     await serves('hello');
   });
 

@@ -55,11 +55,16 @@ export interface Restore {
 
 /** A value that a step will ask the voters to store. */
 export interface ExpectedWrite {
-  /** It begins with the feature's name. A `*` stands for an id. */
+  /** It begins with the feature's name. A `*` stands for an id, in a key that does not exist yet. */
   readonly key: string;
   readonly value: unknown;
   /** The fields that are not known yet, such as `readers.*.wrappedKey`. They must give no rights. */
   readonly except?: readonly string[];
+}
+
+/** For a step that calls `approvals.request` instead. The store has no empty key. Name the nodes by identity. */
+export function expectedRequest({ name, input, nodes }: Readonly<Record<string, unknown>>): ExpectedWrite {
+  return { key: '', value: { name, input, nodes } };
 }
 
 export interface RestoreStep {

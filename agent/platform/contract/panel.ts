@@ -110,7 +110,7 @@ export interface ActionContext {
   readonly sign: (request: string, origin?: { readonly method: string; readonly input: unknown }) => Promise<void>;
   /** A session token, with which the node of this identity acts in the person's name. */
   readonly tokenFor: (node: string) => Promise<string | undefined>;
-  /** Calls a high-risk method, signs its requests and waits for them. Throws unless they are done in time. */
+  /** Calls a high-risk method, signs its request, and throws unless that is done in time. An action may use it once. */
   readonly callApproved: ApiCaller['call'];
   /** Signs an operation once, and shows its progress. Returns its result, or throws the fault that stopped it. */
   readonly operate: <Input>(kind: OperationKind<Input>, input: Input, options?: StartOptions) => Promise<unknown>;

@@ -3,13 +3,14 @@ import { SOCKET_PATH } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { approvingCaller, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
+import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { operate, signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import { SHARED_FOLDER } from './os/files.ts';
 
-/** Presses a button of the page that the machine serves. */
-export async function press(world, actionOf, values, machine = world.machines[0]) {
+/** Presses a button of the page that the machine serves. With `closesTab`, it only starts an operation. */
+export async function press(world, actionOf, values, machine = world.machines[0], { closesTab = false } = {}) {
   const process = machine.spawn();
   const pressed = process.run(async () => {
     const env = { HOME: SHARED_FOLDER };
@@ -26,7 +27,10 @@ export async function press(world, actionOf, values, machine = world.machines[0]
       progress: () => undefined,
       sign: (request) => signIfAdmin(api, request, context),
       signer: () => signerOf(api, context),
-      operate: (kind, input, options) => operate(api, kind, input, context, options),
+      operate: async (kind, input, options = {}) =>
+        closesTab
+          ? startOperation(api, kind, input, options, await signerOf(api, context))
+          : operate(api, kind, input, context, options),
       callApproved: approvingCaller(api, context),
       tokenFor: (node) => sessionSource(env)(async () => node),
     });

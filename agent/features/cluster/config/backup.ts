@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import type { ExpectedWrite } from '#agent/platform/contract/backup.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { entriesAt } from './history.ts';
-import { HistoryStore } from './history-store.ts';
+import { CHANGES, HistoryStore } from './history-store.ts';
 
 const saved = z.object({
   key: z.string(),
@@ -9,6 +10,25 @@ const saved = z.object({
   node: z.string().optional(),
   label: z.string().optional(),
 });
+
+/** What the mesh adds to an edit when it plans the change. A rollout's `check` runs a command, so it is not among them. */
+const PLANNED_FIELDS = [
+  'version',
+  'id',
+  'at',
+  'by',
+  'reason',
+  'edits.*.previous',
+  'edits.*.overrides',
+  'rollout.stages',
+  'rollout.soakMs',
+];
+
+function changeWrite({ key, value, label }: z.infer<typeof saved>, aid: string | undefined): ExpectedWrite {
+  const shared = label === undefined ? 'mesh' : `label:${label}`;
+  const scope = aid === undefined ? shared : `node:${aid}`;
+  return { key: `config/${CHANGES}*`, value: { edits: [{ scope, key, value }] }, except: PLANNED_FIELDS };
+}
 
 const settings: StateKind<z.infer<typeof saved>> = {
   kind: 'setting',
@@ -29,7 +49,9 @@ const settings: StateKind<z.infer<typeof saved>> = {
     // Labels follow the apps that they place. Other settings of a node describe its hardware or network.
     if (isAbsent && !edit.key.startsWith('labels.')) return `no node has that name; its value was ${text}`;
     const node = isAbsent ? nodeFor(edit.node ?? '') : edit.node;
+    const aid = nodes.find(({ name }) => name === node)?.aid;
     return {
+      writes: [changeWrite(edit, aid)],
       // A setting can allow access to folders and programs.
       grants: [`the value ${text}`],
       notes: isAbsent ? [`on ${node ?? ''}`] : [],

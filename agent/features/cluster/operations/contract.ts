@@ -10,10 +10,13 @@ import {
   followed,
   operationEvent,
   operationId,
+  type OperationRequest,
   type OperationView,
   operationView,
   request,
+  type Signature,
   signature,
+  type Ticket,
   ticket,
 } from '#agent/platform/operations/view.ts';
 
@@ -146,6 +149,8 @@ export interface Operations {
   follow(id: string, signal: AbortSignal, node?: string): AsyncIterable<Followed>;
   resume(id: string): Promise<void>;
   cancel(id: string): Promise<void>;
+  /** What an admin has signed, for a reader who verifies it. Undefined if it is unsigned, or has ended. */
+  signed(id: string): { ticket: Ticket; request: OperationRequest; signature: Signature } | undefined;
   /** For the dispatcher: the principal with which a call in an operation's name runs here. */
   admit(caller: Principal, call: Call, isApi: boolean): Promise<Principal>;
 }

@@ -7,7 +7,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Control, type Start } from '#agent/platform/operations/control.ts';
 import { OPERATION_LIMITS as LIMITS } from '#agent/platform/operations/limits.ts';
 import { Mandates } from '#agent/platform/operations/mandates.ts';
-import { Records } from '#agent/platform/operations/records.ts';
+import { Records, requestOf } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Runner } from '#agent/platform/operations/runner.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
@@ -57,6 +57,12 @@ export function start(platform: Platform): Service<'operations'> {
       follow: (id, signal, node) => follow(parts, id, signal, node),
       resume: (id) => control.resume(id),
       cancel: (id) => control.cancel(id),
+      signed(id) {
+        const intent = records.get(id)?.intent;
+        return (
+          intent?.signature && { ticket: records.ticket(id), request: requestOf(intent), signature: intent.signature }
+        );
+      },
       admit: (caller, call, isApi) => mandates.admit(caller, call, isApi),
     },
     api: {

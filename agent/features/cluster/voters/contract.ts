@@ -6,6 +6,7 @@ import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import type { NamedIdentity } from '#mesh/driver/mesh-commands.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
+import { PAIRINGS_MAX, type SignedPairing, signedPairing } from './public/pairings.ts';
 import { consent, type Follower, type Rejoining } from './public/rejoin.ts';
 
 const plan = z
@@ -66,7 +67,8 @@ export const contract = {
       output: z.custom<Rejoining>(),
     },
     'voters.rejoin': {
-      summary: 'Let those nodes follow. Each checks that an admin of its own log has signed its plan.',
+      summary:
+        'Let those nodes follow. Each checks that an admin of its own log, or a device that one has paired, has signed its plan.',
       role: 'admin',
       risk: 'write',
       touches: 'unprotected',
@@ -89,7 +91,7 @@ export const contract = {
       summary: "Follow that member, with an admin's signature.",
       access: 'work',
       touches: 'unprotected',
-      input: consent,
+      input: consent.extend({ pairings: z.array(signedPairing).max(PAIRINGS_MAX).default([]) }),
       output: z.null(),
     },
   },
@@ -101,5 +103,9 @@ export const contract = {
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     voters: typeof contract;
+  }
+  interface Provided {
+    /** `key` is the admin device's, in hexadecimal. */
+    voters: { keepPairing(key: string, pairing: SignedPairing): Promise<void> };
   }
 }

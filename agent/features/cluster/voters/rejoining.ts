@@ -1,10 +1,13 @@
-/** Both ends of a rejoin. A follower believes only a signature of an admin in its own log, since the other log may name anybody (C-82). */
+/** Both ends of a rejoin. A follower believes only signatures that lead to an admin in its own log, since the other log may name anybody (C-82). */
 import { randomBytes } from 'node:crypto';
+import { deviceOf } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { adminNameOf, PAIRINGS_MAX, type SignedPairing, signedPairing } from './public/pairings.ts';
 import { type Consent, type Follower, messageOf, type Rejoining } from './public/rejoin.ts';
 
 /** Allows time to fetch a whole log. */
@@ -14,10 +17,17 @@ const newChallenge = (): string => randomBytes(16).toString('hex');
 
 export class Rejoins {
   readonly #platform: Platform;
+  /** By the key of an admin device. They outlast its revocation, because the devices that it paired do. */
+  readonly #pairings: FeatureStore<SignedPairing>;
   #challenge = newChallenge();
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.#pairings = platform.store.at('trusted/pairings/', signedPairing);
+  }
+
+  async keepPairing(key: string, pairing: SignedPairing): Promise<void> {
+    await this.#pairings.put(key, pairing);
   }
 
   async plan(reference: string): Promise<Rejoining> {
@@ -35,7 +45,8 @@ export class Rejoins {
   async perform(signed: Consent): Promise<{ readonly failures: readonly string[] }> {
     const { members, rpc } = this.#platform;
     const nodes = signed.followers.map(({ aid }) => members.find(aid));
-    return { failures: await failuresOf(nodes, ({ aid }) => rpc.call(aid, 'voters.follow-here', signed, DEADLINE)) };
+    const input = { ...signed, pairings: this.#pairingsBehind(signed.key) };
+    return { failures: await failuresOf(nodes, ({ aid }) => rpc.call(aid, 'voters.follow-here', input, DEADLINE)) };
   }
 
   /** Null if this node has the leader's log. */
@@ -47,23 +58,42 @@ export class Rejoins {
     return { plan: await node.follow(leader, null), challenge: this.#challenge };
   }
 
-  async followHere(signed: Consent): Promise<null> {
+  async followHere(signed: Consent, pairings: readonly SignedPairing[]): Promise<null> {
     const { members, node, authority } = this.#platform;
     const self = members.self().aid;
     const own = signed.followers.find(({ aid }) => aid === self);
     const key = Buffer.from(signed.key, 'hex');
-    const admin = node.credentials.operator(signed.key);
     if (!createNodeCrypto().verify(key, Buffer.from(signed.signature, 'base64url'), messageOf(signed)))
       throw refusal('the request is not what was signed');
     if (own?.challenge !== this.#challenge) throw refusal('the signature is not for its present plan');
-    if (admin?.role !== 'admin')
-      throw refusal('it knows only the admins from before it was cut off; sign as one of them');
+    const name = adminNameOf(signed.key, pairings, {
+      mesh: node.credentials.meshId(),
+      operator: (each) => node.credentials.operator(each),
+      wasPaired: (each) => deviceOf(this.#platform, each) !== undefined,
+    });
+    if (name === undefined)
+      throw refusal(
+        'it believes only the admins from before it was cut off, and devices that they paired; use one of those',
+      );
     if ((node.policy().admins ?? 1) > 1) throw refusal('its policy needs more than one admin');
     this.#challenge = newChallenge();
     const { from } = await node.follow(signed.leader, own.plan);
-    const by = { kind: 'operator', name: admin.name, node: self } as const;
+    const by = { kind: 'operator', name, node: self } as const;
     authority.record(by, { code: 'NODE_REJOINED', text: `this node was told to follow the log of ${from}` });
     return null;
+  }
+
+  #pairingsBehind(key: string): SignedPairing[] {
+    // Unlike `get`, `list` skips a value that a member has spoiled.
+    const pairingOf = (device: string): SignedPairing | undefined =>
+      this.#pairings.local.list(device).entries[0]?.value;
+    const pairings: SignedPairing[] = [];
+    let next = pairingOf(key);
+    while (next !== undefined && pairings.length < PAIRINGS_MAX) {
+      pairings.push(next);
+      next = pairingOf(next.signature.key);
+    }
+    return pairings;
   }
 }
 

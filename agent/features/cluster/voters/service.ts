@@ -1,5 +1,6 @@
 /** The voters feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { SignedPairing } from './public/pairings.ts';
 import { Rejoins } from './rejoining.ts';
 
 export function start(platform: Platform): Service<'voters'> {
@@ -14,9 +15,11 @@ export function start(platform: Platform): Service<'voters'> {
       'voters.plan-rejoin': ({ node: reference }) => rejoins.plan(reference),
       'voters.rejoin': (signed) => rejoins.perform(signed),
     },
+    provides: { keepPairing: (key, pairing) => rejoins.keepPairing(key, pairing) },
     rpc: {
       'voters.plan-here': ({ leader }) => rejoins.planHere(leader),
-      'voters.follow-here': (signed) => rejoins.followHere(signed),
+      'voters.follow-here': ({ pairings, ...signed }) =>
+        rejoins.followHere(signed, pairings as readonly SignedPairing[]),
     },
   };
 }

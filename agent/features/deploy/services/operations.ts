@@ -1,5 +1,6 @@
 /** The steps of the services' long operations. */
 import * as z from 'zod';
+import { stepsOfCalls } from '#agent/features/cluster/operations/public/call-list.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -7,6 +8,7 @@ import { faultFromReport } from '#core/errors/fault.ts';
 import { isUncommitted } from './deployment/jobs.ts';
 import type { DeployRequest } from './public/deployment.ts';
 import { type AppChange, changeOfApp, type PlannedMove, spreading } from './public/operations.ts';
+import { nodePreparation, preparationCalls } from './public/preparation-kind.ts';
 import { versionOf } from './public/versions.ts';
 import { conflict } from './deployment/registry.ts';
 
@@ -114,4 +116,4 @@ const spread: OperationSteps<{ moves: PlannedMove[] }, Spread, PlannedMove, Outc
   },
 };
 
-export const operations: readonly OperationSteps[] = [change, spread];
+export const operations: readonly OperationSteps[] = [change, spread, stepsOfCalls(nodePreparation, preparationCalls)];

@@ -49,16 +49,19 @@ export async function perform(
   return awaitRequest(session, request, action.done ?? `${label}: done.`, runningMsMax);
 }
 
-export function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
+/** The tab may close after one signature, so a second request would never be signed. */
+function approvingCaller(session: Session, browser: Browser): ActionContext['callApproved'] {
+  let isUsed = false;
   return async (method, input) => {
+    if (isUsed) throw new Error(`${method} is the second high-risk call of one action, which must be an operation`);
+    isUsed = true;
     const result = await session.client.call(method, input, { timeoutMs: 0 });
-    const { request: only, requests = [only] } = (result ?? {}) as { request?: unknown; requests?: unknown[] };
-    for (const request of requests.filter((each) => typeof each === 'string')) {
-      await session.confirm(request, { method, input }, browser);
-      const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
-      const next = `${message} If the problem remains after that, use its button again.`;
-      if (tone === 'active') throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
-    }
+    const { request } = (result ?? {}) as { request?: unknown };
+    if (typeof request !== 'string') return result;
+    await session.confirm(request, { method, input }, browser);
+    const { message, tone } = await awaitRequest(session, request, '', UI_LIMITS.stepMsMax);
+    const next = `${message} If the problem remains after that, use its button again.`;
+    if (tone === 'active') throw new Fault('RN-ACT-004', 'a step has not finished yet', { next });
     return result;
   };
 }

@@ -14,7 +14,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
-import { approvingCaller, perform } from './actions.ts';
+import { perform } from './actions.ts';
 import { pairingId, type PairingOffer, pairingOffer } from './contract.ts';
 import { Jobs } from './jobs.ts';
 import { UI_LIMITS } from './limits.ts';
@@ -25,7 +25,9 @@ import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
 import { forPage } from './panels/wording.ts';
-import { addDevice, freeName } from './pairing.ts';
+import { operateFor } from './operate.ts';
+import { freeName } from './pairing.ts';
+import { devicePairing } from './pairing-kind.ts';
 
 export interface Logins {
   sessionOf(headers: IncomingHttpHeaders): Session | undefined;
@@ -180,7 +182,7 @@ function addSessionRoutes(
     post('recover', pairingOffer.pick({ key: true }), ({ key }, { session, jobs }) =>
       jobs.start(async (browser) => {
         const name = await freeName(session.client, 'recovered-phone');
-        await addDevice(approvingCaller(session, browser), { name, key, role: 'admin' });
+        await operateFor(session, browser)(devicePairing, { name, key, role: 'admin' });
         return { message: `${name} is paired.` };
       }),
     );

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { deviceView } from './contract.ts';
 import { Devices } from './devices.ts';
-import { type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
+import { deviceWrite, type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 
 const savedDevice = deviceView.pick({ name: true, role: true, isConfirmed: true, isRecoveryCode: true });
 
@@ -25,13 +25,7 @@ const devices: StateKind<z.infer<typeof savedDevice>> = {
     if (namesake !== undefined && namesake.key !== key) return 'another operator has that name now';
     return {
       grants: [`the role ${role}`],
-      writes: [
-        {
-          key: `ui/approved/devices/${key}`,
-          value: { role, isConfirmed, isRecoveryCode: isRecoveryCode === true },
-          except: ['pairedAt', 'pairedBy'],
-        },
-      ],
+      writes: [deviceWrite(key, { role, isConfirmed, isRecoveryCode: isRecoveryCode === true })],
       apply: () => api.call('ui.add-device', { key, role, isConfirmed, isRecoveryCode }).then(approve),
     };
   },

@@ -13,6 +13,7 @@ import { lettersOf, RECOVERY_LETTERS } from './codes.ts';
 import { DEVICE_ROLES, RIGHTS, roleNamed } from './device-roles.ts';
 import { errors } from './errors.ts';
 import * as pairing from './pairing.ts';
+import { devicePairing } from './pairing-kind.ts';
 
 const TIMELINE_LINES = 1_000;
 
@@ -44,11 +45,11 @@ export function pairAction(api: ApiCaller): Action {
       const qr = encode(`${url}/#pair=${code}`, { border: 3 }).data;
       return { id: code, code, qr, steps, warnings: [RIGHTS[roleNamed(values['role'])]] };
     },
-    async run({ values, plan: code = '', progress, callApproved }) {
-      progress(`Waiting for the device. Its code is ${code}`);
+    async run({ values, plan: code = '', progress, operate }) {
+      progress(`Keep this page open until the device has the code ${code}`);
       const key = await pairing.receiveKey(api, code);
       const name = await nameIn(values);
-      await pairing.addDevice(callApproved, { name, key, role: roleNamed(values['role']) });
+      await operate(devicePairing, { name, key, role: roleNamed(values['role']) });
       return { message: `${name} is paired.` };
     },
   };
@@ -68,15 +69,10 @@ export function recoveryCodeAction(api: ApiCaller): Action {
         steps: [pairing.recoveryAdvice(await pairing.pageAddress(api)), 'It works once you confirm.'],
       };
     },
-    async run({ plan: code = '', callApproved }) {
+    async run({ plan: code = '', operate }) {
       if (lettersOf(code).length !== RECOVERY_LETTERS) throw new Fault(errors['RN-UI-002'], 'no code was shown');
       const name = await pairing.freeName(api, 'printed-code');
-      await pairing.addDevice(callApproved, {
-        name,
-        key: pairing.recoveryKeyOf(code),
-        role: 'admin',
-        isRecoveryCode: true,
-      });
+      await operate(devicePairing, { name, key: pairing.recoveryKeyOf(code), role: 'admin', isRecoveryCode: true });
       return { message: `The code works until you revoke ${name}.` };
     },
   };

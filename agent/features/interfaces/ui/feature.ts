@@ -38,6 +38,7 @@ export const ui: Feature = {
   requestText: () => import('./request-text.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   service: () => import('./service.ts'),
+  operationKinds: () => import('./pairing-steps.ts'),
   background: ({ store, stateDirectory }, wake) => {
     const check = (): void => {
       if (store.local.get('approved/page') !== undefined) wake();

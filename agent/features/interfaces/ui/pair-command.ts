@@ -4,7 +4,9 @@ import { approvingCaller } from '#agent/features/cluster/approvals/public/approv
 import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
 import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -15,6 +17,7 @@ import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { RECOVERY_LETTERS } from './codes.ts';
 import { operatorRoleOf, RIGHTS, roleNamed } from './device-roles.ts';
 import * as pairing from './pairing.ts';
+import { devicePairing } from './pairing-kind.ts';
 
 export async function pairDevice(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
@@ -38,11 +41,10 @@ export async function pairDevice(invocation: Invocation, context: VerbContext): 
   output.document('ui-pairing', { url: link, code });
   output.line(...qrLines(link), link, `Code: ${code}`);
   const key = isRecoveryCode ? pairing.recoveryKeyOf(code) : await pairing.receiveKey(client, code, signal);
-  await pairing.addDevice(approvingCaller(client, context), {
-    name,
-    role,
-    key,
-    ...(isRecoveryCode && { isRecoveryCode }),
+  const device = { name, role, key, ...(isRecoveryCode && { isRecoveryCode }) } as const;
+  await operate(client, devicePairing, device, context).catch((error: unknown) => {
+    if (!isUnsupportedByPeer(error)) throw error;
+    return pairing.addDevice(approvingCaller(client, context), device);
   });
   output.document('ui-paired', { name, role, key });
   output.line(`Paired ${name} as ${role}.`);

@@ -1,6 +1,5 @@
 /** The steps of a pairing, for the command and the page (docs/internals/ui.md#devices). */
 import { createHmac, hash, randomBytes } from 'node:crypto';
-import { checkedOperator } from '#agent/features/cluster/approvals/public/operators.ts';
 import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -8,10 +7,10 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatPublicKey } from '#mesh/driver/operator-key.ts';
 import { CODE_LETTERS, formatCode, PAIRING_LETTERS, recoveryMessage } from './codes.ts';
-import { type DeviceRole, operatorRoleOf } from './device-roles.ts';
 import { errors } from './errors.ts';
 import { UI_LIMITS } from './limits.ts';
 import type { DeviceView } from './contract.ts';
+import { type NewDevice, operatorOf } from './pairing-kind.ts';
 
 type Api = ActionContext['api'];
 
@@ -56,14 +55,11 @@ export async function receiveKey(api: Api, code: string, signal?: AbortSignal): 
   return key;
 }
 
-/** The device's record has no effect until its key is an operator's, so an interruption leaves it no rights. */
-export async function addDevice(
-  callApproved: ActionContext['callApproved'],
-  { name, ...device }: { name: string; role: DeviceRole; key: string; isRecoveryCode?: boolean },
-): Promise<void> {
-  const operator = checkedOperator(name, operatorRoleOf(device.role), device.key);
-  await callApproved('ui.add-device', device);
-  await callApproved('approvals.add-operator', operator);
+/** Without an operation: for a mesh that has no admin yet, and for an agent of release 0.4. */
+export async function addDevice(callApproved: ActionContext['callApproved'], device: NewDevice): Promise<void> {
+  const { name: _name, ...record } = device;
+  await callApproved('ui.add-device', record);
+  await callApproved('approvals.add-operator', operatorOf(device));
 }
 
 export async function freeName(api: Api, wanted: string): Promise<string> {

@@ -1,6 +1,7 @@
 /** The approved keys of the web page in the replicated store. */
 import * as z from 'zod';
 import { publishedName } from '#agent/features/deploy/ingress/public/publish-spec.ts';
+import type { ExpectedWrite } from '#agent/platform/contract/backup.ts';
 import { DEVICE_ROLES } from './device-roles.ts';
 
 /** Under `approved/page`. While it is off, it only keeps apps from the name, under which browsers hold their keys. */
@@ -18,6 +19,11 @@ export const deviceRecord = z.object({
   pairedBy: z.string().optional(),
 });
 export type DeviceRecord = z.infer<typeof deviceRecord>;
+
+/** What `ui.add-device` asks the voters to store. */
+export function deviceWrite(key: string, value: Omit<DeviceRecord, 'pairedAt' | 'pairedBy'>): ExpectedWrite {
+  return { key: `ui/approved/devices/${key}`, value, except: ['pairedAt', 'pairedBy'] };
+}
 
 /** Followed by an app's name. */
 export const RESERVED_KEYS = 'approved/reserved/';

@@ -1,8 +1,9 @@
 /** The approvals of unattended updates. Their workflows are restored like any other. */
 import * as z from 'zod';
+import { delegationWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { cron, timezone } from './contract.ts';
-import { nodePolicy, type NodePolicy, recordsOf } from './records.ts';
+import { nodePolicy, type NodePolicy, NODES_KEY, recordsOf } from './records.ts';
 import { describePolicy } from './request-text.ts';
 
 const savedApp = z.object({ cron: cron.optional(), timezone: timezone.optional(), minAgeMs: z.int() });
@@ -23,10 +24,15 @@ const apps: StateKind<z.infer<typeof savedApp>> = {
         needs: [`service ${key}`],
       }));
   },
-  plan: ({ name, value }, { api, approve }) => ({
-    grants: ['newer images without further approval'],
-    apply: () => api.call('autoupdate.schedule-app', { name, ...value }).then(approve),
-  }),
+  plan: async ({ name, value }, { api, approve }) => {
+    const status = await api.call('status', {});
+    const voters = status.nodes.filter(({ voter }) => voter).map(({ aid }) => aid);
+    return {
+      writes: [delegationWrite(name, status.self.aid, voters)],
+      grants: ['newer images without further approval'],
+      apply: () => api.call('autoupdate.schedule-app', { name, ...value }).then(approve),
+    };
+  },
 };
 
 const savedNodes = nodePolicy.omit({ setAt: true });
@@ -40,9 +46,11 @@ const nodes: StateKind<Omit<NodePolicy, 'setAt'>> = {
     const on = policy.on.map((aid) => members.get(aid)?.name ?? aid);
     return [{ name: 'of the nodes', value: savedNodes.parse({ ...policy, on }) }];
   },
-  plan: ({ value }, { api, approve, nodeFor }) => {
+  plan: ({ value }, { api, approve, nodes: online, nodeFor }) => {
     const policy = { ...value, on: [...new Set(value.on.map(nodeFor))] };
+    const on = policy.on.map((name) => online.find((node) => node.name === name)?.aid);
     return {
+      writes: [{ key: `autoupdate/${NODES_KEY}`, value: { ...policy, on }, except: ['setAt'] }],
       grants: [`the right to ${describePolicy({ ...policy, setAt: 0 }, (name) => name)}`],
       apply: () => api.call('autoupdate.schedule-nodes', policy).then(approve),
     };

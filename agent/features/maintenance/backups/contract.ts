@@ -10,6 +10,7 @@ import { periods } from './model/history.ts';
 import { key as publicKey } from '#agent/lib/secrets/schemas.ts';
 import { exported, lineage, optionalParts, savedBlob } from './state/manifest.ts';
 import { backupJob, job } from './restic/job.ts';
+import { setUpOrder } from './public/set-up-kind.ts';
 import { restoreContract } from './restore-contract.ts';
 import {
   VERSIONS_PER_CALL,
@@ -364,6 +365,7 @@ export const contract = {
         periods: periods.optional(),
         readers: z.array(z.string()).describe('of the credentials'),
         requests: z.array(z.string()),
+        order: setUpOrder.optional().describe('in a dry run: the input of the operation `backups.set-up`'),
       }),
     },
     'backups.run': {

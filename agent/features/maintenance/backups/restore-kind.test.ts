@@ -4,6 +4,7 @@ import { features } from '#agent/features.ts';
 import { definitionWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { versionOf } from '#agent/features/deploy/services/public/versions.ts';
+import { expectedRequest } from '#agent/platform/contract/backup.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { singleRun } from './public/backup-kinds.ts';
 import { restoreKind } from './public/restore-kind.ts';
@@ -13,6 +14,7 @@ import { nextStep } from './operations/restore-steps.ts';
 const spec = serviceSpec.parse({ command: ['notes'], on: ['attic'], secrets: { TOKEN: 'token' } });
 const asRoot = { ...spec, grant: { user: 'root' } };
 const kim = { name: 'kim', role: 'user', key: 'rnop1.kim' };
+const grant = { name: 'workflows.grant', input: { digest: 'signed' }, nodes: ['attic'] };
 const whole = {
   request: { from: '/mnt/usb' },
   operators: [kim],
@@ -20,6 +22,8 @@ const whole = {
     definitionWrite('notes', spec),
     { key: 'secrets/approved/token', value: { readers: [{ aid: 'attic' }] }, except: ['readers.*.wrappedKey'] },
     { key: 'volumes/approved/limits/notes.*/data', value: 5 },
+    { key: 'config/approved/changes/*', value: { edits: [] }, except: ['rollout.stages'] },
+    expectedRequest(grant),
   ]),
 };
 const ofApp = { ...whole, request: { from: '/mnt/usb', app: 'notes' } };
@@ -45,6 +49,7 @@ describe('the voters', () => {
 
   test.each([
     ['the app with its approval', [definition(spec), put('services/trusted/histories/notes', []), ...approval(spec)]],
+    ['a staged setting', [put('config/approved/changes/2', { edits: [], rollout: { stages: [] } })]],
     ['its secret', [secret('attic')]],
     ['a key with an id', [put('volumes/approved/limits/notes.1f/data', 5)]],
   ])('approve %s', (_, writes) => {
@@ -67,9 +72,21 @@ describe('the voters', () => {
     ['a further write', [secret('attic'), put('backups/approved/recovery-key', 'mine')]],
     ['another value', [put('volumes/approved/limits/notes.1f/data', 1)]],
     ['a path in place of an id', [put('volumes/approved/limits/notes.1f/x/data', 5)]],
+    ['a setting that runs a check', [put('config/approved/changes/2', { edits: [], rollout: { check: 'id' } })]],
     ['an empty transaction', []],
   ])('leave open %s', (_, writes) => {
     expect(approves(writes)).toBe(false);
+  });
+
+  test('leave open a write that replaces the value of another id', () => {
+    const writes = [put('config/approved/changes/1', { edits: [] })];
+    expect(restoreKind.approves(whole, { writes, stored: () => ({}) })).toBe(false);
+  });
+
+  test('approve only the planned grant of a workflow', () => {
+    const waits = (change) =>
+      restoreKind.needsSignature(whole, { method: 'approvals.request', input: { ...grant, ...change } });
+    expect([{}, { input: { digest: 'other' } }, { nodes: ['shed'] }].map(waits)).toEqual([false, true, true]);
   });
 
   test('approve a fallback that was approved before, unless it has more rights', () => {

@@ -206,7 +206,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       },
       'backups.may-browse': () => null,
       'backups.set-up': async (input, { principal }) =>
-        (await import('./records/set-up.ts')).setUp(platform.as(principal), input),
+        (await import('./records/set-up.ts')).setUp(platform.as(principal), registry, input),
       'backups.key': (_, { principal }) => backupKeyOf(platform.as(principal)),
       'backups.inherit': (input) => requestInheritance(platform, input),
       'backups.credentials': ({ path }) => {

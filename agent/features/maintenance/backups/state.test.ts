@@ -117,7 +117,7 @@ test('a smaller mesh with other names gets the same state, and a second restore 
   const requests = vi.spyOn(node.node.store, 'requestApproval');
   const result = await restore(node, path('key'), '--yes');
   expect(result.code, result.err).toBe(0);
-  expect(unsignedFeatures(requests.mock.calls)).toEqual(['autoupdate', 'config']);
+  expect(unsignedFeatures(requests.mock.calls)).toEqual([]);
   const comparable = (items) =>
     JSON.stringify(
       items.map(({ kind, name, value }) => [kind, name, kind === 'secret' || value.role === 'admin' || value]).sort(),

@@ -124,11 +124,7 @@ export class Authorship {
     const stored = toStored(settings);
     const value = { ...stored, author: authority.sign(authority.forAdminWork(principal), subjectOf(stored)) };
     const write = { kind: 'put', key: SETTINGS, value } as const;
-    const uses = settings.receivers.flatMap((receiver) =>
-      'secret' in receiver && receiver.secret !== undefined
-        ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`]
-        : [],
-    );
+    const uses = secretUsesOf(settings);
     if (dryRun || uses.length === 0) return store.transact({ writes: [write], dryRun }).then(() => null);
     const reason = `alert receivers send the secret ${uses.join(', ')}`.slice(0, 200);
     return (await store.requestApproval({ writes: [write, { kind: 'put', key: APPROVAL, value: uses }] }, reason))
@@ -272,4 +268,12 @@ export class Authorship {
       });
     this.#history.observeDeletions();
   }
+}
+
+export function secretUsesOf(settings: AlertSettings): string[] {
+  return settings.receivers.flatMap((receiver) =>
+    'secret' in receiver && receiver.secret !== undefined
+      ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`]
+      : [],
+  );
 }

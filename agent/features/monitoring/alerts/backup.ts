@@ -1,6 +1,6 @@
 import type { StateKind } from '#agent/platform/feature.ts';
-import { SETTINGS } from './authorship.ts';
-import { type AlertSettings, alertSettings, fromStored, storedSettings } from './records.ts';
+import { APPROVAL, secretUsesOf, SETTINGS } from './authorship.ts';
+import { type AlertSettings, alertSettings, fromStored, storedSettings, toStored } from './records.ts';
 
 /** The store has the identities of nodes, and a backup their names. */
 function mapNodes(settings: AlertSettings, change: (node: string) => string): AlertSettings {
@@ -31,6 +31,10 @@ const rules: StateKind<AlertSettings> = {
     const named = mapNodes(value, nodeFor);
     const settings = mapNodes(named, (name) => nodes.find((node) => node.name === name)?.aid ?? name);
     return {
+      writes: [
+        { key: `alerts/${SETTINGS}`, value: toStored(settings), except: ['author'] },
+        { key: `alerts/${APPROVAL}`, value: secretUsesOf(settings) },
+      ],
       // A receiver can run a command, or send a secret to its address.
       grants: named.receivers.map((receiver) => `the receiver ${JSON.stringify(receiver)}`),
       notes: named.rules.flatMap(({ name, on }) => (on === undefined ? [] : [`${name} on ${on.join(', ')}`])),

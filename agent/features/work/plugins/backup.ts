@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { ExpectedWrite } from '#agent/platform/contract/backup.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
 import { listPermissions } from './model/manifest.ts';
 import { type Author, author, release } from './model/schemas.ts';
@@ -7,6 +8,11 @@ import { PackageCache } from './storage/package-cache.ts';
 import { KEYS, Records } from './storage/records.ts';
 
 const saved = release.pick({ digest: true, signer: true }).extend({ nodes: z.array(z.string()) });
+
+const authorWrite = ({ name, key, status }: Author): ExpectedWrite => ({
+  key: `plugins/${KEYS.authors}${key}`,
+  value: { name, key, status: status === 'revoked' ? status : 'pinned' },
+});
 
 const authors: StateKind<Author> = {
   kind: 'plugin author',
@@ -17,6 +23,7 @@ const authors: StateKind<Author> = {
       .local.list('')
       .entries.map(({ value }) => ({ name: value.key, label: value.name, value })),
   plan: ({ value: { name, key, status } }, { api, approve }) => ({
+    writes: [authorWrite({ name, key, status })],
     grants: status === 'revoked' ? [] : [`trust in the key ${key}`],
     apply: () =>
       api.call('plugins.set-author', { name, key, status: status === 'revoked' ? status : 'pinned' }).then(approve),
@@ -35,10 +42,22 @@ const plugins: StateKind<z.infer<typeof saved>> = {
   async *readBlob(platform, id) {
     yield encodePackage(await new PackageCache(platform).obtain(saved.shape.digest.parse(id), []));
   },
-  plan: async ({ value: { digest, signer, nodes } }, { api, approve, nodeFor, read }) => {
+  plan: async ({ value: { digest, signer, nodes } }, { api, approve, nodes: online, nodeFor, read }) => {
     const { manifest } = await receivePackage(read(digest));
     const on = [...new Set(nodes.map(nodeFor))];
+    const targets = online
+      .filter(({ name }) => on.includes(name))
+      .map(({ aid }) => aid)
+      .sort();
+    const { name, version, tier } = manifest;
+    const grant = { key: signer?.key ?? '', version, tier, permissions: listPermissions(manifest), nodes: targets };
     return {
+      writes: [
+        ...(signer === null ? [] : [authorWrite({ ...signer, status: 'pinned' })]),
+        // Only the grant gives rights. A member can write the installation without the voters.
+        { key: `plugins/${KEYS.installations}${name}`, value: {}, except: ['*'] },
+        { key: `plugins/${KEYS.grants}*/${digest}`, value: grant },
+      ],
       grants: [...listPermissions(manifest), ...(signer === null ? [] : [`trust in the key ${signer.key}`])],
       notes: [`on ${on.join(', ')}`],
       apply: async () => {

@@ -86,7 +86,7 @@ export class Registry {
       version,
       tier,
       permissions: [...listPermissions(staged.manifest)],
-      nodes: value.nodes,
+      nodes: value.nodes.toSorted(),
     };
     const writes: Write<unknown>[] = [
       write,

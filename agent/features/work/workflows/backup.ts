@@ -1,5 +1,7 @@
 import type * as z from 'zod';
+import { expectedRequest } from '#agent/platform/contract/backup.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
+import type { GrantRequest } from './contract.ts';
 import { describeProblem } from './public/check.ts';
 import { type Workflow, workflowSchema } from './public/definition.ts';
 import { scheduleRecord } from './public/records.ts';
@@ -19,13 +21,19 @@ const workflows: StateKind<Workflow> = {
     const saved = repository.saved.list().filter(({ value }) => value.schedule === undefined);
     return saved.map(({ key, value }) => ({ name: key, value: repository.definition(value.version) }));
   },
-  plan: async ({ value }, { api, approve, replacedNodes }) => {
+  plan: async ({ value }, { api, approve, nodes, replacedNodes }) => {
     const renaming = new NodeRenaming(replacedNodes);
     const definition = renaming.inWorkflow(value);
     const wanted = { workflow: definition, inputs: {}, isSaved: true };
     const shown = await api.call('workflows.grant-request', wanted);
     const problems = await api.call('workflows.check', { definition, inputs: {} });
+    const requestOf = (grant: GrantRequest): GrantRequest & { readonly name: 'workflows.grant' } => ({
+      name: 'workflows.grant',
+      input: grant.input,
+      nodes: grant.nodes.map((name) => nodes.find((node) => node.name === name)?.aid ?? name),
+    });
     return {
+      writes: shown === null ? [] : [expectedRequest(requestOf(shown))],
       grants: [AUTHORSHIP, ...(shown === null ? [] : [shown.input.steps])],
       notes: [
         ...renaming.notes,
@@ -34,7 +42,7 @@ const workflows: StateKind<Workflow> = {
       apply: async () => {
         await api.call('workflows.apply', { definition, dryRun: true });
         const grant = await api.call('workflows.grant-request', wanted);
-        if (grant !== null) await approve(await api.call('approvals.request', { name: 'workflows.grant', ...grant }));
+        if (grant !== null) await approve(await api.call('approvals.request', requestOf(grant)));
         await api.call('workflows.apply', { definition });
       },
     };

@@ -34,6 +34,13 @@ export const confirmationWrite = (node: string): ExpectedWrite => ({
   except: ['secrets'],
 });
 
+/** Of `services.delegate-updates`, called on `node`. That node derives the excepted fields from the restored app. */
+export const delegationWrite = (name: string, node: string, voters: readonly string[]): ExpectedWrite => ({
+  key: `services/approved/_updaters/${name}/*`,
+  value: { node, witnesses: voters.filter((each) => each !== node).sort(), isActive: true },
+  except: ['pushed', 'followsCatalog'],
+});
+
 /** Whether the write belongs to a definition in the same transaction. The caller checks that definition. */
 export function accompaniesDefinition(write: Write<unknown>, request: RequestedWrites): boolean {
   if (write.kind !== 'put' && write.kind !== 'delete') return false;

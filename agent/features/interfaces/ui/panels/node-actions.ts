@@ -8,6 +8,7 @@ import { takeover as takeoverResult } from '#agent/features/deploy/volumes/contr
 import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
 import { PARTLY_RESTORED, replacement } from '#agent/features/maintenance/backups/public/replacement.ts';
 import { planReplacement } from '#agent/features/maintenance/backups/public/replacement-plan.ts';
+import { nodePreparation } from '#agent/features/deploy/services/public/preparation-kind.ts';
 import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
 import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -47,8 +48,8 @@ export function prepareAction(api: ApiCaller, node: string): Action {
     const requests = preparationRequests(needs);
     return {
       steps: requests.map(({ what }) => `This will ${what}.`),
-      async apply({ callApproved }) {
-        for (const { operation } of requests) await callApproved('approvals.request', operation);
+      async apply({ operate }) {
+        await operate(nodePreparation, needs);
         return { message: `${needs.name} is prepared.` };
       },
     };

@@ -2,7 +2,9 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -26,6 +28,7 @@ import { addressOf } from '../storage/address.ts';
 import { findingOf, problemOf } from '../reports/report.ts';
 import { placeOf } from '../target/target.ts';
 import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
+import { backupSetUp } from '../public/set-up-kind.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
 const FOLLOW_MS = 30 * SECOND;
@@ -93,6 +96,22 @@ function hasSettings(invocation: Invocation): boolean {
     invocation.text('credentials'),
   ];
   return invocation.flag('systemDisk') || values.some((value) => value !== undefined);
+}
+
+/** Returns the readers of the credentials. Without credentials, it is a single request. */
+async function setUp(
+  client: AgentClient,
+  input: InputOf<Api['backups.set-up']>,
+  context: VerbContext,
+): Promise<readonly string[]> {
+  const plan = input.credentials && (await client.call('backups.set-up', { ...input, dryRun: true }));
+  if (plan?.order !== undefined) {
+    await operate(client, backupSetUp, plan.order, context);
+    return plan.readers;
+  }
+  const { requests, readers } = await client.call('backups.set-up', input);
+  for (const request of requests) await approved(client, { request, value: null }, context);
+  return readers;
 }
 
 async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -172,8 +191,7 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
     const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
-    const { requests, readers } = await client.call('backups.set-up', { ...settings, credentials });
-    for (const request of requests) await approved(client, { request, value: null }, context);
+    const readers = await setUp(client, { ...settings, credentials }, context);
     if (readers.length > 0)
       output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
     output.line(printable(`scheduled a backup ${what}`));

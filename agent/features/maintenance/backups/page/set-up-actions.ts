@@ -4,11 +4,13 @@ import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { parseRecoveryFile, recoveryText } from '#agent/features/storage/objects/public/recovery-file.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { describePolicy } from '../model/history.ts';
 import { privateKeyOf } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
+import { backupSetUp } from '../public/set-up-kind.ts';
 
 /** No node stores the private half. It returns with the form, so the key in effect is the one that was saved. */
 export function keyAction(api: ApiCaller, hasKey: boolean): Action {
@@ -59,8 +61,13 @@ export function scheduleAction(api: ApiCaller): Action {
         ],
       };
     },
-    async run({ values, callApproved }) {
-      await callApproved('backups.set-up', { ...targetOf(values), everyMs: DAY });
+    async run({ values, operate }) {
+      const { order } = await api.call('backups.set-up', { ...targetOf(values), everyMs: DAY, dryRun: true });
+      if (order === undefined)
+        throw new Fault('RN-AGENT-008', 'the agent is older than this page', {
+          next: 'Upgrade with `robonet update --everywhere`.',
+        });
+      await operate(backupSetUp, order);
       return { message: 'The backup is scheduled. This page shows the result of its first run.' };
     },
   };

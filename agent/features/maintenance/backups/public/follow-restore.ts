@@ -1,6 +1,7 @@
 /** A client's side of a restore that a node runs, for the command and the page. */
 import type { SentCall } from '#agent/api/client.ts';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
+import { SESSION_MS } from '#agent/platform/authority/session.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -26,7 +27,8 @@ export interface Follower {
   readonly sign: (request: string, origin: SentCall | undefined) => Promise<unknown>;
   /** Without a signer, the client signs each request while it follows. */
   readonly signer: () => Promise<Signer | undefined>;
-  readonly session: () => Promise<string | undefined>;
+  /** `isSigned`: the restore has the admin's signature, so it needs no token for itself. */
+  readonly session: (isSigned?: boolean) => Promise<string | undefined>;
   readonly signal: AbortSignal;
 }
 
@@ -86,15 +88,15 @@ export async function runRestore(
     if ((await api.call('request', { request })).phase === 'open')
       await sign(request, input && { method: 'approvals.add-operator', input });
   };
-  if (!(await startSigned(api, summary, follower)))
-    await api.call('backups.start-restore', { ...job, session: await session() });
+  const isSigned = await startSigned(api, summary, follower);
+  if (!isSigned) await api.call('backups.start-restore', { ...job, session: await session(isSigned) });
   let failedSince: number | undefined;
   let found: Collected | undefined;
   while (found?.end === undefined) {
     const startedAt = systemClock.mono();
     try {
       found = await collect(
-        api.stream('backups.follow-restore', { ...job, session: await session() }, { signal }),
+        api.stream('backups.follow-restore', { ...job, session: await session(isSigned) }, { signal }),
         show,
         onRequest,
       );
@@ -135,11 +137,19 @@ export async function planOnNode(
 
 export async function runFromPage(context: ActionContext, node: string, id: string): Promise<RestoreReport> {
   const { api, progress, sign, signer, tokenFor } = context;
+  // Each token takes a signature of the browser.
+  let token: string | undefined;
+  let renewAt = -Infinity;
   return runRestore(api, { node, id }, await summaryOf(api, { node, id }), {
     show: (_, text) => progress(`You can close this page. ${text}`),
     signer,
     sign: (request, origin) => sign(request, origin ?? { method: 'backups.start-restore', input: {} }),
-    session: () => tokenFor(node),
+    async session(isSigned = false) {
+      if (isSigned || systemClock.mono() < renewAt) return token;
+      token = await tokenFor(node);
+      renewAt = systemClock.mono() + SESSION_MS / 2;
+      return token;
+    },
     signal: new AbortController().signal,
   });
 }

@@ -4,7 +4,7 @@ import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts
 import { ALL_APPS, appLock, type Call, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { HOUR } from '#core/time/time.ts';
 import { describeRestore, type RestoreOrder, restoreOrder, type RestoreRequest, subjectOf } from './restore.ts';
-import { coversRequest } from './signed-writes.ts';
+import { coversCall, coversRequest } from './signed-writes.ts';
 
 const methods = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
@@ -67,6 +67,5 @@ export const restoreKind: OperationKind<RestoreOrder> = {
   runsOn: ({ node }) => node,
   permits: permitsRestore,
   approves: ({ writes }, request) => coversRequest(writes, request),
-  // The steps of a workflow are not in the signed input.
-  needsSignature: (_, { method }) => method === 'approvals.request',
+  needsSignature: ({ writes }, call) => call.method === 'approvals.request' && !coversCall(writes, call),
 };

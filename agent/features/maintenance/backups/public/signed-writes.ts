@@ -3,8 +3,8 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { accompaniesDefinition } from '#agent/features/deploy/services/public/restored-writes.ts';
 import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
-import type { ExpectedWrite } from '#agent/platform/contract/backup.ts';
-import type { RequestedWrites } from '#agent/platform/contract/operation.ts';
+import { expectedRequest, type ExpectedWrite } from '#agent/platform/contract/backup.ts';
+import type { Call, RequestedWrites } from '#agent/platform/contract/operation.ts';
 import type { Write } from '#mesh/store/types.ts';
 
 /** Leaves room for the rest of an operation's input. */
@@ -33,7 +33,9 @@ export function coversRequest(signed: readonly SignedWrite[], request: Requested
   const { writes } = request;
   const isSigned = (write: Write<unknown>): boolean =>
     write.kind === 'put' &&
-    signed.some(({ key, digest, except }) => matches(key, write.key) && digestOf(write.value, except) === digest);
+    signed.some(
+      ({ key, digest, except }) => matches(key, write.key, request) && digestOf(write.value, except) === digest,
+    );
   // A later put would replace the value that was checked.
   const puts = writes.flatMap((write) => (write.kind === 'put' ? [write.key] : []));
   const expires = writes.some(
@@ -43,11 +45,17 @@ export function coversRequest(signed: readonly SignedWrite[], request: Requested
   return writes.some(isSigned) && writes.every((write) => isSigned(write) || accompaniesDefinition(write, request));
 }
 
-function matches(pattern: string, key: string): boolean {
+/** For a call of `approvals.request`. */
+export function coversCall(signed: readonly SignedWrite[], call: Call): boolean {
+  const expected = expectedRequest(call.input);
+  return signed.some(({ key, digest }) => key === expected.key && digest === digestOf(expected.value, []));
+}
+
+function matches(pattern: string, key: string, { stored }: RequestedWrites): boolean {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return key === pattern;
   const id = key.slice(before.length, key.length - after.length);
-  return key === before + id + after && /^[\w-]+$/.test(id);
+  return key === before + id + after && /^[\w-]+$/.test(id) && stored(key) === undefined;
 }
 
 function digestOf(value: unknown, except: readonly string[]): string {
@@ -61,5 +69,9 @@ function without(value: unknown, paths: readonly (readonly string[])[]): unknown
   const inside = (field: string): string[][] =>
     paths.filter(([first]) => first === field || first === '*').map((path) => path.slice(1));
   if (Array.isArray(value)) return value.map((each, index) => without(each, inside(String(index))));
-  return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, without(each, inside(field))]));
+  const rest = Object.entries(value).map(([field, each]) => [field, without(each, inside(field))] as const);
+  // An object that has only excepted fields may also be absent.
+  return Object.fromEntries(
+    rest.filter(([field, each]) => inside(field).length === 0 || JSON.stringify(each) !== '{}'),
+  );
 }

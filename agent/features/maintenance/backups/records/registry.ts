@@ -232,11 +232,17 @@ export class Registry {
     return (await this.#platform.store.requestApproval({ writes: [put, ...this.#succession(value)] }, reason)).request;
   }
 
-  /** A node takes over the schedule and the last result that a removed node of its name had for the same folder. */
-  #succession(next: Schedule): Write<unknown>[] {
+  /** The schedule that one for this location would replace. */
+  predecessorOf(next: Location): Schedule | undefined {
     const { credentials } = this.#platform.node;
     const inFolder = this.schedules().filter(({ path }) => path === next.path);
-    const former = inFolder.find(({ host }) => credentials.findRemoved(host)?.name === next.hostName);
+    const ofRemovedNode = inFolder.find(({ host }) => credentials.findRemoved(host)?.name === next.hostName);
+    return ofRemovedNode ?? inFolder.find((each) => keyOf(each) === keyOf(next));
+  }
+
+  /** A node takes over the schedule and the last result that a removed node of its name had for the same folder. */
+  #succession(next: Schedule): Write<unknown>[] {
+    const former = this.predecessorOf(next);
     if (former === undefined || keyOf(former) === keyOf(next)) return [];
     const last = (this.#results.local.get(keyOf(next)) ?? this.#results.local.get(keyOf(former)))?.value;
     const value = { lastGood: null, lastFailure: null, ...last, ...location.parse(next) };

@@ -1,18 +1,22 @@
 /** `backups.set-up`, with the rights of its caller. */
+import { requestOf } from '#agent/features/cluster/operations/public/call-list.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { scheduleOptions } from '../model/schemas.ts';
+import { scheduleOptions, scheduleSettings } from '../model/schemas.ts';
 import { keepOfSchedule } from '../model/generations.ts';
 import { DEFAULT_PERIODS } from '../model/history.ts';
-import { secretOf } from '../model/keys.ts';
+import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { isRemoteAddress } from '../storage/address.ts';
+import { setUpCalls, type SetUpOrder } from '../public/set-up-kind.ts';
+import type { Registry } from './registry.ts';
 
 type Method = Api['backups.set-up'];
 
 export async function setUp(
   { api, members }: Platform,
+  registry: Registry,
   { credentials, recoveryKey, dryRun, ...given }: ParsedInputOf<Method>,
 ): Promise<OutputOf<Method>> {
   const { node, path, everyMs, systemDisk = false } = given;
@@ -33,13 +37,20 @@ export async function setUp(
   const able = members.online().filter(({ access }) => access?.rights.work !== false);
   const nodes = node === undefined ? able.map(({ aid }) => aid) : [node];
   const readers = credentials === undefined ? [] : await api.call('secrets.readers', { name, nodes });
-  const result = { keep, periods, readers: readers.map((reader) => reader.name), requests: [] };
-  if (dryRun) return result;
-  const responses = [
-    credentials &&
-      (await api.call('secrets.set', { name, envelope: seal(name, JSON.stringify(credentials), readers) })),
-    recoveryKey === undefined ? undefined : await api.call('backups.set-recovery-key', { key: recoveryKey }),
-    await api.call('backups.schedule', settings),
-  ];
-  return { ...result, requests: responses.flatMap((response) => response?.request ?? []) };
+  const host = node === undefined ? undefined : members.find(node);
+  const order: SetUpOrder = {
+    settings: scheduleSettings.parse(settings),
+    node: host?.aid,
+    formerHost: registry.predecessorOf({ host: host?.aid ?? ANY_NODE, hostName: host?.name ?? ANY_NODE, path })?.host,
+    credentials: credentials && seal(name, JSON.stringify(credentials), readers),
+    recoveryKey,
+  };
+  const result = { keep, periods, readers: readers.map((reader) => reader.name) };
+  if (dryRun) return { ...result, requests: [], order };
+  const requests: string[] = [];
+  for (const call of setUpCalls(order)) {
+    const request = await requestOf(api, call);
+    if (request !== null) requests.push(request);
+  }
+  return { ...result, requests };
 }
