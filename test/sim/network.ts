@@ -10,6 +10,7 @@ import { type Address, addressText } from '#mesh/membership/address-policy.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
 import type { EventQueue } from './event-queue.ts';
 import type { Arrival, End, Machine, Run } from './machine.ts';
+import { NatFlow, piecesOf, Sites } from './sites.ts';
 
 /** What the network asks of the world. */
 export interface NetworkHost {
@@ -21,6 +22,9 @@ export interface NetworkHost {
 
 /** Nothing answers within this time: the dial is given up (mesh/driver/limits.ts). */
 const DIAL_MS: Millis = 4_000;
+
+/** What a site's link has dropped is sent again this often. */
+const RETRANSMIT_MS: Millis = 1_000;
 
 /** Most that jitter adds; the power makes it rare: half of all that is sent is under 7 ms late. */
 const JITTER = { msMax: 200, power: 5 };
@@ -40,7 +44,10 @@ export class Network {
   /** With these dice everything is late by a time of its own, as between busy machines: one connection overtakes another. */
   jitter: Rng | null = null;
   readonly counts: NetworkCounts = { frames: 0, bytes: 0, dials: 0, dialsFailed: 0, held: 0, resets: 0 };
+  readonly sites = new Sites<Machine>();
   readonly #host: NetworkHost;
+  /** The ends of connections that cross a site's link, with the direction in which each receives. */
+  readonly #crossings = new WeakMap<End, { readonly flow: NatFlow; readonly direction: 'up' | 'down' }>();
   /** Directed: `from > to` by machine numbers. */
   readonly #blocked = new Set<number>();
   /** All cables have been whole since then; the future while one is not. */
@@ -66,7 +73,7 @@ export class Network {
 
   /** Whether two machines hear each other. */
   isOpen(a: Machine, b: Machine): boolean {
-    return !this.isBlocked(a, b) && !this.isBlocked(b, a);
+    return this.sites.shareLan(a, b) && !this.isBlocked(a, b) && !this.isBlocked(b, a);
   }
 
   get isWhole(): boolean {
@@ -90,7 +97,7 @@ export class Network {
     const { run } = machine;
     machine.dials.add(connection);
     this.#later(this.#delayMs(), () => {
-      const target = this.#host.machineAt(addressText(address));
+      const { target, site } = this.sites.route(machine, address, this.#host.machineAt(addressText(address))) ?? {};
       if (target === undefined || !target.powered || this.isBlocked(machine, target) || this.isBlocked(target, machine))
         return this.#later(DIAL_MS, () => this.#dialFailed(machine, run, connection, 'ETIMEDOUT'));
       if (target.run === null && target.hand === null)
@@ -107,13 +114,17 @@ export class Network {
       };
       target.nextAccepted += 1;
       mine.other = theirs;
+      if (site !== undefined) {
+        const flow = new NatFlow(site, this.sites, this.#host.now);
+        this.#crossings.set(mine, { flow, direction: 'down' }).set(theirs, { flow, direction: 'up' });
+      }
       target.ends.set(theirs.connection, theirs);
       this.#host.input(target, {
         kind: 'accepted',
         connection: theirs.connection,
-        remote: { host: machine.address.host, port: 40_000 + theirs.connection },
+        remote: { host: site?.publicAddress ?? machine.address.host, port: 40_000 + theirs.connection },
       });
-      this.#later(this.#delayMs(), () => {
+      this.#later(site?.link.roundTripMs ?? this.#delayMs(), () => {
         if (machine.run !== run || !machine.dials.delete(connection)) return this.#put(theirs, 'rst');
         mine.open = true;
         machine.ends.set(connection, mine);
@@ -127,7 +138,8 @@ export class Network {
     if (end?.open !== true || end.other === null) return;
     this.counts.frames += 1;
     this.counts.bytes += bytes.length;
-    this.#put(end.other, bytes);
+    if (this.#crossings.has(end)) for (const piece of piecesOf(bytes)) this.#put(end.other, piece);
+    else this.#put(end.other, bytes);
   }
 
   /** In order, after what was written before. */
@@ -187,9 +199,17 @@ export class Network {
   }
 
   #put(end: End, item: Arrival): void {
-    const at = Math.max(this.#host.now + this.#delayMs(), end.inbox.at(-1)?.at ?? 0);
+    const at = Math.max(this.#arrivalOf(end, item), end.inbox.at(-1)?.at ?? 0);
     end.inbox.push({ at, item });
     if (!end.scheduled) this.#schedule(end, at);
+  }
+
+  #arrivalOf(end: End, item: Arrival): Millis {
+    const { now } = this.#host;
+    const crossing = this.#crossings.get(end);
+    if (crossing === undefined || crossing.flow.isForgotten(now)) return now + this.#delayMs();
+    const { flow, direction } = crossing;
+    return flow.transmit(direction, item instanceof Uint8Array ? item.length : 0, now) + flow.delayMs;
   }
 
   #schedule(end: End, at: Millis): void {
@@ -203,6 +223,10 @@ export class Network {
 
   #arrive(end: End): void {
     const { other, machine } = end;
+    const flow = this.#crossings.get(end)?.flow;
+    const hasNoPath = flow?.isForgotten(this.#host.now) ?? !this.sites.shareLan(machine, other?.machine ?? machine);
+    if (hasNoPath) return;
+    if (flow?.site.isUp === false) return this.#schedule(end, this.#host.now + RETRANSMIT_MS);
     if (other !== null && this.isBlocked(other.machine, machine)) {
       this.counts.held += 1;
       this.#parked.add(end);

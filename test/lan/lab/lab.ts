@@ -14,6 +14,7 @@ import type { HostKind, SmallDisk } from './host/power.ts';
 import { type Alteration, makeRoot, writeHomeFile } from './host/root.ts';
 import { type Fault, SwitchFaults } from './faults.ts';
 import { LAB_DIRECTORY, assertInsideLab } from './outer-namespace.ts';
+import { Sites } from './sites.ts';
 
 /** First three bytes of real makers' hardware addresses. */
 export const makers = {
@@ -72,6 +73,7 @@ export class Lab {
   readonly #faults: SwitchFaults;
   readonly #key: { readonly privateText: string; readonly publicText: string };
   #numbers = FIRST_NUMBER;
+  #sites: Promise<Sites> | undefined;
 
   private constructor(id: string, directory: string, base: string, key: { privateText: string; publicText: string }) {
     this.#id = id;
@@ -175,6 +177,12 @@ export class Lab {
     return Promise.all(all.map((options) => this.addHost(options)));
   }
 
+  /** The first call gives the LAN a router, beyond which other sites can be added. */
+  sites(): Promise<Sites> {
+    this.#sites ??= Sites.up(this.#id, this.#directory, this.bridge);
+    return this.#sites;
+  }
+
   /** Multicast no longer passes between two hosts; unicast does. */
   async dropMulticast(a: Host, b: Host): Promise<Fault> {
     return this.#faults.dropMulticast(a.card.port, b.card.port);
@@ -214,6 +222,7 @@ export class Lab {
   /** Removes every host and the switch. */
   async down(): Promise<void> {
     await Promise.all(this.hosts.splice(0).map((host) => host.remove()));
+    await (await this.#sites)?.remove();
     await runCommand(['ip', 'link', 'del', this.bridge]);
     await runCommand(['umount', '-l', this.#directory]);
     await rm(this.#directory, { recursive: true, force: true });

@@ -73,7 +73,7 @@ export interface HostProcess {
 const HOST_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export class Host {
-  readonly description: HostDescription;
+  description: HostDescription;
   #machine: Machine | undefined;
 
   constructor(description: HostDescription) {
@@ -176,6 +176,18 @@ export class Host {
   /** Replugs it. */
   async replug(cardName?: string): Promise<void> {
     await setCable(this.#cardNamed(cardName), true);
+  }
+
+  /** Plugs the first card into another switch, with another address. */
+  async moveTo(bridge: string, address: string): Promise<void> {
+    const card = { ...this.card, address: `${address}/24` };
+    this.description = { ...this.description, bridge, address, cards: this.description.cards.with(0, card) };
+    if (!this.isOn) return;
+    const ip = ['ip', '-n', this.description.namespace];
+    await runChecked(['ip', 'link', 'set', card.port, 'master', bridge]);
+    await runChecked([...ip, '-4', 'address', 'flush', 'dev', card.name]);
+    await runChecked([...ip, 'address', 'add', card.address, 'brd', '+', 'dev', card.name]);
+    await runChecked([...ip, 'route', 'replace', 'default', 'via', gatewayOf(address)]);
   }
 
   /** Slows what the LAN sends to this host (e.g. `40mbit`), or ends that; power-on ends it too. */

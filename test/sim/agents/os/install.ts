@@ -7,6 +7,7 @@ import os from 'node:os';
 import { installAsyncFiles } from './async-files.ts';
 import { installFacts } from './facts.ts';
 import { installFiles, SHARED_FOLDER } from './files.ts';
+import { Network } from './network.ts';
 import { currentProcess, systemError } from './processes.ts';
 import { installRandom } from './random.ts';
 import { installSockets } from './sockets.ts';
@@ -43,7 +44,10 @@ export function installOperatingSystem(): void {
   refuse(dns, 'lookup');
   refuse(dns.promises, 'lookup');
   const { lookup } = dns.promises;
-  dns.promises.lookup = async (host) => (net.isIPv4(host) ? [{ address: host, family: 4 }] : lookup(host));
+  dns.promises.lookup = async (host) => {
+    const address = Network.current.sites.names.get(host) ?? host;
+    return net.isIPv4(address) ? [{ address, family: 4 }] : lookup(host);
+  };
   Object.assign(os, {
     networkInterfaces,
     hostname: () => currentProcess().host.name,

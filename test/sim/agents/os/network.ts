@@ -1,5 +1,6 @@
-/** A LAN. TCP is ordered, is retransmitted with a growing delay across a cut, and is reset by a peer that has rebooted. */
+/** A LAN, and other sites. TCP is ordered, is retransmitted with a growing delay across a cut, and is reset by a peer that has rebooted. */
 import type { Address, CloseReason, Connection, ConnectionEvents, Transport } from '#mesh/transport/transport.ts';
+import { NatFlow, piecesOf, Sites } from '#test/sim/sites.ts';
 import { currentProcess, type Host, type Process, systemError } from './processes.ts';
 import { now, Timer } from './time.ts';
 
@@ -30,6 +31,7 @@ export class Network {
   /** That of the run in progress. */
   static current: Network;
   readonly hosts: NetworkHost[] = [];
+  readonly sites = new Sites<NetworkHost>();
   /** Each says whether it drops the packets from one host to another. */
   readonly cuts = new Set<(from: Host, to: Host) => boolean>();
   readonly datagramSockets = new Set<DatagramSocket>();
@@ -52,7 +54,12 @@ export class Network {
     this.#wire = wire;
   }
 
+  /** On their LAN. */
   reaches(from: Host, to: Host): boolean {
+    return this.sites.shareLan(from, to) && this.isUncut(from, to);
+  }
+
+  isUncut(from: Host, to: Host): boolean {
     if (!from.isOn || !to.isOn) return false;
     return from === to || !this.cuts.values().some((isCut) => isCut(from, to));
   }
@@ -73,6 +80,12 @@ export class Network {
     void new Timer(this.#wire, delayMs, work);
   }
 
+  /** For a segment on a site's link, however long that takes. */
+  inTransit(work: () => void, at: number): void {
+    this.#busyUntil = Math.max(this.#busyUntil, at);
+    void new Timer(this.#wire, at - now(), work);
+  }
+
   /** Returns the function that stops listening. */
   listen(endpoint: Endpoint, accept: Acceptor['accept']): () => void {
     const owner = currentProcess();
@@ -90,23 +103,32 @@ export class Network {
   dial(address: string, endpoint: Endpoint, connected: Acceptor['accept'], failed: (code: string) => void): () => void {
     const owner = currentProcess();
     const attempt = (count: number): void => {
-      const target = this.#hostAt(address, owner.host);
+      const dialled = { host: this.sites.names.get(address) ?? address, port: Number(endpoint) || 0 };
+      const route = this.sites.route(owner.host, dialled, this.#hostAt(dialled.host, owner.host));
       const retry = (): void => {
         timer = new Timer(owner, 1_000, () => attempt(count + 1));
       };
-      if (target === undefined || !this.reaches(owner.host, target) || !this.reaches(target, owner.host))
+      if (route === undefined || !this.isUncut(owner.host, route.target) || !this.isUncut(route.target, owner.host))
         return count < DIAL_ATTEMPTS ? retry() : failed('EHOSTUNREACH');
-      const port = Number(endpoint) || 0;
-      const acceptor = target.publishedPort?.(port) ?? this.#listeners.get(`${target.name} ${endpoint}`);
-      if (acceptor === 'dropped') return retry();
-      if (acceptor === undefined) return failed('ECONNREFUSED');
-      const from = { host: target === owner.host ? address : owner.host.address, port: this.freePort() };
-      const near = new TcpEnd(this, owner, from, { host: address, port }, true);
-      const far = new TcpEnd(this, acceptor.owner, near.remote, from, false);
-      near.peer = far;
-      far.peer = near;
-      void new Timer(acceptor.owner, 0, () => acceptor.accept(far));
-      connected(near);
+      const { target, port, site } = route;
+      const connect = (): void => {
+        const acceptor = target.publishedPort?.(port) ?? this.#listeners.get(`${target.name} ${port || endpoint}`);
+        if (acceptor === 'dropped') return retry();
+        if (acceptor === undefined) return failed('ECONNREFUSED');
+        const from = { host: target === owner.host ? dialled.host : owner.host.address, port: this.freePort() };
+        const seenFrom = { ...from, host: site?.publicAddress ?? from.host };
+        const seenTo = site === undefined ? dialled : { host: target.address, port };
+        const near = new TcpEnd(this, owner, from, dialled, true);
+        const far = new TcpEnd(this, acceptor.owner, seenTo, seenFrom, false);
+        near.peer = far;
+        far.peer = near;
+        near.flow = site && new NatFlow(site, this.sites, now());
+        far.flow = near.flow;
+        void new Timer(acceptor.owner, 0, () => acceptor.accept(far));
+        connected(near);
+      };
+      if (site === undefined) connect();
+      else timer = new Timer(owner, site.link.roundTripMs, connect);
     };
     let timer = new Timer(owner, 1, () => attempt(1));
     return () => timer.cancel();
@@ -155,6 +177,8 @@ class TcpEnd implements Connection {
   readonly remote: Address;
   readonly outgoing: boolean;
   peer!: TcpEnd;
+  /** Set if the connection crosses a site's link. */
+  flow: NatFlow | undefined;
   readonly #network: Network;
   readonly #owner: Process;
   readonly #bootedAt: number;
@@ -180,7 +204,9 @@ class TcpEnd implements Connection {
   }
 
   write(bytes: Uint8Array): boolean {
-    if (!this.#isClosed) this.#send(new Uint8Array(bytes));
+    if (this.#isClosed) return true;
+    const copy = new Uint8Array(bytes);
+    for (const piece of this.flow === undefined ? [copy] : piecesOf(copy)) this.#send(piece);
     return true;
   }
 
@@ -217,13 +243,34 @@ class TcpEnd implements Connection {
     const { host } = this.#owner;
     const other = this.peer.#owner.host;
     if (!host.isOn || host.bootedAt !== this.#bootedAt) return;
-    const canReset = this.#network.reaches(other, host);
-    if (!this.#network.reaches(host, other) || (this.peer.#isClosed && !canReset))
+    const canReset = this.#passes(other, host);
+    if (!this.#passes(host, other) || (this.peer.#isClosed && !canReset))
       return this.#network.later(() => this.#transmit(Math.min(RETRANSMIT_MS.max, 2 * retryMs)), retryMs);
+    if (this.flow !== undefined && !this.peer.#isClosed) return this.#transmitFirst(this.flow);
     const segments = this.#unsent.splice(0);
     // The reset follows what the peer sent before it closed.
-    if (this.peer.#isClosed) this.#network.later(() => this.#receive(['broken']), 5);
+    if (this.peer.#isClosed) this.#network.later(() => this.#receive(['broken']), 5 + 2 * (this.flow?.delayMs ?? 0));
     else this.peer.#receive(segments);
+  }
+
+  /** One segment at a time, so that connections share the link and an outage stops the rest. */
+  #transmitFirst(flow: NatFlow): void {
+    const segment = this.#unsent[0]!;
+    const sentAt = flow.transmit(
+      this.outgoing ? 'up' : 'down',
+      typeof segment === 'string' ? 0 : segment.length,
+      now(),
+    );
+    this.#network.inTransit(() => this.peer.#receive([segment]), sentAt + flow.delayMs);
+    this.#network.inTransit(() => {
+      this.#unsent.shift();
+      if (this.#unsent.length > 0) this.#transmit(RETRANSMIT_MS.first + 2 * flow.delayMs);
+    }, sentAt);
+  }
+
+  #passes(from: Host, to: Host): boolean {
+    if (this.flow === undefined) return this.#network.reaches(from, to);
+    return this.flow.passes(now()) && this.#network.isUncut(from, to);
   }
 
   #receive(segments: readonly Segment[]): void {
