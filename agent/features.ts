@@ -25,6 +25,7 @@ import { language } from './features/interfaces/language/feature.ts';
 import { logs } from './features/monitoring/logs/feature.ts';
 import { members } from './features/cluster/members/feature.ts';
 import { metrics } from './features/monitoring/metrics/feature.ts';
+import { network } from './features/maintenance/network/feature.ts';
 import { objects } from './features/storage/objects/feature.ts';
 import { onboarding } from './features/cluster/onboarding/feature.ts';
 import { operations } from './features/cluster/operations/feature.ts';
@@ -40,6 +41,7 @@ import { status } from './features/cluster/status/feature.ts';
 import { support } from './features/maintenance/support/feature.ts';
 import { tasks } from './features/work/tasks/feature.ts';
 import { terminal } from './features/work/terminal/feature.ts';
+import { time } from './features/maintenance/time/feature.ts';
 import { ui } from './features/interfaces/ui/feature.ts';
 import { update } from './features/maintenance/update/feature.ts';
 import { voice } from './features/interfaces/voice/feature.ts';
@@ -67,6 +69,8 @@ export const features: readonly Feature[] = [
   s3,
   volumes,
   disks,
+  network,
+  time,
   board,
   images,
   tasks,

@@ -8,7 +8,7 @@ import { cloudInitTree, engineTrees, speechTree, wineTree } from '#test/lan/lab/
 import { debianImages, networkImages } from '#test/lan/lab/debian-images.ts';
 import { runOuterNamespace } from '#test/lan/lab/outer-namespace.ts';
 import { realProgramImages } from '#test/lan/real-programs/images.ts';
-import { podmanPackages } from '#test/lan/stage/podman-packages.ts';
+import { networkManagerPackages, podmanPackages } from '#test/lan/stage/podman-packages.ts';
 import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
 /** What the use cases need first, because there is no package mirror inside. */
@@ -16,6 +16,7 @@ const DOWNLOADS = [
   cloudInitTree,
   speechTree,
   podmanPackages,
+  networkManagerPackages,
   engineTrees,
   debianImages,
   networkImages,

@@ -41,11 +41,26 @@ export const wifiSchema = z
 
 export type SeedWifi = z.infer<typeof wifiSchema>;
 
+/** The first line of a file that `robonet node network` has changed. */
+export const CHANGED_MARK = '# Changed by `robonet node network`.\n';
+export const NETWORK_BLOCK = /^[ \t]*network=\{\n[^]*?^[ \t]*\}\n?/gm;
+
+export function wpaSupplicantConfig(wifi: SeedWifi): string {
+  return `ctrl_interface=/run/wpa_supplicant\ncountry=${wifi.country}\n${wpaNetworkBlocks(wifi).join('')}`;
+}
+
+/** A seed that is applied again must not drop the networks that an admin has set since. */
+export function withAdminsNetworks(seeded: string, present: string): string {
+  if (!present.startsWith(CHANGED_MARK)) return seeded;
+  const kept = present.match(NETWORK_BLOCK)?.filter((block) => !seeded.includes(block)) ?? [];
+  return CHANGED_MARK + seeded + kept.join('');
+}
+
 /**
  * Names and secrets are written in hexadecimal, because the format cannot escape quotes and `#`. WPA3 has a block of its own with
  * a lower priority: Raspberry Pi radios can fail at SAE on routers that offer both, and would never fall back to WPA2.
  */
-export function wpaSupplicantConfig({ country, network, password, security }: SeedWifi): string {
+export function wpaNetworkBlocks({ network, password, security }: SeedWifi): readonly string[] {
   const blocks: string[][] = [];
   if (password === undefined) blocks.push(['key_mgmt=NONE']);
   else {
@@ -59,10 +74,9 @@ export function wpaSupplicantConfig({ country, network, password, security }: Se
     if (security === 'wpa3' || !RAW_KEY.test(password))
       blocks.push([`sae_password=${hexOf(password)}`, 'key_mgmt=SAE', 'ieee80211w=2']);
   }
-  const networks = blocks.map(
+  return blocks.map(
     (lines) => `network={\n  ${[`ssid=${hexOf(network)}`, 'scan_ssid=1', ...lines].join('\n  ')}\n}\n`,
   );
-  return `ctrl_interface=/run/wpa_supplicant\ncountry=${country}\n${networks.join('')}`;
 }
 
 /** The WPA2 key of a passphrase, as IEEE 802.11 derives it. */

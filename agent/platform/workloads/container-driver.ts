@@ -26,6 +26,7 @@ import {
 } from './container-units.ts';
 import type { ContainerGroup, ExecOptions, Peer } from './containers.ts';
 import { isInTheWay, listenersOf } from './listening.ts';
+import { NameServers } from './name-servers.ts';
 import { execInContainer, runAsRoot, temporaryContainer } from './podman.ts';
 import { resultOf } from './probes.ts';
 import { DESCRIPTION_PREFIX, run, unitOf } from './systemd-driver.ts';
@@ -45,6 +46,7 @@ const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.st
 
 /** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
 export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
+  readonly nameServers: NameServers;
   readonly #root: string;
   readonly #host: MonitorHost;
   /** By service. */
@@ -57,6 +59,7 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
   constructor(root: string, host: MonitorHost) {
     this.#host = host;
     this.#root = root;
+    this.nameServers = new NameServers(root);
   }
 
   /** Starts the containers that do not run with these settings already. */

@@ -57,6 +57,7 @@ export function nameResolutionOf(
   const variables = shellVariables({
     NETWORK_MODE: network === undefined ? 'private' : network === 'host' ? 'host' : 'other',
     MAY_BYPASS_DNS: !usesDockerDns(spec) || hasOwnFirewall === true,
+    COPIES_RESOLV: network === 'host' && dns.length === 0 && !hasMount(spec, RESOLV_CONF),
     DNS_SEARCH: dnsSearch.join(' '),
     UNIT: containerUnit(service.name, name),
     DOCKER_DNS,

@@ -125,6 +125,8 @@ export interface ContainerEngine {
   hostPorts(service: string): Promise<readonly number[]>;
   /** Applies them to the running containers. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
+  /** Gives the running containers the node's name servers. It costs little if those are unchanged. */
+  followNameServers(): Promise<void>;
   /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */
   upgradeFirewalls(): Promise<void>;
   /** Removes the containers that a reboot has kept, except those of `services`. */

@@ -63,6 +63,7 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     addressOf: MINUTE,
     hostPorts: MINUTE,
     setPeers: QUERY_MS,
+    followNameServers: QUERY_MS,
     upgradeFirewalls: QUERY_MS,
   },
   linux: (folders) => linuxServiceManager(new Drivers(folders)),
@@ -130,6 +131,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     addressOf: async (...target) => (await drivers.containers()).addressOf(...target),
     hostPorts: async (service) => (await import('./listening.ts')).hostPortsIn(service, 'wildcard'),
     setPeers: async (service, peers) => (await drivers.containers()).setPeers(service, peers),
+    followNameServers: async () => (await drivers.containers()).nameServers.follow(),
     upgradeFirewalls: async () => (await drivers.containers()).upgradeFirewalls(),
     removeLeftovers: async (services) => (await drivers.containers()).removeLeftovers(services),
   };

@@ -1,4 +1,4 @@
-/** An apt repository with what a blank host needs to install Podman. Like the lab's trees, it must first be made outside the lab. */
+/** An apt repository with what a blank host needs to install Podman or NetworkManager. Like the lab's trees, it must first be made outside the lab. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
@@ -17,12 +17,15 @@ for file in *.deb; do
   printf 'Filename: ./%s\\nSize: %s\\nSHA256: %s\\n\\n' "$name" "$(stat -c %s "$name")" "$(sha256sum <"$name" | cut -d' ' -f1)"
 done >Packages`;
 
+export const podmanPackages = (): Promise<Alteration> => repositoryWith(PODMAN_PACKAGES);
+export const networkManagerPackages = (): Promise<Alteration> => repositoryWith(['network-manager']);
+
 /** Makes it the host's only source of packages. */
-export async function podmanPackages(): Promise<Alteration> {
+async function repositoryWith(packages: readonly string[]): Promise<Alteration> {
   const tree = await baseTree();
-  const folder = await cachedFolder('packages', [tree, PODMAN_PACKAGES], async (target) => {
+  const folder = await cachedFolder('packages', [tree, packages], async (target) => {
     for (const name of ['lists/partial', 'cache', 'partial']) await mkdir(join(target, name), { recursive: true });
-    await runChecked(['sh', '-ec', DOWNLOAD, 'sh', tree, ...PODMAN_PACKAGES], { cwd: target, timeoutMs: 900_000 });
+    await runChecked(['sh', '-ec', DOWNLOAD, 'sh', tree, ...packages], { cwd: target, timeoutMs: 900_000 });
   });
   const script = 'cp -r "$0" srv/packages; echo "deb [trusted=yes] file:/srv/packages ./" >etc/apt/sources.list';
   return async (root) => void (await runChecked(['sh', '-ec', script, folder], { cwd: root }));

@@ -19,6 +19,10 @@ import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
 import { RESTIC, type Restic } from '#agent/features/maintenance/backups/restic/port.ts';
 import { fakeRestic } from './fakes/restic.ts';
 import { fakeBackupDisk } from './fakes/backup-disk.ts';
+import { NETWORK } from '#agent/features/maintenance/network/port.ts';
+import { SYSTEM_TIME } from '#agent/features/maintenance/time/port.ts';
+import { FakeNetwork } from './fakes/network.ts';
+import { FakeTime } from './fakes/time.ts';
 import { FakeDisks } from './fakes/disks.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
 import { simulateWorkers } from './fakes/workers.ts';
@@ -50,6 +54,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly root: string;
   readonly disk = new FakeVolumeDisk(this);
   readonly drives = new FakeDisks(this, this.disk);
+  readonly network = new FakeNetwork(this);
+  readonly time = new FakeTime(this);
   readonly workloads: FakeWorkloads<AppProgram>;
   readonly callFaults = new Set<CallFault>();
   /** restic fails on their volumes. */
@@ -132,6 +138,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.isOn = true;
     this.bootedAt = now();
     this.#kernel = this.spawn();
+    this.network.boot();
     for (const folder of ['/run', '/tmp', '/mnt']) rmSync(join(this.root, folder), { recursive: true, force: true });
     for (const folder of [FOLDERS.runDirectory, '/tmp']) mkdirSync(join(this.root, folder), { recursive: true });
     stageFacts(this.root, { '/proc/sys/kernel/random/boot_id': `boot-${this.#processCount}\n` });
@@ -281,6 +288,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === DISKS) return this.drives.connect();
     if (port === BOARD || port === DIAGNOSTICS) return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
+    if (port === NETWORK) return this.network.connect();
+    if (port === SYSTEM_TIME) return this.time.connect();
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);

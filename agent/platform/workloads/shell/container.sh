@@ -133,6 +133,8 @@ on_created() {
 
 on_peers() { renew_peers; }
 
+on_resolv() { renew_resolv; }
+
 on_stop() {
   for unit in $DEPENDANTS; do
     while [ "$(systemctl is-active "$unit")" = deactivating ]; do sleep 0.2; done

@@ -35,3 +35,11 @@ write_records() (
   mv "$draft" "$records"
   reload_dns
 )
+
+# follow_node FOLDER: the server reads the node's resolv.conf only on a signal. The scripts of release 0.4 lack `on_resolv`.
+follow_node() {
+  reload_dns
+  for script in "$1"/*/*.sh; do
+    if grep -qs '^on_resolv' "$script"; then sh "$script" resolv || [ ! -e "$script" ]; fi
+  done
+}

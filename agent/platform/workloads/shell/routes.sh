@@ -2,18 +2,25 @@
 # A container's names and routes. container-names.ts and container-udp.ts define the variables and `print_hosts`.
 # shellcheck disable=SC2154 # container.sh sets `gateway` and `number`
 
-# write_hosts PEERS: renews the marked lines in place, because the file is mounted.
+# overwrite FILE SOURCE: in place, because the file is mounted, and without emptying it, because it is in use.
+overwrite() {
+  cat "$2" 1<>"$1"
+  truncate --reference="$2" "$1"
+}
+
+# write_hosts PEERS: renews the marked lines.
 write_hosts() {
   node=$gateway
   if [ "$NETWORK_MODE" = host ]; then node=127.0.0.1; fi
   grep -av '# roboNet$' "$NAME.hosts" >"$NAME.hosts.new" || true
   sed "s/^@node/$node/" "$1" >>"$NAME.hosts.new"
-  cat "$NAME.hosts.new" 1<>"$NAME.hosts"
-  truncate --reference="$NAME.hosts.new" "$NAME.hosts"
+  overwrite "$NAME.hosts" "$NAME.hosts.new"
 }
 
 # write_resolv NAMESERVER
-write_resolv() {
+write_resolv() { print_resolv "$1" >"$NAME.resolv"; }
+
+print_resolv() {
   search=$DNS_SEARCH
   if [ -z "$search" ] && [ -r /etc/resolv.conf ]; then
     while read -r key domains || [ -n "$key" ]; do
@@ -28,7 +35,33 @@ write_resolv() {
     [ -z "$search" ] || echo "search $search"
     echo options ndots:0
   fi
-} >"$NAME.resolv"
+}
+
+# Podman copies the node's file for a container on the host's network only when that starts.
+copy_resolv() {
+  copy=$(inspect '{{.ResolvConfPath}}') && [ -f "$copy" ] || return 0
+  if [ -z "$DNS_SEARCH" ]; then
+    cat /etc/resolv.conf
+  else
+    sed '/^search/d' /etc/resolv.conf
+    printf '\nsearch %s\n' "$DNS_SEARCH"
+  fi >"$NAME.resolv"
+  overwrite "$copy" "$NAME.resolv"
+}
+
+# After the node's name servers or search domains have changed.
+renew_resolv() {
+  if [ "$COPIES_RESOLV" = true ]; then
+    copy_resolv
+  elif [ "$NETWORK_MODE" = private ] && [ -s "$NAME.resolv" ]; then
+    lock
+    read -r _ nameserver <"$NAME.resolv" || return 0
+    # The container may have written its own, as a VPN client does.
+    [ "$nameserver" = "$DOCKER_DNS" ] || [ "$nameserver" = "$gateway" ] || return 0
+    print_resolv "$nameserver" >"$NAME.resolv.new"
+    overwrite "$NAME.resolv" "$NAME.resolv.new"
+  fi
+}
 
 # join_peers ID
 join_peers() {

@@ -128,6 +128,7 @@ export class FakeServiceManager<Running extends Program> {
       build: () => Promise.reject(new Error('a simulated machine builds no images')),
       clearBuildCache: () => Promise.resolve(),
       setPeers: () => Promise.resolve(),
+      followNameServers: () => Promise.resolve(),
       upgradeFirewalls: () => Promise.resolve(),
       removeLeftovers: () => Promise.resolve(),
       close: () => Promise.resolve(),

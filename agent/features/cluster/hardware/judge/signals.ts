@@ -158,7 +158,7 @@ const clockUnsynchronised: Judge = (facts) =>
   facts.clockSynchronised === false && (facts.uptimeSeconds ?? 0) >= limits.clockGraceSeconds
     ? now(
         'notice',
-        'the clock is not synchronised, so log times and expiry times may be wrong. Check that a time server is reachable (timedatectl timesync-status)',
+        'the clock is not synchronised with a time server, so log times and expiry times may be wrong. Check it under Time on the web page',
         null,
         null,
       )

@@ -23,7 +23,8 @@ import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { withoutInvitation } from '#provisioner/seed/erase-invitation.ts';
 import { readSeed, SEED_BYTES_MAX, seedComplaint } from '#provisioner/seed/seed.ts';
-import { describeSeedStep, isNeededToJoin, planReachability, planSeed, type SeedStep } from './plan.ts';
+import { withAdminsNetworks } from '#provisioner/seed/wifi.ts';
+import { describeSeedStep, isNeededToJoin, planReachability, planSeed, type SeedStep, WPA_PATH } from './plan.ts';
 import { followed, leaveSeedReport, type SeedReport } from '#agent/platform/host/seed-report.ts';
 import { endSetupOffer, offerSetup } from '#agent/platform/host/setup-offer.ts';
 import { isInvitedAlready, openWish, rememberWish } from './wish.ts';
@@ -120,7 +121,7 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
   switch (step.kind) {
     case 'write':
       ensureDirectory(dirname(step.path), step.mode === 0o600 ? 0o700 : 0o755);
-      replaceFile(step.path, Buffer.from(step.text), step.mode);
+      replaceFile(step.path, Buffer.from(textToWrite(step)), step.mode);
       return;
     case 'remove':
       rmSync(step.path, { force: true });
@@ -165,6 +166,10 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
     case 'clear-invitation':
       clearInvitation(seed);
   }
+}
+
+function textToWrite({ path, text }: SeedStep & { kind: 'write' }): string {
+  return path === WPA_PATH && existsSync(path) ? withAdminsNetworks(text, readFileSync(path, 'utf8')) : text;
 }
 
 /** Overwrites in place; writing a new file would leave the old bytes on the card. */

@@ -22,7 +22,7 @@ export type SeedStep =
 const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
 /** The image gives its first wireless card this name on any bus. */
 const WIRELESS = 'wlan0';
-const WPA_PATH = `/etc/wpa_supplicant/wpa_supplicant-${WIRELESS}.conf`;
+export const WPA_PATH = `/etc/wpa_supplicant/wpa_supplicant-${WIRELESS}.conf`;
 const WPA_UNIT = `wpa_supplicant@${WIRELESS}.service`;
 
 /** All steps for a valid seed. `onlyMesh` leaves out system settings, for operating systems that manage their own. */
@@ -56,6 +56,7 @@ export function planReachability({ name, wifi, ssh_key: keys }: Reachability): r
   if (wifi !== undefined)
     steps.push(
       { kind: 'write', path: WPA_PATH, text: wpaSupplicantConfig(wifi), mode: 0o600 },
+      { kind: 'run', words: ['systemctl', 'try-restart', '--no-block', WPA_UNIT] },
       service('enable', WPA_UNIT),
     );
   if (keys === undefined) steps.push({ kind: 'remove', path: AUTHORIZED_KEYS }, service('disable', 'ssh.service'));

@@ -39,7 +39,8 @@ export async function wifiFindings(facts: FactsRoot, powerSaveOf = askIw): Promi
   const examine = async (subject: string): Promise<Finding> => {
     const [, state] = /Power save: (on|off)/.exec(await powerSaveOf(subject)) ?? [];
     const finding = { check: 'wifi', subject };
-    if (state === 'off')
+    const isMarkedOff = state === undefined && facts.exists(`/run/robonet/power-save-off.${subject}`);
+    if (state === 'off' || isMarkedOff)
       return { ...finding, level: 'ok', text: `Wi-Fi power saving is off on ${subject}`, next: null };
     if (state === undefined)
       return {
@@ -52,7 +53,7 @@ export async function wifiFindings(facts: FactsRoot, powerSaveOf = askIw): Promi
       ...finding,
       level: 'warning',
       text: `Wi-Fi power saving is on for ${subject}, which delays packets, and can hide names and cause failovers`,
-      next: 'Run `sudo nmcli connection modify NAME wifi.powersave 2` with the name from `nmcli connection`, and reconnect.',
+      next: `On a Raspberry Pi or a roboNet image, the agent turns it off within an hour. Elsewhere, run \`sudo iw dev ${subject} set power_save off\` after each boot.`,
     };
   };
   return Promise.all(facts.list('/sys/class/net').filter(isActiveWifi).map(examine));

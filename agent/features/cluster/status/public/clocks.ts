@@ -8,7 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 const TOLERANCE_MS = 2 * MINUTE;
 const CRITICAL_MS = HOUR;
 const NEXT =
-  'Run `sudo timedatectl set-ntp true` there, or set the time with `sudo date -s`. A board without a clock battery needs a time server.';
+  'Set the time under Time on the web page, or with `robonet node time set` on a computer whose clock is right.';
 
 /** A node's wall clock, all at the same instant. */
 export interface ClockReading {

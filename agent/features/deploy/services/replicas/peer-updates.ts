@@ -1,4 +1,4 @@
-/** Keeps the names of other services current in this node's containers, in one pass for all of them. */
+/** Keeps the names of other services and the name servers current in this node's containers, in one pass for all of them. */
 import { isDeepStrictEqual } from 'node:util';
 import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import type { Peer } from '#agent/platform/workloads/containers.ts';
@@ -52,6 +52,7 @@ export class PeerUpdates {
         failures.push(error);
       }
     }
+    if (this.#running.size > 0) await platform.workloads.containers.followNameServers();
     if (failures.length > 0) throw failures[0];
   }
 

@@ -30,6 +30,8 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
   const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const [message, setMessage] = useState<Message>();
   const values = Object.fromEntries(fields.map((field) => [field.name, typed[field.name] ?? presetOf(field)]));
+  const clocks = fields.filter(({ kind }) => kind === 'clock');
+  const valuesNow = (): Values => ({ ...values, ...Object.fromEntries(clocks.map(({ name }) => [name, String(Date.now())])) });
   const shown = fields.filter(({ shownFor = '' }) => values[fields[0]?.name ?? '']?.startsWith(shownFor));
   const isEdited = fields.some((field) => !field.choices && values[field.name] !== presetOf(field));
   const isBusy = message?.tone === 'active';
@@ -44,7 +46,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
     );
   };
   const fetchPlan = async (): Promise<void> => {
-    const result = await post<Preview>('preview', { route, id, values });
+    const result = await post<Preview>('preview', { route, id, values: valuesNow() });
     setErrors(result.errors ?? []);
     if (!result.errors?.length) setPreview(result);
   };
@@ -79,7 +81,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
     event.preventDefault();
     if (isBusy) return;
     if (needsPlan) return load('Making the plan…', fetchPlan);
-    onConfirm(values, preview?.id);
+    onConfirm(valuesNow(), preview?.id);
     dialog.current?.close('confirmed');
   };
   const back = (): void => (preview && fields.length > 0 ? setPreview(undefined) : dialog.current?.close());

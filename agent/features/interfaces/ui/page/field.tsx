@@ -40,6 +40,7 @@ export function FieldView({ field, value, errors, isLocked, onInput }: Props): J
     'aria-describedby': `${id}-notes`,
     onInput: (event: { currentTarget: { value: string } }) => onInput(event.currentTarget.value),
   } as const;
+  if (field.kind === 'clock') return <p>{`${field.label}: ${new Date().toLocaleString()}`}</p>;
   if (field.kind === 'download')
     return (
       <a class="button primary" download={field.label} href={`data:text/plain,${encodeURIComponent(value)}`}>

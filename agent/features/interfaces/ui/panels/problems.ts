@@ -17,6 +17,8 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
   [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|ALERT_UNDELIVERED|DISK_UNUSED)$/, 'setup', 'Set-up'],
   [/^(?:BACKUP|RESTORE)_/, 'backups', 'Backups'],
+  [/^CLOCK_/, 'time', 'Time'],
+  [/^FIXED_ADDRESS_/, 'network', 'Network'],
   [/^OBJECT_/, 'store', 'Storage'],
   [/^(?:WORKFLOW|SCHEDULE)_/, 'workflows', 'Workflows'],
   [/^PLUGIN_/, 'plugins', 'Plugins'],

@@ -1,0 +1,74 @@
+import * as z from 'zod';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+import type { Contract } from '#agent/platform/contract/contract.ts';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { errors } from './errors.ts';
+import { NETWORK_LIMITS } from './limits.ts';
+import { change, networkState, nodeNetwork, trial } from './schemas.ts';
+
+const nodes = z.array(nodeReference).max(NETWORK_LIMITS.nodesMax);
+const touches = { admin: 'change network settings' } as const;
+
+export const contract = {
+  errors,
+  events: { FIXED_ADDRESS_DROPPED: 'a node started on another network than that of its fixed address, and returned to DHCP' },
+  api: {
+    'network.list': {
+      summary: 'The addresses and Wi-Fi networks of these nodes, or of all.',
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ nodes: nodes.default([]) }),
+      output: z.array(nodeNetwork),
+    },
+    'network.change': {
+      summary: 'Start an operation that sets an address or a Wi-Fi network. A node that is cut off reverts it.',
+      role: 'admin',
+      risk: 'write',
+      touches,
+      safeguard: 'approval',
+      timeline: 'change network settings',
+      input: z.strictObject({
+        nodes: z.union([z.literal('all'), nodes.min(1)]),
+        change,
+        password: z.string().max(128).optional().describe('of the Wi-Fi network; it is encrypted for those nodes'),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({
+        steps: z.array(z.string()),
+        skipped: z.array(z.string()),
+        warnings: z.array(z.string()),
+        operation: z.string().nullable().describe('the id for `operations.follow`; null in a dry run'),
+      }),
+    },
+  },
+  rpc: {
+    'network.describe': {
+      summary: "This node's addresses and Wi-Fi networks.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: networkState,
+    },
+    'network.last-trial': {
+      summary: "The state of this node's last change.",
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: trial.nullable(),
+    },
+    'network.try': {
+      summary: 'Apply a change on this node, and revert it unless the network still works.',
+      access: 'work',
+      touches,
+      input: z.object({ node: z.string(), id: trial.shape.id, change, password: envelope.optional() }),
+      output: z.null(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract/contract.ts' {
+  interface Contracts {
+    network: typeof contract;
+  }
+}

@@ -1,0 +1,36 @@
+/** The operation that changes network settings, one node at a time. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { NETWORK_LIMITS } from './limits.ts';
+import { change } from './schemas.ts';
+
+/** No stored secret can have this name, so none can be passed off as a Wi-Fi password. */
+export const PASSWORD_LABEL = 'Wi-Fi password';
+
+const input = z.object({
+  nodes: z
+    .array(z.object({ aid: z.string(), name: z.string() }))
+    .min(1)
+    .max(NETWORK_LIMITS.nodesMax),
+  change,
+  password: envelope.optional(),
+});
+export type ChangeInput = z.infer<typeof input>;
+
+/** Drops undefined fields, as the signature does. */
+const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
+
+export const networkChange: OperationKind<ChangeInput> = {
+  name: 'network.change',
+  input,
+  needsAdmin: true,
+  title: ({ nodes, change: { kind } }) =>
+    `changing the ${kind === 'address' ? 'address' : 'Wi-Fi networks'} of ${nodes.map(({ name }) => name).join(', ')}`,
+  locks: ({ nodes }) => nodes.map(({ aid }) => nodeLock(aid)),
+  permits: (signed, { method, input: asked }) =>
+    method === 'network.try' &&
+    signed.nodes.some(({ aid }) => aid === asked['node']) &&
+    isDeepStrictEqual(asJson([signed.change, signed.password]), asJson([asked['change'], asked['password']])),
+};

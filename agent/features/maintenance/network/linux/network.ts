@@ -1,0 +1,94 @@
+/** The network port on Linux. */
+import { Resolver } from 'node:dns/promises';
+import { Readable } from 'node:stream';
+import { isSystemAgent } from '#agent/platform/host/appliance.ts';
+import type { MachineFolders } from '#agent/platform/machine/machine.ts';
+import { shellVariables } from '#agent/platform/workloads/container-arguments.ts';
+import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NetworkCalls } from '../calls.ts';
+import { NETWORK_LIMITS } from '../limits.ts';
+import type { Trial } from '../schemas.ts';
+import { RADIO, SURVEY, TRIAL } from '../shell/scripts.ts';
+import type { Edit, Survey } from './backend.ts';
+import { backendOf, parseSurvey, stateOf } from './state.ts';
+
+/** As in shell/trial.sh. */
+const FOLDER = '/var/lib/robonet-network';
+const RECORD_BYTES_MAX = 65_536;
+
+const ask = (...words: readonly string[]): Promise<string> => runAsRoot({ script: SURVEY, words });
+
+export function linuxNetwork({ stateDirectory }: MachineFolders): NetworkCalls {
+  const survey = async (): Promise<Survey> => parseSurvey(isSystemAgent(stateDirectory) ? await ask('survey') : '');
+  /** Of the last trial that this agent began. */
+  let profile: string | undefined;
+  return {
+    describe: async () => stateOf(await survey()),
+    async probe() {
+      const found = await survey();
+      const state = stateOf(found);
+      const answering = state.interfaces.map(async ({ name, gateway }) =>
+        gateway !== null && (await ask('answers', name, gateway)) !== '' ? name : [],
+      );
+      const [routed, servers] = await Promise.all([Promise.all(answering), Promise.all(state.dns.map(answersQueries))]);
+      const isApplied = profile === undefined || backendOf(found)?.links.some((link) => link.profile === profile);
+      return { state, routed: routed.flat(), hasNameServer: servers.includes(true), isApplied: isApplied === true };
+    },
+    isTaken: async (link, host) => (await ask('holder', link, host)) !== '',
+    lastTrial: () => Promise.resolve(lastTrial()),
+    async begin(id, setting) {
+      const backend = backendOf(await survey());
+      if (backend === undefined) throw new Error('its network manager has stopped');
+      const edit = backend.edit(setting);
+      const needsRadio = setting.kind === 'add-wifi' && edit.program === 'NetworkManager';
+      profile = edit.profile;
+      const variables = shellVariables({
+        program: edit.program,
+        link: edit.link,
+        profile: profile ?? '',
+        old_profile: edit.oldProfile ?? '',
+        needs_radio: needsRadio,
+        country: needsRadio && setting.country !== backend.wifi?.country ? setting.country : '',
+      });
+      const words = ['begin', id, String(NETWORK_LIMITS.revertMs / SECOND), TRIAL, variables];
+      // Every user can read a command line, so the files go through standard input.
+      await runAsRoot({ script: TRIAL, words, input: Readable.from([fileLines(edit)]) });
+    },
+    keep: async (outcome) => void (await runAsRoot({ script: TRIAL, words: ['keep', outcome] })),
+    revert: async (reason) => void (await runAsRoot({ script: TRIAL, words: ['revert', reason] })),
+    tuneRadio: async () => void (await runAsRoot({ script: RADIO, words: [] })),
+  };
+}
+
+function fileLines({ files, program }: Edit): Uint8Array {
+  // networkd does not run as root, and its files hold no password.
+  const mode = program === 'networkd' ? '644' : '600';
+  const lines = Object.entries(files).map(([path, text]) =>
+    text === null ? `- - ${path}\n` : `${mode} ${Buffer.from(text).toString('base64')} ${path}\n`,
+  );
+  return Buffer.from(lines.join(''));
+}
+
+function lastTrial(): Trial | null {
+  const read = (name: string): string | undefined => {
+    const file = readTextFile(`${FOLDER}/${name}`, RECORD_BYTES_MAX);
+    return file.kind === 'problem' ? undefined : file.text;
+  };
+  const open = read('open/id');
+  if (open !== undefined) return { id: open, state: 'open', text: '' };
+  const id = read('last/id');
+  const [state, ...lines] = read('last/outcome')?.split('\n') ?? [];
+  return id === undefined ? null : { id, state: state === 'kept' ? state : 'reverted', text: lines.join(' ') };
+}
+
+/** Any response counts, since the LAN may have no internet. */
+function answersQueries(server: string): Promise<boolean> {
+  const resolver = new Resolver({ timeout: SECOND, tries: 2 });
+  resolver.setServers([server]);
+  return resolver.resolve4('robonet.invalid').then(
+    () => true,
+    (error: unknown) => !['ETIMEOUT', 'ECONNREFUSED'].includes(String((error as NodeJS.ErrnoException).code)),
+  );
+}

@@ -1,0 +1,50 @@
+import type { OperationSteps } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { errors } from './errors.ts';
+import { type ChangeInput, networkChange } from './kind.ts';
+import { type Outcomes, outcomes, type Trial } from './schemas.ts';
+
+interface Observed {
+  readonly finished: Outcomes;
+  /** Differs after a resumption, so that the node tries again. */
+  readonly id: string;
+  /** The last trial of the first unfinished node. */
+  readonly trial: Trial | null;
+}
+
+type Step = { readonly node: string; readonly id: string } | { readonly finished: Outcomes };
+
+const steps: OperationSteps<ChangeInput, Observed, Step, Outcomes> = {
+  kind: networkChange,
+  checkpoint: outcomes,
+  async observe({ id, startedAt, input, checkpoint: finished = [], platform, signal }) {
+    const node = input.nodes[finished.length];
+    const trial = node === undefined ? null : await platform.rpc.call(node.aid, 'network.last-trial', {}, { signal });
+    return { finished, id: `${id}-${Math.round(startedAt)}`, trial };
+  },
+  nextStep({ nodes }, { finished, id, trial }) {
+    const node = nodes[finished.length];
+    if (node === undefined) return { kind: 'done', result: finished };
+    if (trial?.state === 'open') return { kind: 'wait', text: `${node.name} to test its new settings` };
+    if (trial?.id !== id) return { kind: 'step', step: { node: node.aid, id }, text: `changing ${node.name}` };
+    if (trial.state === 'reverted')
+      return {
+        kind: 'stop',
+        fault: new Fault(errors['RN-NETWORK-002'], `${node.name} reverted the change: ${trial.text}`),
+      };
+    const step = { finished: [...finished, { node: node.name, text: trial.text }] };
+    return { kind: 'step', step, text: `finishing ${node.name}` };
+  },
+  async perform(step, { input: { change, password }, platform, signal, save, emit }) {
+    if ('finished' in step) {
+      await save(step.finished);
+      for (const { node, text } of step.finished.slice(-1)) emit({ kind: 'line', text: `${node}: ${text}.` });
+      return;
+    }
+    await platform.rpc.call(step.node, 'network.try', { ...step, change, password }, { signal, timeoutMs: MINUTE });
+    emit({ kind: 'progress', text: `${platform.members.find(step.node).name} is testing its new settings` });
+  },
+};
+
+export const operations: readonly OperationSteps[] = [steps];

@@ -1,0 +1,135 @@
+/** Addresses and Wi-Fi networks on the web page. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Block, Field, Panel, Values } from '#agent/platform/contract/panel.ts';
+import { addressText, UNMANAGED, wifiText } from './describe.ts';
+import { networkChange } from './kind.ts';
+import { type ChangeRequest, planChange } from './plan.ts';
+import { type NetworkState, type NodeNetwork, outcomes } from './schemas.ts';
+
+interface Form {
+  readonly label: string;
+  readonly fields: readonly Field[];
+  request(values: Values): Omit<ChangeRequest, 'nodes'>;
+}
+
+export const panels: readonly Panel[] = [
+  {
+    id: 'network',
+    title: 'Network',
+    async load({ api }) {
+      const nodes = await api.call('network.list', {});
+      const states = nodes.flatMap(({ network }) => (network?.manager ? network : []));
+      const forAll: Block = { kind: 'details', title: 'All nodes', entries: [], actions: actionsOf(api, 'all', states) };
+      return [...nodes.map((node) => blockOf(api, node)), ...(states.length > 1 ? [forAll] : [])];
+    },
+  },
+];
+
+function blockOf(api: ApiCaller, { node, aid, network, error }: NodeNetwork): Block {
+  if (network === null || network.manager === null)
+    return { kind: 'details', title: node, entries: [['Settings', `It ${error ?? UNMANAGED}.`]] };
+  return {
+    kind: 'details',
+    title: node,
+    entries: [
+      ...network.interfaces.map((link) => [link.name, addressText(link)] as const),
+      ['Gateway', network.interfaces[0]?.gateway ?? null],
+      ['Name servers', network.dns.join(', ') || null],
+      ['Wi-Fi', wifiText(network) || null],
+    ],
+    actions: actionsOf(api, [aid], [network]),
+  };
+}
+
+function actionsOf(api: ApiCaller, nodes: string[] | 'all', states: readonly NetworkState[]): readonly Action[] {
+  const radios = states.flatMap(({ wifi }) => wifi ?? []);
+  const saved = [...new Set(radios.flatMap((radio) => radio.saved))];
+  const forms = [
+    addressForm(nodes === 'all' ? undefined : states[0]),
+    ...(radios.length > 0 ? [wifiForm(radios)] : []),
+    ...(saved.length > 0 ? [removalForm(saved)] : []),
+  ];
+  return forms.map((form) => ({
+    label: form.label,
+    fields: form.fields,
+    method: 'network.change',
+    input: { nodes },
+    async preview(values) {
+      const { steps, skipped, warnings } = await planChange(api, { nodes, ...form.request(values) });
+      return { steps: steps.map((step) => `This will ${step}.`), warnings: [...skipped, ...warnings] };
+    },
+    async run({ api: own, values, operate }) {
+      const { input, skipped } = await planChange(own, { nodes, ...form.request(values) });
+      const done = outcomes.parse(await operate(networkChange, input)).map(({ node, text }) => `${node}: ${text}.`);
+      return { message: [...done, ...skipped].join(' '), tone: skipped.length > 0 ? 'warning' : 'good' };
+    },
+  }));
+}
+
+const given = (text: string | undefined): string | undefined => text?.trim() || undefined;
+const choicesOf = (labels: Readonly<Record<string, string>>): NonNullable<Field['choices']> =>
+  Object.entries(labels).map(([value, label]) => ({ value, label }));
+
+/** Without a state, it is for all nodes. */
+function addressForm(state: NetworkState | undefined): Form {
+  const modes = {
+    ...(state && { 'fixed-other': 'A fixed address' }),
+    'fixed-current': 'Make the present address fixed',
+    dhcp: 'Automatic (DHCP)',
+  };
+  const unchanged = { optional: true, advanced: true, shownFor: 'fixed', hint: 'Empty keeps the present setting.' };
+  const links = state?.interfaces.map(({ name }) => ({ value: name, label: name })) ?? [];
+  return {
+    label: 'Set the address',
+    fields: [
+      { name: 'mode', label: 'Kind', choices: choicesOf(modes) },
+      {
+        name: 'address',
+        label: 'Address',
+        shownFor: 'fixed-other',
+        value: state?.interfaces[0]?.addresses[0] ?? '',
+        hint: 'If this page came from the old address, open it again afterwards.',
+      },
+      { name: 'gateway', label: 'Gateway', ...unchanged },
+      { name: 'dns', label: 'Name servers', ...unchanged },
+      ...(links.length > 1 ? [{ name: 'link', label: 'Interface', choices: links, advanced: true }] : []),
+    ],
+    request({ mode, address, gateway, dns, link }) {
+      const fixed = {
+        address: mode === 'fixed-current' ? 'current' : given(address),
+        gateway: given(gateway),
+        dns: given(dns)?.split(/[\s,;]+/),
+      };
+      return { change: { kind: 'address', interface: given(link), ...(mode === 'dhcp' ? { address: mode } : fixed) } };
+    },
+  };
+}
+
+function wifiForm(radios: readonly NonNullable<NetworkState['wifi']>[]): Form {
+  const inRange = [...new Set(radios.flatMap((radio) => radio.inRange))].slice(0, 10);
+  const hasCountry = radios.every(({ country }) => country !== null);
+  const uses = { now: 'Now, if it is in range', fallback: 'When the present network or password fails' };
+  const securities = { auto: 'WPA2, or WPA2 and WPA3', wpa3: 'Only WPA3', open: 'Open, without a password' };
+  return {
+    label: 'Add a Wi-Fi network',
+    fields: [
+      { name: 'name', label: 'Name', hint: inRange.length > 0 ? `In range: ${inRange.join(', ')}` : undefined },
+      { name: 'password', label: 'Password', kind: 'secret', optional: true, value: '' },
+      { name: 'use', label: 'Connect', choices: choicesOf(uses) },
+      { name: 'country', label: 'Country', hint: 'Two letters, such as DE.', optional: hasCountry, advanced: hasCountry },
+      { name: 'security', label: 'Security', choices: choicesOf(securities), advanced: true },
+    ],
+    request: ({ name, password, use, country, security }) => ({
+      change: { kind: 'add-wifi', name, security, country: given(country), isFallback: use === 'fallback' },
+      password: password === '' ? undefined : password,
+    }),
+  };
+}
+
+function removalForm(saved: readonly string[]): Form {
+  return {
+    label: 'Remove a Wi-Fi network',
+    fields: [{ name: 'name', label: 'Name', choices: saved.map((name) => ({ value: name, label: name })) }],
+    request: ({ name }) => ({ change: { kind: 'remove-wifi', name } }),
+  };
+}

@@ -1,0 +1,64 @@
+/** What a change would do, and the operation's input. The command, the page and the API share it. */
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { SECOND } from '#core/time/time.ts';
+import { refusal } from './errors.ts';
+import { type ChangeInput, PASSWORD_LABEL } from './kind.ts';
+import { NETWORK_LIMITS } from './limits.ts';
+import { type Change, change as changeSchema } from './schemas.ts';
+import { describeSetting, obstacleTo, settingOf } from './settings.ts';
+
+export interface ChangeRequest {
+  readonly nodes: readonly string[] | 'all';
+  /** As typed. */
+  readonly change: unknown;
+  readonly password?: string | undefined;
+}
+
+export interface Plan {
+  readonly input: ChangeInput;
+  /** Each completes "Would …". */
+  readonly steps: string[];
+  /** A sentence for each node that is left out. */
+  readonly skipped: string[];
+  readonly warnings: string[];
+}
+
+const TRIAL = `A node that cannot reach its gateway, name server and peers within ${NETWORK_LIMITS.trialMs / SECOND} s reverts the change. Its apps may be unreachable or move meanwhile.`;
+const FIXED =
+  "Keep the router's DHCP from giving out a fixed address. Return to DHCP before you move the node or replace the router.";
+
+export async function planChange(api: ApiCaller, request: ChangeRequest): Promise<Plan> {
+  const change = parseChange(request.change);
+  const { nodes: named, password } = request;
+  const listed = await api.call('network.list', { nodes: named === 'all' ? [] : [...named] });
+  const nodes: ChangeInput['nodes'] = [];
+  const steps: string[] = [];
+  const obstacles: string[] = [];
+  for (const { node, aid, network, error } of listed) {
+    const obstacle = network === null ? error : obstacleTo(change, network);
+    if (network === null || obstacle !== undefined) obstacles.push(`${node} ${obstacle ?? ''}`);
+    else {
+      steps.push(describeSetting(node, settingOf(node, change, network, password)));
+      nodes.push({ aid, name: node });
+    }
+  }
+  if (nodes.length === 0 || (named !== 'all' && obstacles.length > 0)) throw refusal(obstacles.join('; '));
+  const isFixed = change.kind === 'address' && change.address !== 'dhcp';
+  if (isFixed && change.address !== 'current' && listed.length > 1)
+    throw refusal('several nodes cannot share one address', 'Name one node, or give the address `current`.');
+  const input: ChangeInput = { nodes, change };
+  if (password !== undefined) {
+    const readers = await api.call('secrets.readers', { name: 'wifi', nodes: nodes.map(({ aid }) => aid) });
+    input.password = seal(PASSWORD_LABEL, password, readers);
+  }
+  const skipped = obstacles.map((text) => `Left out: ${text}.`);
+  return { input, steps, skipped, warnings: isFixed ? [TRIAL, FIXED] : [TRIAL] };
+}
+
+function parseChange(typed: unknown): Change {
+  const { data, error } = changeSchema.safeParse(typed);
+  if (data !== undefined) return data;
+  const issues = error.issues.map(({ path, message }) => `${String(path[0])}: ${message}`);
+  throw refusal(issues.join('; '), 'Correct it, and try again.');
+}

@@ -1,0 +1,52 @@
+import { askMembers } from '#agent/platform/calls/ask-members.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { refusal } from './errors.ts';
+import { networkChange, PASSWORD_LABEL } from './kind.ts';
+import { planChange } from './plan.ts';
+import { NETWORK } from './port.ts';
+import { rescueIfMoved } from './rescue.ts';
+import type { NetworkState } from './schemas.ts';
+import { Trials } from './trials.ts';
+
+export function start(platform: Platform): Service<'network'> {
+  const { members, rpc, machine } = platform;
+  const trials = new Trials(platform);
+  rescueIfMoved(platform, trials);
+  /** Callers that ask at the same time share one root script. */
+  let describing: Promise<NetworkState> | undefined;
+  return {
+    api: {
+      'network.list': async ({ nodes }, { signal }) => {
+        const named = new Set(nodes.map((reference) => members.find(reference).aid));
+        const chosen = members.list().filter(({ aid }) => named.size === 0 || named.has(aid));
+        const answers = await askMembers(chosen, (aid) => rpc.call(aid, 'network.describe', {}, { signal }));
+        return answers.map(({ value, ...rest }) => ({ ...rest, network: value }));
+      },
+      'network.change': async ({ dryRun, ...request }, { principal }) => {
+        const { input, ...plan } = await planChange(platform.as(principal).api, request);
+        if (dryRun) return { ...plan, operation: null };
+        const operations = await platform.use('operations');
+        const { id } = await operations.start({ kind: networkChange.name, input }, principal);
+        return { ...plan, operation: id };
+      },
+    },
+    rpc: {
+      'network.describe': () => {
+        describing ??= machine
+          .use(NETWORK)
+          .describe()
+          .finally(() => (describing = undefined));
+        return describing;
+      },
+      'network.last-trial': () => trials.last(),
+      'network.try': async ({ node, id, change, password: sealed }) => {
+        if (node !== members.self().aid) throw refusal('the change is meant for another node');
+        const password = sealed && (await platform.use('secrets')).open(PASSWORD_LABEL, sealed);
+        if (password !== undefined) platform.redactor.add(password);
+        await trials.start(id, change, password);
+        platform.health.clear('rescue');
+        return null;
+      },
+    },
+  };
+}

@@ -1,0 +1,118 @@
+/** Tries new settings on this node. The node decides alone, because it may be cut off. */
+import { randomUUID } from 'node:crypto';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { NetworkCalls, Probe } from './calls.ts';
+import { refusal } from './errors.ts';
+import { noteFixed } from './fixed-links.ts';
+import { NETWORK_LIMITS as LIMITS } from './limits.ts';
+import { NETWORK } from './port.ts';
+import type { Change, Trial } from './schemas.ts';
+import { hostOf, type Setting, settingOf } from './settings.ts';
+import { type Reach, rescueVerdict, type Verdict, verdictOf } from './verdict.ts';
+
+export class Trials {
+  readonly #platform: Platform;
+  readonly #network: NetworkCalls;
+  readonly #oneStart = new Semaphore(1);
+  /** While this agent runs a trial, or if the system could not begin it. Otherwise the system's record counts. */
+  #own: Trial | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#network = platform.machine.use(NETWORK);
+  }
+
+  async last(): Promise<Trial | null> {
+    return this.#own ?? this.#network.lastTrial();
+  }
+
+  /** Returns before the network changes. Repeating an id does nothing. */
+  start(id: string, change: Change, password: string | undefined): Promise<void> {
+    return this.#oneStart.run(async () => {
+      const { members, log } = this.#platform;
+      const { name } = members.self();
+      const last = await this.last();
+      if (last?.id === id) return;
+      if (last?.state === 'open') throw refusal(`${name} is still testing another change`, 'Wait a few minutes.');
+      const before = await this.#reach(members.online().flatMap(({ self, aid }) => (self ? [] : aid)));
+      const setting = settingOf(name, change, before.state, password);
+      await this.#check(name, setting, before);
+      this.#run(id, setting, before, verdictOf).catch((error: unknown) => {
+        log('warning', `the system will revert the network settings: ${messageOf(error)}`);
+      });
+    });
+  }
+
+  /** Keeps DHCP only if it leads to another gateway. Resolves to the outcome if so. */
+  async tryDhcp(link: string, before: Probe): Promise<string | undefined> {
+    const id = randomUUID();
+    await this.#oneStart.run(async () => {
+      if ((await this.last())?.state === 'open') return;
+      await this.#run(id, { kind: 'address', interface: link, fixed: null }, { ...before, peers: [] }, rescueVerdict);
+    });
+    const last = await this.last();
+    return last?.id === id && last.state === 'kept' ? last.text : undefined;
+  }
+
+  async #check(node: string, setting: Setting, { state, routed, peers }: Reach): Promise<void> {
+    if (setting.kind !== 'add-wifi' && routed.length === 0 && peers.length === 0)
+      throw refusal(
+        `${node} reaches no gateway and no other node, so it could not tell whether the change cuts it off`,
+        'Connect it to a router, or add a second node.',
+      );
+    if (setting.kind !== 'address' || setting.fixed === null) return;
+    const host = hostOf(setting.fixed.address);
+    const link = state.interfaces.find(({ name }) => name === setting.interface);
+    const isOwn = link?.addresses.map(hostOf).includes(host) === true;
+    if (!isOwn && (await this.#network.isTaken(setting.interface, host)))
+      throw refusal(`the address ${host} is in use`, 'Choose a free address outside the DHCP range of the router.');
+  }
+
+  async #run(id: string, setting: Setting, before: Reach, judge: typeof verdictOf): Promise<void> {
+    this.#own = { id, state: 'open', text: '' };
+    let unbegun: Trial | undefined;
+    try {
+      const { kind, text } = await this.#try(id, setting, before, judge).catch(
+        (error: unknown): Verdict => ({ kind: 'fails', text: messageOf(error) }),
+      );
+      if (kind !== 'fails' && setting.kind === 'address')
+        noteFixed(this.#platform.state, setting.interface, setting.fixed !== null);
+      await (kind === 'fails' ? this.#network.revert(text) : this.#network.keep(text));
+      if ((await this.#network.lastTrial())?.id !== id) unbegun = { id, state: 'reverted', text };
+    } finally {
+      this.#own = unbegun;
+    }
+  }
+
+  async #try(id: string, setting: Setting, before: Reach, judge: typeof verdictOf): Promise<Verdict> {
+    const { members, signal } = this.#platform;
+    const peers = members.list().flatMap(({ self, name, aid }) => (!self && before.peers.includes(name) ? aid : []));
+    const seen = new Set(before.state.wifi?.inRange);
+    await this.#network.begin(id, setting);
+    const begunAt = systemClock.mono();
+    let hasPassed = false;
+    for (;;) {
+      await systemClock.sleep(LIMITS.checkMs, { signal });
+      const elapsedMs = systemClock.mono() - begunAt;
+      const after = await this.#reach(peers);
+      for (const name of after.state.wifi?.inRange ?? []) seen.add(name);
+      const verdict = judge(setting, before, after, seen);
+      const passes = verdict.kind === 'works' || (verdict.kind === 'untested' && elapsedMs >= LIMITS.scanMs);
+      if (passes ? hasPassed : elapsedMs >= LIMITS.trialMs) return verdict;
+      hasPassed = passes;
+    }
+  }
+
+  async #reach(peers: readonly string[]): Promise<Reach> {
+    const { node, members } = this.#platform;
+    const answering = peers.map(async (aid) => {
+      const ping = node.ping(aid).then(() => true, () => false);
+      const answers = await Promise.race([ping, systemClock.sleep(LIMITS.checkMs, { ref: false })]);
+      return answers === true ? (members.get(aid)?.name ?? []) : [];
+    });
+    return { ...(await this.#network.probe()), peers: (await Promise.all(answering)).flat() };
+  }
+}

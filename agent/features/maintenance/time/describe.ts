@@ -1,0 +1,25 @@
+import { formatDuration } from '#core/terminal/duration.ts';
+import { HOUR, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
+import type { Reading, Source } from './schemas.ts';
+
+const SOURCES: Readonly<Record<Source, string>> = {
+  server: 'a time server',
+  admin: 'an admin',
+  mesh: 'the mesh',
+  battery: 'its hardware clock',
+  none: 'nothing since its start',
+  jumped: 'another program',
+};
+
+/** Completes "set by". */
+export const sourceText = ({ source, canBeSet }: Reading): string => (canBeSet ? SOURCES[source] : 'its host');
+
+export const utcText = (time: Millis): string => new Date(time).toUTCString().replace('GMT', 'UTC');
+
+/** Completes "the clock is". */
+export function offsetText(offsetMs: Millis): string {
+  const size = Math.abs(offsetMs);
+  if (size < SECOND) return 'within a second';
+  const unit = size < HOUR ? SECOND : MINUTE;
+  return `${formatDuration(Math.round(size / unit) * unit)} ${offsetMs > 0 ? 'ahead' : 'behind'}`;
+}

@@ -1,0 +1,15 @@
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { defineErrors, Fault } from '#core/errors/fault.ts';
+
+export const errors = defineErrors({
+  'RN-TIME-001': {
+    title: 'the time was not set',
+    why: 'The time is implausible, or a node has a time server, runs in a container or has restarted meanwhile.',
+    effect: 'That clock is unchanged.',
+    next: '`robonet node time` shows the clocks.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
+});
+
+export const refusal = (text: string): Fault => new Fault(errors['RN-TIME-001'], text);

@@ -1,0 +1,86 @@
+/** This node's clock, and what has set it since the boot. */
+import { join } from 'node:path';
+import * as z from 'zod';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { readWholeFile, replaceFile } from '#core/node/disk.ts';
+import type { Millis } from '#core/time/time.ts';
+import { refusal } from './errors.ts';
+import { TIME_LIMITS as LIMITS } from './limits.ts';
+import { SYSTEM_TIME, type SystemTime } from './port.ts';
+import { type ClockSetting, type Reading, type Source, source } from './schemas.ts';
+
+const record = z.object({
+  source,
+  /** The wall time minus the uptime. It changes only when the clock is set. */
+  bootedAt: z.number(),
+  /** An uptime. */
+  heldUntil: z.number(),
+});
+const RECORD_BYTES_MAX = 1_024;
+
+export class OwnClock {
+  readonly #system: SystemTime;
+  /** In the run folder, so it outlives the agent but not the boot. */
+  readonly #path: string;
+  /** A reading during a change would take it for a jump. */
+  readonly #inTurn = new Semaphore(1);
+  #record: z.infer<typeof record>;
+
+  constructor({ machine, runDirectory }: Pick<Platform, 'machine' | 'runDirectory'>) {
+    this.#system = machine.use(SYSTEM_TIME);
+    this.#path = join(runDirectory, 'clock.json');
+    const bytes = readWholeFile(this.#path, RECORD_BYTES_MAX);
+    const stored = bytes && record.safeParse(JSON.parse(Buffer.from(bytes).toString())).data;
+    this.#record = stored ?? this.#note(this.#system.hasBattery() ? 'battery' : 'none');
+  }
+
+  read(): Promise<Reading> {
+    return this.#inTurn.run(async () => {
+      const hasServer = await this.#system.hasServer();
+      const hasJumped = this.#differsFrom(this.#record.bootedAt);
+      // Should the server go away, the clock still counts as confirmed.
+      if (hasServer && (hasJumped || this.#record.source !== 'mesh')) this.#note('mesh');
+      else if (hasJumped) this.#note('jumped');
+      const { id: boot, uptimeMs } = this.#system.boot();
+      const canBeSet = this.#system.control() !== 'none';
+      return { wall: systemClock.wall(), boot, uptimeMs, canBeSet, source: hasServer ? 'server' : this.#record.source };
+    });
+  }
+
+  /** False if the clock has changed since that reading, or an admin has just set it. */
+  follow({ wall, uptimeMs }: Reading, stepMs: Millis): Promise<boolean> {
+    return this.#inTurn.run(async () => {
+      if (uptimeMs < this.#record.heldUntil || this.#differsFrom(wall - uptimeMs)) return false;
+      if (stepMs !== 0) await this.#system.set(wall - uptimeMs + stepMs);
+      const isStillAdmins = this.#record.source === 'admin' && Math.abs(stepMs) <= LIMITS.driftStepMs;
+      this.#note(isStillAdmins ? 'admin' : 'mesh');
+      return true;
+    });
+  }
+
+  /** For an admin. */
+  set(name: string, { boot, bootedAt }: ClockSetting): Promise<void> {
+    return this.#inTurn.run(async () => {
+      if (this.#system.control() === 'none') throw refusal(`the clock of ${name} belongs to its host`);
+      if (this.#system.boot().id !== boot) throw refusal(`${name} has restarted since the time was given`);
+      await this.#system.set(bootedAt);
+      this.#note('admin', this.#system.boot().uptimeMs + LIMITS.holdMs);
+    });
+  }
+
+  #bootedAt(): Millis {
+    return systemClock.wall() - this.#system.boot().uptimeMs;
+  }
+
+  #differsFrom(bootedAt: Millis): boolean {
+    return Math.abs(this.#bootedAt() - bootedAt) > LIMITS.toleranceMs;
+  }
+
+  #note(setBy: Source, heldUntil = 0): z.infer<typeof record> {
+    this.#record = { source: setBy, bootedAt: this.#bootedAt(), heldUntil };
+    replaceFile(this.#path, Buffer.from(JSON.stringify(this.#record)));
+    return this.#record;
+  }
+}

@@ -1,0 +1,34 @@
+# shellcheck shell=sh
+# $1 is the time of the boot, in milliseconds since 1970.
+if systemd-detect-virt --quiet --container; then echo 'the clock belongs to the host' >&2 && exit 1; fi
+
+now() {
+  read -r uptime _ </proc/uptime
+  ms=$(($1 + ${uptime%.*}${uptime#*.}0))
+  printf '%d.%03d' $((ms / 1000)) $((ms % 1000))
+}
+
+# The images have no hwclock. timedated also sets the hardware clock, but refuses while a time service runs.
+set_hardware_clock() {
+  if command -v hwclock; then
+    hwclock --systohc
+  elif systemctl -q is-active systemd-timesyncd; then
+    trap 'systemctl --no-block start systemd-timesyncd' EXIT
+    systemctl stop systemd-timesyncd
+    timedatectl set-time "@$(now "$1")"
+  else
+    timedatectl set-time "@$(now "$1")"
+  fi
+}
+
+date --set="@$(now "$1")"
+# The next boot begins no earlier than this file's date.
+touch --no-create /var/lib/systemd/timesync/clock
+if command -v fake-hwclock; then fake-hwclock save force; fi
+[ -e /sys/class/rtc/rtc0 ] || exit 0
+difference=$(($(cat /sys/class/rtc/rtc0/since_epoch || echo 0) - $(date +%s)))
+if [ "${difference#-}" -gt 5 ]; then
+  # The running system has the time even if the hardware refuses it.
+  set_hardware_clock "$1" || true
+  date --set="@$(now "$1")"
+fi
