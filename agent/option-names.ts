@@ -32,6 +32,7 @@ declare module '#core/node/command-line/invocation.ts' {
     escrowed: true;
     everywhere: true;
     explain: true;
+    fallback: true;
     federated: true;
     finalize: true;
     follow: true;
@@ -129,6 +130,7 @@ declare module '#core/node/command-line/invocation.ts' {
     confirm: true;
     context: true;
     copy: true;
+    country: true;
     credentials: true;
     cron: true;
     dns: true;
@@ -144,6 +146,7 @@ declare module '#core/node/command-line/invocation.ts' {
     fingerprint: true;
     forwardedFor: true;
     from: true;
+    gateway: true;
     health: true;
     healthCmd: true;
     id: true;
@@ -151,6 +154,7 @@ declare module '#core/node/command-line/invocation.ts' {
     image: true;
     import: true;
     include: true;
+    interface: true;
     invitation: true;
     key: true;
     keyFile: true;
@@ -182,6 +186,7 @@ declare module '#core/node/command-line/invocation.ts' {
     runDir: true;
     save: true;
     script: true;
+    security: true;
     seed: true;
     signature: true;
     skill: true;
@@ -285,6 +290,7 @@ declare module '#core/node/command-line/invocation.ts' {
     fromStore: true;
     input: true;
     metric: true;
+    nameServer: true;
     needs: true;
     on: true;
     output: true;
