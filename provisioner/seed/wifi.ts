@@ -74,9 +74,7 @@ export function wpaNetworkBlocks({ network, password, security }: SeedWifi): rea
     if (security === 'wpa3' || !RAW_KEY.test(password))
       blocks.push([`sae_password=${hexOf(password)}`, 'key_mgmt=SAE', 'ieee80211w=2']);
   }
-  return blocks.map(
-    (lines) => `network={\n  ${[`ssid=${hexOf(network)}`, 'scan_ssid=1', ...lines].join('\n  ')}\n}\n`,
-  );
+  return blocks.map((lines) => `network={\n  ${[`ssid=${hexOf(network)}`, 'scan_ssid=1', ...lines].join('\n  ')}\n}\n`);
 }
 
 /** The WPA2 key of a passphrase, as IEEE 802.11 derives it. */

@@ -1,26 +1,22 @@
 /** After a power cut, a board and its apps start before the router. */
 import { expect, onTestFinished, test } from 'vitest';
-import { runChecked, startCommand } from './lab/command.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
 import { found } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
+import { startRouter } from './stage/router.ts';
 
 const APPS = { hub: ', network_mode: host', notes: '', own: ', network_mode: host, dns: [10.77.0.9]' };
 
 const lan = useLan(
-  () => [{ name: 'box', kind: 'full', programs: { robonet: robonetProgram() } }],
+  () => [{ name: 'router' }, { name: 'box', kind: 'full', programs: { robonet: robonetProgram() } }],
   () => found(lan.host('box')),
 );
 const sh = (script) => lan.host('box').check(['sh', '-ec', script], { timeoutMs: 120_000 });
 
 test('apps on both kinds of network resolve names once the node has a name server', { timeout: 400_000 }, async () => {
-  await runChecked(['ip', 'addr', 'add', '10.77.0.1/24', 'dev', lan.lab.bridge]);
-  const options = `--keep-in-foreground --conf-file=/dev/null --no-resolv --listen-address=10.77.0.1 --bind-interfaces
-    --host-record=printer.home.test,10.77.0.99 --pid-file= --user=root`;
-  const router = startCommand(['dnsmasq', ...options.split(/\s+/)], { timeoutMs: 400_000 });
-  onTestFinished(() => void router.child.kill('SIGTERM'));
+  onTestFinished(await startRouter(lan.host('router')));
   await lan.host('box').writeFile('/root/image.tar', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
   await sh(': >/etc/resolv.conf; robonet image push /root/image.tar');
   for (const [name, more] of Object.entries(APPS))

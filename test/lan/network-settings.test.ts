@@ -1,12 +1,12 @@
 /** Address changes and their reverts with the real systemd-networkd and NetworkManager. */
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
-import { runChecked, type RunningCommand, startCommand } from './lab/command.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
 import { networkManagerPackages } from './stage/podman-packages.ts';
 import { robonetProgram } from './stage/programs.ts';
+import { startRouter } from './stage/router.ts';
 
 const WIRED = readFileSync('images/common/files/etc/systemd/network/20-wired.network', 'utf8');
 const WRONG = '10.9.9.9 --gateway 10.9.9.1';
@@ -22,25 +22,23 @@ const SET_UP = {
     ip -4 address flush eth0; nmcli connection up wired`,
 };
 const alterations = [await networkManagerPackages()];
-let router: RunningCommand | undefined;
+let stopRouter: (() => void) | undefined;
 
 const sh = (name, script) => lan.host(name).check(['sh', '-ec', script], { timeoutMs: 400_000 });
 const lan = useLan(
   () => [
+    { name: 'router' },
     { name: 'laptop', programs: { robonet: robonetProgram() } },
     { name: 'card', kind: 'full', programs: { robonet: robonetProgram() } },
     { name: 'pi', kind: 'full', programs: { robonet: robonetProgram() }, alterations },
   ],
-  async ({ lab }) => {
-    await runChecked(['ip', 'addr', 'add', '10.77.0.1/24', 'dev', lab.bridge]);
-    const options = `--keep-in-foreground --conf-file=/dev/null --no-resolv --interface=${lab.bridge} --bind-interfaces --no-ping
-      --dhcp-range=10.77.0.100,10.77.0.200,1h --leasefile-ro --pid-file= --user=root`;
-    router = startCommand(['dnsmasq', ...options.split(/\s+/)], { timeoutMs: 3_600_000 });
+  async () => {
+    stopRouter = await startRouter(lan.host('router'));
     for (const [name, script] of Object.entries(SET_UP)) await sh(name, script);
     await found(lan.host('laptop'));
   },
 );
-afterAll(() => void router?.child.kill('SIGTERM'));
+afterAll(() => stopRouter?.());
 
 describe.each([
   ['systemd-networkd', 'card', '10.77.0.50'],

@@ -35,6 +35,9 @@ export async function planSentence({ client }: Session, sentence: string): Promi
     const link = { panel: 'catalog', item: plan.command[2] };
     return { kind: 'unclear', message: 'Check its settings, then install it.', choices: [], link };
   }
+  const [group, panel = ''] = (plan.kind === 'refusal' ? plan.command : undefined) ?? [];
+  if (group === 'node' && ['network', 'time'].includes(panel))
+    return { kind: 'unclear', message: 'This page has the button for that.', choices: [], link: { panel } };
   if (plan.kind !== 'plan')
     return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
   const steps = plan.steps.map((step, index) => {

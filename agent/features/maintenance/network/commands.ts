@@ -31,7 +31,11 @@ const network: VerbSpec = {
       arguments: [{ form: '<address>', text: 'an IPv4 address with an optional /PREFIX, `current` or `dhcp`' }],
       options: [
         { flags: '--gateway <address>', text: 'the router (default: the present one)' },
-        { flags: '--name-server <address>', text: 'a DNS server (repeatable; default: the present ones)', repeatable: true },
+        {
+          flags: '--name-server <address>',
+          text: 'a DNS server (repeatable; default: the present ones)',
+          repeatable: true,
+        },
         { flags: '--interface <name>', text: 'the interface (default: that of the default route)' },
         ...changeOptions,
       ],

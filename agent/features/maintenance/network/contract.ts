@@ -11,7 +11,9 @@ const touches = { admin: 'change network settings' } as const;
 
 export const contract = {
   errors,
-  events: { FIXED_ADDRESS_DROPPED: 'a node started on another network than that of its fixed address, and returned to DHCP' },
+  events: {
+    FIXED_ADDRESS_DROPPED: 'a node started on another network than that of its fixed address, and returned to DHCP',
+  },
   api: {
     'network.list': {
       summary: 'The addresses and Wi-Fi networks of these nodes, or of all.',

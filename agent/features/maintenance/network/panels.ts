@@ -19,7 +19,12 @@ export const panels: readonly Panel[] = [
     async load({ api }) {
       const nodes = await api.call('network.list', {});
       const states = nodes.flatMap(({ network }) => (network?.manager ? network : []));
-      const forAll: Block = { kind: 'details', title: 'All nodes', entries: [], actions: actionsOf(api, 'all', states) };
+      const forAll: Block = {
+        kind: 'details',
+        title: 'All nodes',
+        entries: [],
+        actions: actionsOf(api, 'all', states),
+      };
       return [...nodes.map((node) => blockOf(api, node)), ...(states.length > 1 ? [forAll] : [])];
     },
   },
@@ -116,7 +121,13 @@ function wifiForm(radios: readonly NonNullable<NetworkState['wifi']>[]): Form {
       { name: 'name', label: 'Name', hint: inRange.length > 0 ? `In range: ${inRange.join(', ')}` : undefined },
       { name: 'password', label: 'Password', kind: 'secret', optional: true, value: '' },
       { name: 'use', label: 'Connect', choices: choicesOf(uses) },
-      { name: 'country', label: 'Country', hint: 'Two letters, such as DE.', optional: hasCountry, advanced: hasCountry },
+      {
+        name: 'country',
+        label: 'Country',
+        hint: 'Two letters, such as DE.',
+        optional: hasCountry,
+        advanced: hasCountry,
+      },
       { name: 'security', label: 'Security', choices: choicesOf(securities), advanced: true },
     ],
     request: ({ name, password, use, country, security }) => ({

@@ -16,7 +16,13 @@ export const change = z.discriminatedUnion('kind', [
       .describe('`current` makes the present address fixed. The prefix length defaults to the present one'),
     interface: interfaceName.optional().describe('default: that of the default route'),
     gateway: ipv4.optional().describe('default: the present one'),
-    dns: z.array(ipv4).min(1).max(NETWORK_LIMITS.nameServersMax).optional().describe('default: the present ones'),
+    dns: z
+      .array(ipv4)
+      .min(1)
+      .max(NETWORK_LIMITS.nameServersMax)
+      .readonly()
+      .optional()
+      .describe('default: the present ones'),
   }),
   z.strictObject({
     kind: z.literal('add-wifi'),

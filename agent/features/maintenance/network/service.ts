@@ -41,7 +41,8 @@ export function start(platform: Platform): Service<'network'> {
       'network.last-trial': () => trials.last(),
       'network.try': async ({ node, id, change, password: sealed }) => {
         if (node !== members.self().aid) throw refusal('the change is meant for another node');
-        const password = sealed && (await platform.use('secrets')).open(PASSWORD_LABEL, sealed);
+        const password =
+          sealed && (await platform.use('secrets')).open(PASSWORD_LABEL, { ...sealed, readers: [...sealed.readers] });
         if (password !== undefined) platform.redactor.add(password);
         await trials.start(id, change, password);
         platform.health.clear('rescue');

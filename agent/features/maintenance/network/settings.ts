@@ -102,7 +102,10 @@ function checkSubnet(address: string, prefix: number, gateway: string | null): v
   const host = numberOf(hostOf(address));
   const isEdge = host % size === 0 || host % size === size - 1;
   if (prefix < PREFIX_MIN || prefix > PREFIX_MAX || isEdge || RESERVED.test(address))
-    throw refusal(`${address} cannot be the address of a node`, 'Give a free address of the LAN, as in 192.168.1.20/24.');
+    throw refusal(
+      `${address} cannot be the address of a node`,
+      'Give a free address of the LAN, as in 192.168.1.20/24.',
+    );
   if (gateway === null) return;
   if (gateway === hostOf(address)) throw refusal(`${gateway} is the gateway`, 'Give a free address of the LAN.');
   if (Math.floor(numberOf(gateway) / size) !== Math.floor(host / size))

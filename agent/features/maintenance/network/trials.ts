@@ -75,9 +75,10 @@ export class Trials {
     this.#own = { id, state: 'open', text: '' };
     let unbegun: Trial | undefined;
     try {
-      const { kind, text } = await this.#try(id, setting, before, judge).catch(
-        (error: unknown): Verdict => ({ kind: 'fails', text: messageOf(error) }),
-      );
+      const { kind, text } = await this.#try(id, setting, before, judge).catch((error: unknown): Verdict => ({
+        kind: 'fails',
+        text: messageOf(error),
+      }));
       if (kind !== 'fails' && setting.kind === 'address')
         noteFixed(this.#platform.state, setting.interface, setting.fixed !== null);
       await (kind === 'fails' ? this.#network.revert(text) : this.#network.keep(text));
@@ -109,7 +110,10 @@ export class Trials {
   async #reach(peers: readonly string[]): Promise<Reach> {
     const { node, members } = this.#platform;
     const answering = peers.map(async (aid) => {
-      const ping = node.ping(aid).then(() => true, () => false);
+      const ping = node.ping(aid).then(
+        () => true,
+        () => false,
+      );
       const answers = await Promise.race([ping, systemClock.sleep(LIMITS.checkMs, { ref: false })]);
       return answers === true ? (members.get(aid)?.name ?? []) : [];
     });

@@ -13,7 +13,9 @@ const time: VerbSpec = {
     {
       name: 'set',
       summary: 'set the clocks of all nodes that have no time server',
-      arguments: [{ form: '[time]', text: "a date and time, local unless it has an offset (default: this computer's)" }],
+      arguments: [
+        { form: '[time]', text: "a date and time, local unless it has an offset (default: this computer's)" },
+      ],
       options: [{ flags: '--yes', text: 'do not ask for confirmation' }, dryRunOption],
       examples: [
         ['robonet node time set', "to this computer's time"],

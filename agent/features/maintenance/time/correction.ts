@@ -52,8 +52,9 @@ function loneStep({ own, witnesses: [witness], online }: Comparison): Millis | u
 function driftStep({ witnesses, peers }: Comparison): Millis | undefined {
   const agreeing = witnesses.filter(({ offsetMs }) => Math.abs(offsetMs) <= LIMITS.toleranceMs);
   if (agreeing.length === 0 || 2 * agreeing.length < peers) return undefined;
-  const servers = agreeing.filter(({ source }) => source === 'server');
-  const offsets = (servers.length > 0 ? servers : [...agreeing, { offsetMs: 0 }]).map(({ offsetMs }) => offsetMs);
+  // Of two clocks, the one with a time server counts, or else the later one.
+  const isBesideServer = agreeing.length === 1 && agreeing[0]?.source === 'server';
+  const offsets = [...agreeing.map(({ offsetMs }) => offsetMs), ...(isBesideServer ? [] : [0])];
   const median = offsets.sort((a, b) => a - b)[Math.floor(offsets.length / 2)] ?? 0;
   return Math.abs(median) < LIMITS.driftMsMin ? 0 : Math.sign(median) * LIMITS.driftStepMs;
 }

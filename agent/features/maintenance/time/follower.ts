@@ -45,7 +45,9 @@ async function compare(platform: Platform, clock: OwnClock): Promise<void> {
   const readings = await readClocks(platform, asked);
   const wall = systemClock.wall();
   const witnesses = readings.flatMap(({ aid, clock: other }): Witness | [] =>
-    other === null ? [] : { offsetMs: other.wall - wall, source: other.source, isVoter: members.get(aid)?.voter === true },
+    other === null
+      ? []
+      : { offsetMs: other.wall - wall, source: other.source, isVoter: members.get(aid)?.voter === true },
   );
   const counts = { peers: Math.min(peers.length, LIMITS.peersMax), online: online.length };
   const stepMs = correctionOf({ own: own.source, witnesses, ...counts });

@@ -27,7 +27,9 @@ export class FakeNetwork {
   }
 
   get isConnected(): boolean {
-    return this.#joined() !== null && (this.settings.fixed?.address ?? this.router).startsWith(this.router.slice(0, -1));
+    return (
+      this.#joined() !== null && (this.settings.fixed?.address ?? this.router).startsWith(this.router.slice(0, -1))
+    );
   }
 
   boot(): void {

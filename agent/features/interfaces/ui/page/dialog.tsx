@@ -31,7 +31,10 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
   const [message, setMessage] = useState<Message>();
   const values = Object.fromEntries(fields.map((field) => [field.name, typed[field.name] ?? presetOf(field)]));
   const clocks = fields.filter(({ kind }) => kind === 'clock');
-  const valuesNow = (): Values => ({ ...values, ...Object.fromEntries(clocks.map(({ name }) => [name, String(Date.now())])) });
+  const valuesNow = (): Values => ({
+    ...values,
+    ...Object.fromEntries(clocks.map(({ name }) => [name, String(Date.now())])),
+  });
   const shown = fields.filter(({ shownFor = '' }) => values[fields[0]?.name ?? '']?.startsWith(shownFor));
   const isEdited = fields.some((field) => !field.choices && values[field.name] !== presetOf(field));
   const isBusy = message?.tone === 'active';

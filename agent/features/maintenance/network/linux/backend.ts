@@ -25,7 +25,9 @@ export interface Backend {
 
 /** The parts named `KIND SUBJECT`. */
 export function partsOf(survey: Survey, kind: string): readonly (readonly [subject: string, text: string])[] {
-  return [...survey].flatMap(([name, text]) => (name.startsWith(`${kind} `) ? [[name.slice(kind.length + 1), text]] : []));
+  return [...survey].flatMap(([name, text]) =>
+    name.startsWith(`${kind} `) ? [[name.slice(kind.length + 1), text]] : [],
+  );
 }
 
 /** Of the first line `KEY=VALUE`. */
