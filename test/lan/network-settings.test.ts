@@ -71,9 +71,12 @@ describe.each([
 
   test('a power cut during the test reverts it', async () => {
     const printed = set(WRONG);
-    await has('10.9.9.9');
-    await lan.host(name).powerCut();
-    await lan.host(name).powerOn();
+    // The operation tries a second time.
+    for (let cuts = 0; cuts < 2; cuts++) {
+      await has('10.9.9.9');
+      await lan.host(name).powerCut();
+      await lan.host(name).powerOn();
+    }
     expect(await printed).toContain('it restarted during the test');
     await has(fixed);
     await isUp();

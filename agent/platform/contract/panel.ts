@@ -40,8 +40,8 @@ export interface Field {
   readonly name: string;
   readonly label: string;
   readonly optional?: boolean;
-  /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. */
-  readonly kind?: 'code' | 'secret' | 'file' | 'download';
+  /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. A `clock` sends the browser's time, in milliseconds since 1970. */
+  readonly kind?: 'code' | 'secret' | 'file' | 'download' | 'clock';
   /** The first is chosen unless there is a `value`. */
   readonly choices?: readonly { readonly value: string; readonly label: string }[];
   /** Shown only while the value of the dialog's first field begins with this. */

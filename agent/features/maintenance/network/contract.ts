@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { errors } from './errors.ts';
-import { NETWORK_LIMITS } from './limits.ts';
-import { change, networkState, nodeNetwork, trial } from './schemas.ts';
+import { errors } from './model/errors.ts';
+import { NETWORK_LIMITS } from './model/limits.ts';
+import { change, networkState, nodeNetwork, trial } from './model/schemas.ts';
 
 const nodes = z.array(nodeReference).max(NETWORK_LIMITS.nodesMax);
 const touches = { admin: 'change network settings' } as const;

@@ -1,7 +1,7 @@
 /** What `node network` prints with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { nodeNetwork, outcomes } from './schemas.ts';
+import { nodeNetwork, outcomes } from './model/schemas.ts';
 
 export const documents = {
   'node-network': documentOf('node-network', { nodes: z.array(nodeNetwork) }).describe('`node network`'),

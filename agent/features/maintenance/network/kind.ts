@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
-import { NETWORK_LIMITS } from './limits.ts';
-import { change } from './schemas.ts';
+import { NETWORK_LIMITS } from './model/limits.ts';
+import { change } from './model/schemas.ts';
 
 /** No stored secret can have this name, so none can be passed off as a Wi-Fi password. */
 export const PASSWORD_LABEL = 'Wi-Fi password';

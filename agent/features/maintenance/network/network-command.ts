@@ -8,7 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { addressText, UNMANAGED, wifiText } from './describe.ts';
+import { addressText, UNMANAGED, wifiText } from './model/describe.ts';
 import { networkChange } from './kind.ts';
 import { type ChangeRequest, planChange } from './plan.ts';
 

@@ -1,9 +1,9 @@
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
-import { errors } from './errors.ts';
+import { errors } from './model/errors.ts';
 import { type ChangeInput, networkChange } from './kind.ts';
-import { type Outcomes, outcomes, type Trial } from './schemas.ts';
+import { type Outcomes, outcomes, type Trial } from './model/schemas.ts';
 
 interface Observed {
   readonly finished: Outcomes;
@@ -27,8 +27,13 @@ const steps: OperationSteps<ChangeInput, Observed, Step, Outcomes> = {
     const node = nodes[finished.length];
     if (node === undefined) return { kind: 'done', result: finished };
     if (trial?.state === 'open') return { kind: 'wait', text: `${node.name} to test its new settings` };
-    if (trial?.id !== id) return { kind: 'step', step: { node: node.aid, id }, text: `changing ${node.name}` };
-    if (trial.state === 'reverted')
+    const retry = `${id}-again`;
+    if (trial === null || ![id, retry].includes(trial.id))
+      return { kind: 'step', step: { node: node.aid, id }, text: `changing ${node.name}` };
+    // Only once, because the change itself may be what stops the node.
+    if (trial.state === 'interrupted' && trial.id === id)
+      return { kind: 'step', step: { node: node.aid, id: retry }, text: `changing ${node.name}` };
+    if (trial.state !== 'kept')
       return {
         kind: 'stop',
         fault: new Fault(errors['RN-NETWORK-002'], `${node.name} reverted the change: ${trial.text}`),

@@ -1,10 +1,10 @@
 /** Addresses and Wi-Fi networks on the web page. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Block, Field, Panel, Values } from '#agent/platform/contract/panel.ts';
-import { addressText, UNMANAGED, wifiText } from './describe.ts';
+import { addressText, UNMANAGED, wifiText } from './model/describe.ts';
 import { networkChange } from './kind.ts';
 import { type ChangeRequest, planChange } from './plan.ts';
-import { type NetworkState, type NodeNetwork, outcomes } from './schemas.ts';
+import { type NetworkState, type NodeNetwork, outcomes } from './model/schemas.ts';
 
 interface Form {
   readonly label: string;

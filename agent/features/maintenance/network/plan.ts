@@ -2,11 +2,11 @@
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { SECOND } from '#core/time/time.ts';
-import { refusal } from './errors.ts';
+import { refusal } from './model/errors.ts';
 import { type ChangeInput, PASSWORD_LABEL } from './kind.ts';
-import { NETWORK_LIMITS } from './limits.ts';
-import { type Change, change as changeSchema } from './schemas.ts';
-import { describeSetting, obstacleTo, settingOf } from './settings.ts';
+import { NETWORK_LIMITS } from './model/limits.ts';
+import { type Change, change as changeSchema } from './model/schemas.ts';
+import { describeSetting, obstacleTo, settingOf } from './model/settings.ts';
 
 export interface ChangeRequest {
   readonly nodes: readonly string[] | 'all';
@@ -35,9 +35,11 @@ export async function planChange(api: ApiCaller, request: ChangeRequest): Promis
   const nodes: ChangeInput['nodes'] = [];
   const steps: string[] = [];
   const obstacles: string[] = [];
-  for (const { node, aid, network, error } of listed) {
+  for (const { node, aid, isRemote, network, error } of listed) {
     const obstacle = network === null ? error : obstacleTo(change, network);
-    if (network === null || obstacle !== undefined) obstacles.push(`${node} ${obstacle ?? ''}`);
+    // It must not get the password of this site's network unasked.
+    if (isRemote && named === 'all') obstacles.push(`${node} is at another site, and changes only by name`);
+    else if (network === null || obstacle !== undefined) obstacles.push(`${node} ${obstacle ?? ''}`);
     else {
       steps.push(describeSetting(node, settingOf(node, change, network, password)));
       nodes.push({ aid, name: node });

@@ -2,7 +2,7 @@
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { linuxNetwork } from './linux/network.ts';
-import type { NetworkCalls } from './calls.ts';
+import type { NetworkCalls } from './model/calls.ts';
 
 export const NETWORK: Port<NetworkCalls> = {
   name: 'the network manager',

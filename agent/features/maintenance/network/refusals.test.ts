@@ -1,9 +1,10 @@
 import { expect, test, vi } from 'vitest';
 import { networkChange } from './kind.ts';
-import { change } from './schemas.ts';
+import { planChange } from './plan.ts';
+import { change } from './model/schemas.ts';
 import { start } from './service.ts';
-import { settingOf } from './settings.ts';
-import { verdictOf } from './verdict.ts';
+import { settingOf } from './model/settings.ts';
+import { verdictOf } from './model/verdict.ts';
 
 const link = { name: 'wlan0', isWireless: true, addresses: ['192.168.1.7/24'], isFixed: false, gateway: '192.168.1.1' };
 const wifi = { country: 'DE', connected: 'Home', saved: ['Home'], inRange: [] };
@@ -62,4 +63,15 @@ test('a node takes no change of another node, and none during a trial', async ()
   await expect(rpc['network.try']({ node: 'b', id: 'second', change: home })).rejects.toThrow(/another node/);
   await expect(rpc['network.try']({ node: 'a', id: 'second', change: home })).rejects.toThrow(/still testing/);
   expect(network.probe).not.toHaveBeenCalled();
+});
+
+test('all nodes are those of this site that answer, and a named one is never left out', async () => {
+  const listed = [
+    { node: 'a', aid: 'a', network: state },
+    { node: 'b', aid: 'b', network: state, isRemote: true },
+    { node: 'c', aid: 'c', network: null, error: 'is offline' },
+  ];
+  const plan = (nodes) => planChange({ call: async () => listed }, { nodes, change: { ...home, security: 'open' } });
+  expect(await plan('all')).toMatchObject({ input: { nodes: [{ aid: 'a' }] }, skipped: { length: 2 } });
+  await expect(plan(['a', 'b', 'c'])).rejects.toThrow('c is offline');
 });

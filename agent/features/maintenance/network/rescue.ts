@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { fixedLinks } from './fixed-links.ts';
-import { NETWORK_LIMITS } from './limits.ts';
+import { NETWORK_LIMITS } from './model/limits.ts';
 import { NETWORK } from './port.ts';
 import type { Trials } from './trials.ts';
 

@@ -1,11 +1,12 @@
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
-import { refusal } from './errors.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { refusal } from './model/errors.ts';
 import { networkChange, PASSWORD_LABEL } from './kind.ts';
 import { planChange } from './plan.ts';
 import { NETWORK } from './port.ts';
 import { rescueIfMoved } from './rescue.ts';
-import type { NetworkState } from './schemas.ts';
+import type { NetworkState } from './model/schemas.ts';
 import { Trials } from './trials.ts';
 
 export function start(platform: Platform): Service<'network'> {
@@ -20,7 +21,11 @@ export function start(platform: Platform): Service<'network'> {
         const named = new Set(nodes.map((reference) => members.find(reference).aid));
         const chosen = members.list().filter(({ aid }) => named.size === 0 || named.has(aid));
         const answers = await askMembers(chosen, (aid) => rpc.call(aid, 'network.describe', {}, { signal }));
-        return answers.map(({ value, ...rest }) => ({ ...rest, network: value }));
+        return answers.map(({ value, ...rest }) => ({
+          ...rest,
+          isRemote: isRemote(members.get(rest.aid)),
+          network: value,
+        }));
       },
       'network.change': async ({ dryRun, ...request }, { principal }) => {
         const { input, ...plan } = await planChange(platform.as(principal).api, request);
@@ -35,7 +40,9 @@ export function start(platform: Platform): Service<'network'> {
         describing ??= machine
           .use(NETWORK)
           .describe()
-          .finally(() => (describing = undefined));
+          .finally(() => {
+            describing = undefined;
+          });
         return describing;
       },
       'network.last-trial': () => trials.last(),

@@ -2,16 +2,17 @@
 import { randomUUID } from 'node:crypto';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { NetworkCalls, Probe } from './calls.ts';
-import { refusal } from './errors.ts';
+import type { NetworkCalls, Probe } from './model/calls.ts';
+import { refusal } from './model/errors.ts';
 import { noteFixed } from './fixed-links.ts';
-import { NETWORK_LIMITS as LIMITS } from './limits.ts';
+import { NETWORK_LIMITS as LIMITS } from './model/limits.ts';
 import { NETWORK } from './port.ts';
-import type { Change, Trial } from './schemas.ts';
-import { hostOf, type Setting, settingOf } from './settings.ts';
-import { type Reach, rescueVerdict, type Verdict, verdictOf } from './verdict.ts';
+import type { Change, Trial } from './model/schemas.ts';
+import { hostOf, type Setting, settingOf } from './model/settings.ts';
+import { type Reach, rescueVerdict, type Verdict, verdictOf } from './model/verdict.ts';
 
 export class Trials {
   readonly #platform: Platform;
@@ -37,7 +38,7 @@ export class Trials {
       const last = await this.last();
       if (last?.id === id) return;
       if (last?.state === 'open') throw refusal(`${name} is still testing another change`, 'Wait a few minutes.');
-      const before = await this.#reach(members.online().flatMap(({ self, aid }) => (self ? [] : aid)));
+      const before = await this.#reach(this.#peers());
       const setting = settingOf(name, change, before.state, password);
       await this.#check(name, setting, before);
       this.#run(id, setting, before, verdictOf).catch((error: unknown) => {
@@ -55,6 +56,13 @@ export class Trials {
     });
     const last = await this.last();
     return last?.id === id && last.state === 'kept' ? last.text : undefined;
+  }
+
+  /** Remote devices come and go, and have lasting links only to the voters. */
+  #peers(): readonly string[] {
+    const { members } = this.#platform;
+    const others = members.online().filter((each) => !each.self && !isRemote(each));
+    return others.filter(({ voter }) => voter || !isRemote(members.self())).map(({ aid }) => aid);
   }
 
   async #check(node: string, setting: Setting, { state, routed, peers }: Reach): Promise<void> {
@@ -94,6 +102,7 @@ export class Trials {
     const seen = new Set(before.state.wifi?.inRange);
     await this.#network.begin(id, setting);
     const begunAt = systemClock.mono();
+    const trialMs = isRemote(members.self()) ? LIMITS.remoteTrialMs : LIMITS.trialMs;
     let hasPassed = false;
     for (;;) {
       await systemClock.sleep(LIMITS.checkMs, { signal });
@@ -102,7 +111,7 @@ export class Trials {
       for (const name of after.state.wifi?.inRange ?? []) seen.add(name);
       const verdict = judge(setting, before, after, seen);
       const passes = verdict.kind === 'works' || (verdict.kind === 'untested' && elapsedMs >= LIMITS.scanMs);
-      if (passes ? hasPassed : elapsedMs >= LIMITS.trialMs) return verdict;
+      if (passes ? hasPassed : elapsedMs >= trialMs) return verdict;
       hasPassed = passes;
     }
   }

@@ -1,7 +1,7 @@
 /** Sentences about addresses and Wi-Fi networks. A password is never part of a sentence. */
 import { commandFrame, frame, type NameType, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
-import { addressText, UNMANAGED, wifiText } from './describe.ts';
-import type { NodeNetwork } from './schemas.ts';
+import { addressText, UNMANAGED, wifiText } from './model/describe.ts';
+import type { NodeNetwork } from './model/schemas.ts';
 
 const WIFI = 'wifi network, wi-fi network, wireless network, wifi, wi-fi, ssid';
 const FIXED = 'fixed address, static address, fixed ip, static ip, fixed ip address, static ip address';

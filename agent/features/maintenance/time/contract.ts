@@ -39,6 +39,7 @@ export const contract = {
     'time.read': {
       summary: "This node's clock.",
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({}),
       output: reading,

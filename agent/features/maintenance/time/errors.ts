@@ -5,7 +5,7 @@ export const errors = defineErrors({
   'RN-TIME-001': {
     title: 'the time was not set',
     why: 'The time is implausible, or a node has a time server, runs in a container or has restarted meanwhile.',
-    effect: 'That clock is unchanged.',
+    effect: 'That clock may still be wrong.',
     next: '`robonet node time` shows the clocks.',
     retry: 'never',
     exit: EXIT.failed,

@@ -1,6 +1,7 @@
 /** Compares this node's clock with the others', and corrects it. */
 import { askMembers } from '#agent/platform/calls/ask-members.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { correctionOf, type Witness } from './correction.ts';
@@ -39,7 +40,8 @@ async function compare(platform: Platform, clock: OwnClock): Promise<void> {
   const { members, log } = platform;
   const own = await clock.read();
   if (own.source === 'server') return;
-  const peers = members.list().filter(({ self, access }) => !self && access?.rights.work === true);
+  const trusted = members.list().filter(({ self, access }) => !self && access?.rights.work === true);
+  const peers = isRemote(members.self()) ? trusted.filter(({ voter }) => voter) : trusted;
   const online = peers.filter(({ liveness }) => liveness !== 'down');
   const asked = online.toSorted((a, b) => Number(b.voter) - Number(a.voter)).slice(0, LIMITS.peersMax);
   const readings = await readClocks(platform, asked);

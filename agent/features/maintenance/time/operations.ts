@@ -1,6 +1,4 @@
 import type { OperationSteps } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
-import { errors } from './errors.ts';
 import { readClocks } from './follower.ts';
 import { type TimeInput, timeSetting } from './kind.ts';
 import { TIME_LIMITS } from './limits.ts';
@@ -8,7 +6,11 @@ import type { ClockSetting, NodeTime } from './schemas.ts';
 
 const steps: OperationSteps<TimeInput, readonly NodeTime[], ClockSetting> = {
   kind: timeSetting,
-  observe: ({ platform }) => readClocks(platform, platform.members.list()),
+  observe: ({ platform, input }) =>
+    readClocks(
+      platform,
+      input.clocks.flatMap(({ node }) => platform.members.get(node) ?? []),
+    ),
   nextStep({ clocks }, readings) {
     const silent: string[] = [];
     const restarted: string[] = [];
@@ -25,8 +27,8 @@ const steps: OperationSteps<TimeInput, readonly NodeTime[], ClockSetting> = {
     }
     if (silent.length > 0) return { kind: 'wait', text: silent.join(', ') };
     if (restarted.length === 0) return { kind: 'done' };
-    const text = `${restarted.join(', ')} restarted while the time was being set`;
-    return { kind: 'stop', fault: new Fault(errors['RN-TIME-001'], text, { next: 'Set the time again.' }) };
+    const omission = `${restarted.join(', ')} restarted meanwhile; check the time there`;
+    return { kind: 'done', result: omission, omission };
   },
   perform: (setting, { platform, signal }) => platform.rpc.call(setting.node, 'time.set-here', setting, { signal }),
 };

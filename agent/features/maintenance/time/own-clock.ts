@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { readWholeFile, replaceFile } from '#core/node/disk.ts';
 import type { Millis } from '#core/time/time.ts';
 import { refusal } from './errors.ts';
 import { TIME_LIMITS as LIMITS } from './limits.ts';
@@ -18,21 +18,19 @@ const record = z.object({
   /** An uptime. */
   heldUntil: z.number(),
 });
-const RECORD_BYTES_MAX = 1_024;
 
 export class OwnClock {
   readonly #system: SystemTime;
   /** In the run folder, so it outlives the agent but not the boot. */
-  readonly #path: string;
+  readonly #file: StateFile;
   /** A reading during a change would take it for a jump. */
   readonly #inTurn = new Semaphore(1);
   #record: z.infer<typeof record>;
 
-  constructor({ machine, runDirectory }: Pick<Platform, 'machine' | 'runDirectory'>) {
+  constructor({ machine, state, runDirectory }: Platform) {
     this.#system = machine.use(SYSTEM_TIME);
-    this.#path = join(runDirectory, 'clock.json');
-    const bytes = readWholeFile(this.#path, RECORD_BYTES_MAX);
-    const stored = bytes && record.safeParse(JSON.parse(Buffer.from(bytes).toString())).data;
+    this.#file = state.file({ name: 'clock.json', path: join(runDirectory, 'clock.json'), isCache: true });
+    const stored = this.#file.readJson((json) => record.parse(json)).value;
     this.#record = stored ?? this.#note(this.#system.hasBattery() ? 'battery' : 'none');
   }
 
@@ -80,7 +78,7 @@ export class OwnClock {
 
   #note(setBy: Source, heldUntil = 0): z.infer<typeof record> {
     this.#record = { source: setBy, bootedAt: this.#bootedAt(), heldUntil };
-    replaceFile(this.#path, Buffer.from(JSON.stringify(this.#record)));
+    this.#file.writeJson(this.#record);
     return this.#record;
   }
 }

@@ -39,8 +39,8 @@ function setTimeAction(api: ApiCaller): Action {
     },
     async run({ api: own, values: { time }, operate }) {
       const plan = await planTime(own, Number(time));
-      await operate(timeSetting, plan.input);
-      return { message: [doneText(plan), ...plan.skipped].join(' ') };
+      const result = await operate(timeSetting, plan.input);
+      return { message: [doneText(plan, result), ...plan.skipped].join(' ') };
     },
   };
 }

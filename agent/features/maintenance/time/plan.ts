@@ -40,6 +40,8 @@ export async function planTime(api: ApiCaller, time: Millis): Promise<Plan> {
   return { input: { clocks }, steps, skipped: obstacles.map((text) => `Left out: ${text}.`) };
 }
 
-export function doneText({ input }: Plan): string {
+/** The operation's result is a text if it could not confirm every clock. */
+export function doneText({ input }: Plan, result: unknown): string {
+  if (typeof result === 'string') throw refusal(result);
   return `Set the time on ${input.clocks.map(({ name }) => name).join(', ')}.`;
 }

@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { timeSetting } from './kind.ts';
 import { OwnClock } from './own-clock.ts';
 import { planTime } from './plan.ts';
@@ -10,8 +7,7 @@ import { start } from './service.ts';
 const setting = { node: 'a', boot: 'first', bootedAt: 1 };
 
 function nodeWith(control = 'on-request') {
-  const runDirectory = mkdtempSync(join(tmpdir(), 'robonet-time-'));
-  onTestFinished(() => rmSync(runDirectory, { recursive: true }));
+  const file = { readJson: () => ({ value: file.writeJson.mock.lastCall?.[0] }), writeJson: vi.fn() };
   const system = {
     jumpMs: 0,
     control: () => control,
@@ -20,7 +16,7 @@ function nodeWith(control = 'on-request') {
     hasBattery: () => false,
     set: vi.fn(),
   };
-  return { system, runDirectory, machine: { use: () => system }, members: { self: () => ({ aid: 'a', name: 'a' }) } };
+  return { system, runDirectory: '', state: { file: () => file }, machine: { use: () => system }, members: { self: () => ({ aid: 'a', name: 'a' }) } };
 }
 
 test.each([

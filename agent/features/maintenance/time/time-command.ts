@@ -45,8 +45,8 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
   }
   output.note(...[...steps.map((step) => `About to ${step}.`), ...skipped].map(printable));
   if (!invocation.flag('yes')) await confirm(signal);
-  await operate(client, timeSetting, input, context);
-  output.line(printable(doneText(plan)));
+  const result = await operate(client, timeSetting, input, context);
+  output.line(printable(doneText(plan, result)));
   output.document('time-set', { nodes: input.clocks.map(({ name }) => name), skipped });
   return undefined;
 }

@@ -1,8 +1,8 @@
 /** A machine's network settings. Those that do not fit its surroundings cut it off; its simulated address never changes. */
-import type { NetworkCalls } from '#agent/features/maintenance/network/calls.ts';
-import { NETWORK_LIMITS } from '#agent/features/maintenance/network/limits.ts';
-import type { NetworkState, Trial } from '#agent/features/maintenance/network/schemas.ts';
-import type { FixedAddress, Setting } from '#agent/features/maintenance/network/settings.ts';
+import type { NetworkCalls } from '#agent/features/maintenance/network/model/calls.ts';
+import { NETWORK_LIMITS } from '#agent/features/maintenance/network/model/limits.ts';
+import type { NetworkState, Trial } from '#agent/features/maintenance/network/model/schemas.ts';
+import type { FixedAddress, Setting } from '#agent/features/maintenance/network/model/settings.ts';
 import { Network } from '../os/network.ts';
 import type { FakeHost } from './host.ts';
 
@@ -33,7 +33,7 @@ export class FakeNetwork {
   }
 
   boot(): void {
-    this.#finish('reverted', 'it restarted during the test');
+    this.#finish('interrupted', 'it restarted during the test');
   }
 
   connect(): NetworkCalls {
@@ -94,7 +94,7 @@ export class FakeNetwork {
 
   #finish(state: Trial['state'], text: string): void {
     if (this.trial?.state !== 'open') return;
-    if (state === 'reverted') this.settings = this.#before;
+    if (state !== 'kept') this.settings = this.#before;
     this.trial = { ...this.trial, state, text };
   }
 }

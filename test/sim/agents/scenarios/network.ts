@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { panels } from '#agent/features/maintenance/network/panels.ts';
-import { interrupted } from '../interruption.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -63,24 +63,30 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await world.must(addWifi('Cabin --on b', 'third password')), /not in range/);
   },
 
-  async 'a power cut during the test reverts the change, and it can be resumed'(world) {
+  async 'a second power cut during the test stops the change, and it can be resumed'(world) {
     const [a, b] = await setUp(world, 2);
     const change = { kind: 'address', address: 'current' };
     const { operation } = await a.apiWithoutKey('network.change', { nodes: ['b'], change });
-    await world.until(() => b.network.trial !== null, 10_000, 100);
-    await restart(world, b);
+    for (let cuts = 0; cuts < 2; cuts++) {
+      assert(await world.until(() => b.network.trial?.state === 'open', 60_000, 100));
+      await restart(world, b);
+    }
     await fails(world, `operations follow ${operation}`, /it restarted during the test/);
     assert.equal(b.network.settings.fixed, null);
     await world.must(`operations resume ${operation}`);
     assert(await world.until(() => b.network.trial.state === 'kept'));
   },
 
-  async 'one signature changes a node, although the client and the running node fail'(world) {
-    const [a, , c] = await setUp(world, 3);
-    c.network.accessPoints.set('Garden', 'garden password');
-    const { operation } = await interrupted(world, addWifi('Garden --on c', 'garden password'), { on: a });
-    assert.deepEqual(operation.result, [{ node: 'c', text: 'connected to "Garden"' }]);
-  },
+  ...onEachSize(
+    'network.change',
+    async (world, nodes) => {
+      const { name, network } = (await setUp(world, nodes)).at(-1);
+      network.accessPoints.set('Garden', 'garden password');
+      const { operation } = await interrupted(world, addWifi(`Garden --on ${name}`, 'garden password'));
+      assert.deepEqual(operation.result, [{ node: name, text: 'connected to "Garden"' }]);
+    },
+    { quick: 3 },
+  ),
 
   async 'a fixed address outlasts a router that is off, but not another network'(world) {
     const [a] = await setUp(world, 1);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { panels } from '#agent/features/maintenance/time/panels.ts';
 import { DAY } from '#core/time/time.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { sleep, trueWall } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -47,6 +48,12 @@ async function isSet(world, nodes, offsetMs) {
 export const scenarios: Record<string, Scenario> = {
   'a node that was off follows its only peer, and a wrong one moves nobody': (world) => follows(world, 2),
   'a node that was off follows the majority, and a wrong one moves nobody': (world) => follows(world, 3),
+  ...onEachSize('time.set', async (world, nodes) => {
+    const machines = await setUp(world, nodes);
+    const { operation } = await interrupted(world, `node time set ${new Date(trueWall() + DAY).toISOString()} --yes`);
+    assert.equal(operation.state, 'done', JSON.stringify(operation.error));
+    assert(await world.until(() => machines.every(isAt(DAY))));
+  }),
   'an admin advances the time of two nodes': (world) => isSet(world, 2, 3 * DAY),
   async 'an admin sets three nodes back, and a node that missed it follows'(world) {
     const [, , c] = await isSet(world, 3, -DAY);

@@ -1,6 +1,6 @@
 /** What systemd-networkd and NetworkManager have in common. */
-import type { NetworkState } from '../schemas.ts';
-import type { Setting } from '../settings.ts';
+import type { NetworkState } from '../model/schemas.ts';
+import type { Setting } from '../model/settings.ts';
 
 /** The parts that shell/survey.sh prints, by name. They hold passwords. */
 export type Survey = ReadonlyMap<string, string>;

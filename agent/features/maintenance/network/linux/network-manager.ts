@@ -1,7 +1,7 @@
 /** NetworkManager's keyfiles. A profile that is not roboNet's is outranked instead of edited, since netplan may generate it. */
 import { randomUUID } from 'node:crypto';
-import { refusal } from '../errors.ts';
-import type { AddressSetting, FixedAddress, WifiSetting } from '../settings.ts';
+import { refusal } from '../model/errors.ts';
+import type { AddressSetting, FixedAddress, WifiSetting } from '../model/settings.ts';
 import { type Backend, type Edit, linesOf, partsOf, sectionsOf, type Survey, valueOf, withoutKeys } from './backend.ts';
 
 const FOLDER = '/etc/NetworkManager/system-connections';

@@ -7,9 +7,9 @@ import { shellVariables } from '#agent/platform/workloads/container-arguments.ts
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { NetworkCalls } from '../calls.ts';
-import { NETWORK_LIMITS } from '../limits.ts';
-import type { Trial } from '../schemas.ts';
+import type { NetworkCalls } from '../model/calls.ts';
+import { NETWORK_LIMITS } from '../model/limits.ts';
+import { type Trial, trial } from '../model/schemas.ts';
 import { RADIO, SURVEY, TRIAL } from '../shell/scripts.ts';
 import type { Edit, Survey } from './backend.ts';
 import { backendOf, parseSurvey, stateOf } from './state.ts';
@@ -80,7 +80,9 @@ function lastTrial(): Trial | null {
   if (open !== undefined) return { id: open, state: 'open', text: '' };
   const id = read('last/id');
   const [state, ...lines] = read('last/outcome')?.split('\n') ?? [];
-  return id === undefined ? null : { id, state: state === 'kept' ? state : 'reverted', text: lines.join(' ') };
+  return id === undefined
+    ? null
+    : { id, state: trial.shape.state.catch('reverted').parse(state), text: lines.join(' ') };
 }
 
 /** Any response counts, since the LAN may have no internet. */

@@ -1,6 +1,6 @@
 /** The files of systemd-networkd and wpa_supplicant. Pure. */
 import { CHANGED_MARK, NETWORK_BLOCK, wpaNetworkBlocks } from '#provisioner/seed/wifi.ts';
-import type { AddressSetting, Setting } from '../settings.ts';
+import type { AddressSetting, Setting } from '../model/settings.ts';
 import { type Backend, linesOf, partsOf, sectionsOf, type Survey, valueOf, withoutKeys } from './backend.ts';
 
 const IPV4_LINE = /^[ \t]*(?:Address|Gateway|DNS)[ \t]*=[ \t]*\d+\.\d.*\n/gm;

@@ -1,5 +1,5 @@
 /** Reads the output of shell/survey.sh. Pure. */
-import type { Link, NetworkState } from '../schemas.ts';
+import type { Link, NetworkState } from '../model/schemas.ts';
 import type { Backend, Survey } from './backend.ts';
 import { networkManager } from './network-manager.ts';
 import { networkd } from './networkd.ts';

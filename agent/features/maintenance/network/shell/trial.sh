@@ -151,7 +151,7 @@ expire() {
 
 boot() {
   restore
-  finish reverted 'it restarted during the test'
+  finish interrupted 'it restarted during the test'
 }
 
 mkdir -p $FOLDER

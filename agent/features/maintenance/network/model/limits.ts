@@ -4,6 +4,8 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const NETWORK_LIMITS = {
   /** Time for new settings to work; otherwise the agent reverts them. */
   trialMs: 90 * SECOND,
+  /** That time on a remote device, which takes longer to notice a dead link. */
+  remoteTrialMs: 3 * MINUTE,
   /** Time after which systemd reverts them, should the agent have stopped. */
   revertMs: 4 * MINUTE,
   /** Time between the checks of new settings. Two in a row must pass. */

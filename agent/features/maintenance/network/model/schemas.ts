@@ -68,6 +68,7 @@ export type NetworkState = z.infer<typeof networkState>;
 export const nodeNetwork = z.object({
   node: z.string(),
   aid: z.string(),
+  isRemote: z.boolean(),
   network: networkState.nullable(),
   error: z.string().nullable().describe('why `network` is null'),
 });
@@ -75,7 +76,8 @@ export type NodeNetwork = z.infer<typeof nodeNetwork>;
 
 export const trial = z.object({
   id: z.string().regex(/^[\w-]{1,80}$/),
-  state: z.enum(['open', 'kept', 'reverted']),
+  /** `interrupted`: a boot has reverted it. */
+  state: z.enum(['open', 'kept', 'reverted', 'interrupted']),
   /** The outcome, or the reason for the revert. */
   text: z.string(),
 });
