@@ -78,7 +78,10 @@ beforeAll(async () => {
 }, 3 * WITHIN_MS);
 afterEach(async () => {
   await isMember();
-  await until('the app has its record', async () => (await sh('robonet app exec notes -- cat /data/record || true')) === 'kept\n');
+  await until(
+    'the app has its record',
+    async () => (await sh('robonet app exec notes -- cat /data/record || true')) === 'kept\n',
+  );
 }, 2 * WITHIN_MS);
 afterAll(async () => {
   await machine?.remove();

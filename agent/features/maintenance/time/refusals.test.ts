@@ -16,7 +16,13 @@ function nodeWith(control = 'on-request') {
     hasBattery: () => false,
     set: vi.fn(),
   };
-  return { system, runDirectory: '', state: { file: () => file }, machine: { use: () => system }, members: { self: () => ({ aid: 'a', name: 'a' }) } };
+  return {
+    system,
+    runDirectory: '',
+    state: { file: () => file },
+    machine: { use: () => system },
+    members: { self: () => ({ aid: 'a', name: 'a' }) },
+  };
 }
 
 test.each([
