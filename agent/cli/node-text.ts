@@ -15,6 +15,7 @@ export function onlineWords(node: NodeView, now: Millis, palette: Palette): stri
   switch (node.liveness) {
     case 'up':
       if (node.unstable) return palette.warn('unstable');
+      if (node.via !== undefined) return palette.good(`online, via ${node.via}`);
       return node.link === 'failing' ? palette.warn('online, not reachable from here') : palette.good('online');
     case 'suspect':
       return palette.warn(`not responding, ${seen}`);

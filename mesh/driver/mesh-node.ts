@@ -6,8 +6,6 @@ import type { NextKey } from '#mesh/hcth/next-key.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import type {
-  Capabilities,
-  Condition,
   EventRecord,
   FoundOptions,
   JoinOptions,
@@ -18,6 +16,7 @@ import type {
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Access } from '#mesh/trust/rights.ts';
+import type { SelfFacts } from '#mesh/node/state/step.ts';
 import type { PeerMonitor } from '#mesh/node/links/peer-monitor.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
 
@@ -134,7 +133,7 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
     readonly data?: EventRecord['data'];
   }): void;
 
-  announceSelf(facts: { name: string; capabilities: Capabilities; conditions: readonly Condition[] }): void;
+  announceSelf(facts: SelfFacts): void;
   hint(address: AddressHint): void;
   /** Call when an interface changes. Probes every link, and dials all unlinked members at once. */
   networkChanged(): void;

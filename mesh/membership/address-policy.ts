@@ -50,12 +50,18 @@ export function isLocalAddress(host: string): boolean {
 
 /** Whether an address that a member reports may be dialled. A LAN or VPN can also use a public range, and Yggdrasil uses 200::/7. */
 export function isDialable(host: string, own: readonly Address[]): boolean {
+  return isLocalAddress(host) || /^[23][\da-f]{2}:/.test(literal(host) ?? '') || isOnLink(host, own);
+}
+
+/** Whether a host is an address in one of this node's own subnets. */
+export function isOnLink(host: string, own: readonly Address[]): boolean {
   const text = literal(host);
-  return (
-    isLocalAddress(host) ||
-    (text !== undefined &&
-      (/^[23][\da-f]{2}:/.test(text) || own.some((address) => linkOf(address.host) === linkOf(text))))
-  );
+  return text !== undefined && own.some((address) => linkOf(address.host) === linkOf(text));
+}
+
+/** Whether a connection from or to this address crosses the internet. */
+export function isPublic(host: string, own: readonly Address[]): boolean {
+  return literal(host) !== undefined && !isDialable(host, own);
 }
 
 function ipv4(host: string): readonly number[] | undefined {

@@ -22,7 +22,12 @@ interface Target {
   /** No dial before this time, because one side would refuse the other. */
   notBefore: Millis;
   dialling: boolean;
+  /** It has a direct link. */
   linked: boolean;
+  /** It has a relayed link, which a direct one would replace. */
+  relayed: boolean;
+  /** Replaces the longest back-off. With `NEVER` it is not dialled at all. */
+  paceMs: Millis | null;
   heardOf: Millis;
   /** Until when it is dialled even without a standing link; null where nothing asks for that. */
   demandedUntil: Millis | null;
@@ -75,6 +80,30 @@ export class DialPlan {
     if (entry === undefined) return;
     entry.demandedUntil = now + LIMITS.demandMsMax;
     if (!entry.linked && entry.failures === 0) entry.dueAt = Math.min(entry.dueAt, now);
+  }
+
+  /** Whether a link to the member is a standing one or in demand. */
+  wants(id: string): boolean {
+    return (this.#standing?.has(id) ?? true) || this.isDemanded(id);
+  }
+
+  isDemanded(id: string): boolean {
+    return this.#targets.get(`member ${id}`)?.demandedUntil != null;
+  }
+
+  /** Whether a dial has begun since the last link, or none is possible. */
+  hasTried(id: string): boolean {
+    const entry = this.#targets.get(`member ${id}`);
+    return entry !== undefined && (entry.dialling || entry.failures > 0 || entry.addresses.length === 0);
+  }
+
+  /** Sets the longest delay between dials to a member: `NEVER` for no dials, null for the usual one. */
+  pace(id: string, paceMs: Millis | null, now: Millis): void {
+    const entry = this.#targets.get(`member ${id}`);
+    if (entry === undefined) return;
+    const isSooner = (paceMs ?? 0) < (entry.paceMs ?? 0);
+    entry.paceMs = paceMs;
+    if (isSooner || paceMs === NEVER) this.returned(id, now);
   }
 
   /** Whether several dials in a row have not reached the member. */
@@ -181,9 +210,19 @@ export class DialPlan {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
     entry.linked = true;
+    entry.relayed = false;
     entry.dialling = false;
     entry.failures = 0;
     entry.dueAt = NEVER;
+  }
+
+  /** A relayed link has opened or ended. Direct dials go on meanwhile. */
+  relayed(id: string, isOpen: boolean, now: Millis): void {
+    const entry = this.#targets.get(`member ${id}`);
+    if (entry === undefined) return;
+    if (entry.linked) this.broken(id, now);
+    entry.relayed = isOpen;
+    if (!isOpen && entry.paceMs === null) entry.dueAt = Math.min(entry.dueAt, now + LIMITS.backoffMsMin);
   }
 
   /** The link broke: probe at once, whoever has the lower identity (killed process suspect within 3 s). */
@@ -258,11 +297,7 @@ export class DialPlan {
     // All addresses of a member are tried once before the first wait.
     entry.dueAt =
       entry.turn % Math.max(1, entry.addresses.length) === 0
-        ? now +
-          this.#backoff(
-            entry.failures,
-            of.kind === 'hint' || refused ? LIMITS.refusedBackoffMsMax : LIMITS.backoffMsMax,
-          )
+        ? now + this.#backoff(entry.failures, backoffMsMaxOf(entry, refused))
         : now;
     return false;
   }
@@ -321,6 +356,7 @@ export class DialPlan {
     for (const entry of this.#targets.values()) {
       if (
         !isAbsent(entry) ||
+        !this.#isWanted(entry) ||
         entry.linked ||
         entry.dialling ||
         entry.addresses.length === 0 ||
@@ -340,7 +376,9 @@ export class DialPlan {
     return this.#queuedAt !== null && of.kind === 'hint' && of.key !== this.#queuedAt.key;
   }
 
-  #isWanted({ target: of, demandedUntil }: Target): boolean {
+  #isWanted({ target: of, demandedUntil, relayed, paceMs }: Target): boolean {
+    if (paceMs === NEVER) return false;
+    if (relayed && paceMs === null) return true;
     return of.kind === 'hint' || demandedUntil !== null || (this.#standing?.has(of.id) ?? true);
   }
 
@@ -359,6 +397,12 @@ function isAbsent({ target: { kind }, failures }: Target): boolean {
   return kind === 'member' && failures >= LIMITS.absentFailures;
 }
 
+function backoffMsMaxOf({ target: of, relayed, paceMs }: Target, refused: boolean): Millis {
+  if (paceMs !== null) return paceMs;
+  if (relayed) return LIMITS.relayedBackoffMsMax;
+  return of.kind === 'hint' || refused ? LIMITS.refusedBackoffMsMax : LIMITS.backoffMsMax;
+}
+
 function keyOf(of: DialTarget): string {
   return of.kind === 'member' ? `member ${of.id}` : `hint ${of.key}`;
 }
@@ -373,6 +417,8 @@ function target(of: DialTarget, dueAt: Millis, now: Millis): Target {
     notBefore: 0,
     dialling: false,
     linked: false,
+    relayed: false,
+    paceMs: null,
     heardOf: now,
     demandedUntil: null,
   };

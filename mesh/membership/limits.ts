@@ -9,6 +9,12 @@ export const MEMBERSHIP_LIMITS = {
   backoffMsMax: 5 * SECOND,
   /** Longest delay between dials to a peer that refuses, or to an unauthenticated address. */
   refusedBackoffMsMax: 30 * SECOND,
+  /** Longest delay between direct dials to a member whose link is relayed. */
+  relayedBackoffMsMax: 30 * SECOND,
+  /** Longest delay between a remote device's dials to a member: while it has an uplink; without one; and then to a voter or a former watcher. */
+  remoteBackoffMsMax: 15 * MINUTE,
+  remoteLostBackoffMsMax: 5 * MINUTE,
+  remoteLikelyBackoffMsMax: 30 * SECOND,
   /** Members with this many consecutive failed dials are dialled one at a time, one per period. */
   absentFailures: 3,
   absentPeriodMs: 1 * SECOND,
@@ -29,6 +35,8 @@ export const MEMBERSHIP_LIMITS = {
   demandSweepMs: 100,
   /** A link that is not a standing one is released after this long without a call. */
   idleLinkMs: 2 * MINUTE,
+  /** That time for a remote device's link that was needed again so soon, because a handshake costs as much as keeping it. */
+  remoteIdleLinkMs: 30 * MINUTE,
   /** How often a member of a partial mesh asks a voter for facts it lacks. */
   factsRequestMs: 1 * SECOND,
   /** Longest wait accepted from a retry-after, which is not authenticated. */

@@ -58,7 +58,7 @@ test('M-23: who was not told where a member is, and cannot be dialled by it, hea
   world.run(5_000);
   world.start(late);
   world.run(5_000);
-  expect(seen(hidden, late)?.link).not.toBe('open');
+  expect(seen(hidden, late)?.via).toBe(founder.name);
   world.run(2 * LIMITS.factsRepeatMs);
-  expect(seen(hidden, late)?.link).toBe('open');
+  expect(hidden.swarm!.linkedHost(late.text)).toBe(late.address.host);
 });

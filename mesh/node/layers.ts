@@ -46,6 +46,14 @@ import { Proposals } from '#mesh/node/log/proposals.ts';
 import { RepairFence } from '#mesh/node/log/repair-fence.ts';
 import { createStoreReplica } from '#mesh/node/log/store-host.ts';
 import { VersionGate } from '#mesh/node/log/version-gate.ts';
+import { CircuitEnds } from '#mesh/node/relay/circuit-ends.ts';
+import { Circuits } from '#mesh/node/relay/circuits.ts';
+import { DeviceReports } from '#mesh/node/relay/device-reports.ts';
+import { EntryPoints } from '#mesh/node/relay/entry-points.ts';
+import { JoinForwarder } from '#mesh/node/relay/join-forwarder.ts';
+import { RelayDialer } from '#mesh/node/relay/relay-dialer.ts';
+import { RelayServer } from '#mesh/node/relay/relay-server.ts';
+import { Uplink } from '#mesh/node/relay/uplink.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import { LogAdoption } from '#mesh/node/voters/log-adoption.ts';
 import { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
@@ -71,6 +79,8 @@ export interface Layers {
   readonly gossip: GossipRouter;
   readonly rpc: Rpc;
   readonly connections: Connections;
+  readonly ends: CircuitEnds;
+  readonly entries: EntryPoints;
   readonly replica: LogReplica;
   readonly partitions: PartitionRecorder;
   readonly forwarder: CommandForwarder;
@@ -102,7 +112,13 @@ export function createLayers(node: NodeContext): Layers {
   const topology = new Topology(
     node,
     { presence, links, gossip },
-    { mayDial: () => departures.mayDial, isIdle: (member) => rpc.table.isIdle(member) },
+    {
+      mayDial: () => departures.mayDial,
+      isIdle: (member) => rpc.table.isIdle(member),
+      isCarrier: (peer) => uplink.watches(peer) || (peer.session !== null && circuits.carriesAny(peer.session)),
+      watcher: () => uplink.watcher,
+      hasNoRelay: (peer) => relays.hasFailed(peer),
+    },
   );
   const rpc = new Rpc(node, { access, links, topology });
   const connections = new Connections(
@@ -110,6 +126,21 @@ export function createLayers(node: NodeContext): Layers {
     { presence, links, rpc },
     { joinAttempt: () => joining.joiner, sessionHost: () => host },
   );
+
+  // relay
+  const circuits = new Circuits(node, { links, gossip });
+  const server = new RelayServer(node, circuits);
+  circuits.message.on((from, message) => server.onMessage(from, message));
+  const ends = new CircuitEnds(node, { circuits, connections });
+  const joins = new JoinForwarder(node, { circuits, connections });
+  const uplink = new Uplink(node, { links, circuits });
+  const reports = new DeviceReports(node, { presence, links, circuits, uplink });
+  const relays = new RelayDialer(
+    node,
+    { presence, links, circuits, ends, uplink, reports },
+    { mayDial: () => departures.mayDial },
+  );
+  const entries = new EntryPoints(node, { members, links, connections, uplink }, { joinAttempt: () => joining.joiner });
 
   // log
   const replica = new LogReplica(
@@ -218,7 +249,7 @@ export function createLayers(node: NodeContext): Layers {
 
   // admission
   const secrets = new InvitationSecrets(node, { links, gossip, replica, conflicts });
-  const joining = new Joining(node, { links, connections, replica });
+  const joining = new Joining(node, { links, connections, entries, replica });
   const founding = new Founding(node, { replica, proposals, joining });
   const admission = new Admissions(node, {
     access,
@@ -236,6 +267,8 @@ export function createLayers(node: NodeContext): Layers {
   const handshakes = new HandshakeChecks(node, {
     members,
     connections,
+    rpc,
+    joins,
     evidence,
     statements,
     rotations,
@@ -257,6 +290,7 @@ export function createLayers(node: NodeContext): Layers {
     access,
     presence,
     connections,
+    relays,
     forks,
     evidence,
     statements,
@@ -317,7 +351,13 @@ export function createLayers(node: NodeContext): Layers {
     joining,
     admission,
     departures,
+    ends,
+    joins,
+    entries,
+    uplink,
+    reports,
     topology,
+    relays,
   ];
   return {
     access,
@@ -326,6 +366,8 @@ export function createLayers(node: NodeContext): Layers {
     gossip,
     rpc,
     connections,
+    ends,
+    entries,
     replica,
     partitions,
     forwarder,

@@ -17,6 +17,7 @@ import type { Connections } from '#mesh/node/links/connections.ts';
 import type { PeerAccess } from '#mesh/node/links/peer-access.ts';
 import type { Presence } from '#mesh/node/links/presence.ts';
 import type { ForkHandler } from '#mesh/node/log/fork-handler.ts';
+import type { RelayDialer } from '#mesh/node/relay/relay-dialer.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
@@ -44,6 +45,7 @@ interface Dependencies {
   readonly access: PeerAccess;
   readonly presence: Presence;
   readonly connections: Connections;
+  readonly relays: RelayDialer;
   readonly forks: ForkHandler;
   readonly evidence: EvidenceRegistry;
   readonly statements: Statements;
@@ -194,12 +196,8 @@ export class StatusViews {
       leader: this.#node.mesh?.log.leader === peer.text,
       liveness: this.#deps.presence.livenessOf(peer.text),
       unstable: this.#deps.presence.isUnstable(peer.text),
-      link:
-        peer.session !== null
-          ? 'open'
-          : peer.restriction === 'disconnect' || this.#node.dials.isFailing(peer.text)
-            ? 'failing'
-            : 'none',
+      link: this.#linkState(peer),
+      ...(peer.session !== null && peer.via !== null && { via: this.#node.nameOf(peer.via) }),
       lastSeen: peer.heardWall,
       rttMs: peer.rttMs,
       address: address === undefined ? null : addressText(address),
@@ -214,10 +212,16 @@ export class StatusViews {
     };
   }
 
+  #linkState(peer: Peer): NodeView['link'] {
+    if (peer.session !== null) return 'open';
+    const isFailing = peer.isRemote ? this.#deps.relays.hasFailed(peer) : this.#node.dials.isFailing(peer.text);
+    return isFailing || peer.restriction === 'disconnect' ? 'failing' : 'none';
+  }
+
   /** The peer's address. Prefers that of its link, because a gossiped address may be a copy's. */
   #addressOf({ text, session }: Peer): Address | undefined {
     const known = this.#node.dials.addressesOf(text);
-    if (session?.initiator === true) return session.remote;
+    if (session?.initiator === true && !session.isCarried) return session.remote;
     return known.find(({ host }) => host === session?.remote.host) ?? known[0];
   }
 

@@ -80,9 +80,10 @@ export class Swarm {
     return { aid: member.text, name: member.name, self: member.text === self.text, version };
   }
 
-  /** The remote host of the link to a member, as observed here; null without a link. */
+  /** The remote host of the link to a member, as observed here; null without a direct link. */
   linkedHost(aid: string): string | null {
-    return this.#node.peers.get(aid)?.session?.remote.host ?? null;
+    const session = this.#node.peers.get(aid)?.session;
+    return session == null || session.isCarried ? null : session.remote.host;
   }
 
   /** The same, but null for a member with a rate limit or a restriction. */
@@ -209,7 +210,7 @@ export class Swarm {
         this.#layers.connections.onDialFailed(input.connection, input.why);
         break;
       case 'closed':
-        this.#node.contexts.get(input.connection)?.session.disconnected(input.why);
+        this.#layers.connections.onClosed(input.connection, input.why);
         break;
       case 'released':
         this.#layers.connections.onReleased(input.connection);
@@ -237,6 +238,7 @@ export class Swarm {
         break;
       case 'network-changed':
         this.#layers.connections.onNetworkChanged();
+        this.#layers.entries.restart();
         break;
       case 'restrict':
         this.monitor.restrict(input.restrictions);
@@ -271,6 +273,7 @@ export class Swarm {
         this.#node.health.markStopping();
         this.#layers.presence.farewell(false);
         this.#layers.statements.farewell();
+        this.#layers.ends.stop();
         for (const { session } of [...this.#node.contexts.values()]) {
           if (session.state === 'open') session.close('SHUTDOWN');
           else session.disconnected('this node stops');
@@ -324,6 +327,7 @@ export class Swarm {
 
   /** Collects the output of the sessions that this step touched. */
   #collect(): void {
+    this.#layers.ends.flush();
     for (const session of this.#node.touched) {
       const out = session.takeOutput();
       for (const bytes of out.bytes) this.#node.fx.send(session.id, bytes);

@@ -31,6 +31,10 @@ export interface SessionOptions {
   readonly tokenId: Uint8Array | null;
   readonly psk: Uint8Array | null;
   readonly rates: readonly LevelRate[];
+  /** The connection runs inside a link to another member. */
+  readonly isCarried?: boolean;
+  /** The peer is probably a member at another site, so its handshake may take longer. */
+  readonly isDistant?: boolean;
 }
 
 export type SessionState = 'opening' | 'open' | 'closed';
@@ -82,6 +86,8 @@ export interface Rejection {
 
 export type HelloVerdict =
   | { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array }
+  /** `take` ends the session, and passes the connection on with its first frame. */
+  | { readonly kind: 'hand-over'; readonly take: (hello: Uint8Array) => void }
   | Rejection;
 
 export type PeerVerdict =

@@ -5,6 +5,8 @@ import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
 export const SESSION_LIMITS = {
   /** Total time from accept to HS3; then REJECT `HS_TIMEOUT`. */
   handshakeMsMax: 5 * SECOND,
+  /** That time through a relay, for a dial across the internet, and from a member's public address. */
+  distantHandshakeMsMax: 15 * SECOND,
   /** How much longer a handshake may take while this node's own event loop is late. */
   handshakeGraceMsMax: 20 * SECOND,
   /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */
@@ -18,6 +20,8 @@ export const SESSION_LIMITS = {
   headerMsMax: 5 * SECOND,
   payloadMsMax: 10 * SECOND,
   payloadBytesPerSecondMin: 16_384,
+  /** Time for a whole frame on such a link, and on a remote device's. TCP resumes slowly after an outage. */
+  distantFrameMsMax: 90 * SECOND,
   /** Unsent bytes to one peer. At half, gossip is dropped; at three quarters, bulk data waits; at the limit, the link closes with `SLOW_CONSUMER`. */
   outboundBytesMax: 8 * 1024 * 1024,
   /** Partial frames on all connections; beyond it connections are closed (`RATE_LIMIT`), unauthenticated ones first, then by trust. */
@@ -33,6 +37,8 @@ export const SESSION_LIMITS = {
   slotMs: MINUTE,
   checkpointFrames: 1_024,
   checkpointBytes: 16 * 1024 * 1024,
+  /** Slots between the challenges, and so the checkpoints, of a remote device's idle link. */
+  remoteChallengeSlots: 15,
   /** Checkpoints after which a direction is re-keyed: 15 min at one per slot. */
   rekeyCheckpoints: 15,
   /** Age of a session; then BYE `RENEW` and a new handshake. */

@@ -1,6 +1,7 @@
 /**
  * The history shared with one peer: both chains, the challenges and the newest checkpoints. It outlives TCP connections, and one session uses it at a time.
  */
+import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
 import type { Millis } from '#core/time/time.ts';
 import { ChallengeBook, NO_CHALLENGE } from '#mesh/hcth/challenges.ts';
@@ -28,6 +29,11 @@ export class Link {
   /** Newest checkpoint of ours for this peer, and of the peer for us. */
   ownCheckpoint: SignedObject | null;
   peerCheckpoint: SignedObject | null;
+  /** One end is a remote device, so a checkpoint follows each new challenge instead of each slot. */
+  isRemote = false;
+  /** Slots from one challenge of ours to the next. */
+  challengeSlots = 1;
+  #signedEcho: Uint8Array = NO_CHALLENGE;
   #frames = 0;
   #bytes = 0;
   #slot = -1;
@@ -52,11 +58,16 @@ export class Link {
     this.#bytes += bytes;
   }
 
+  isChallengeDue(slot: number): boolean {
+    return this.challenges.isDue(slot - this.challengeSlots + 1);
+  }
+
   /** A checkpoint is due: a new slot, or enough frames or bytes. */
   isCheckpointDue(slot: number): boolean {
+    const isTime = slot !== this.#slot && !(this.isRemote && bytesEqual(this.echo, this.#signedEcho));
     return (
       this.sending.signable &&
-      (slot !== this.#slot || this.#frames >= LIMITS.checkpointFrames || this.#bytes >= LIMITS.checkpointBytes)
+      (isTime || this.#frames >= LIMITS.checkpointFrames || this.#bytes >= LIMITS.checkpointBytes)
     );
   }
 
@@ -68,6 +79,7 @@ export class Link {
     this.#frames = 0;
     this.#bytes = 0;
     this.#slot = slot;
+    this.#signedEcho = this.echo;
     return object;
   }
 }

@@ -21,7 +21,7 @@ import { FLAG, MESSAGE_TYPE, messageTypeName } from '#mesh/wire/message-type.ts'
 import { HELLO_BYTES_MAX, PAYLOAD_BYTES_MAX_PRE_AUTH, PAYLOAD_BYTES_MAX_STRANGER } from '#mesh/wire/limits.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, Reject, ResumeBlock } from '#mesh/wire/message.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
-import { advertisedVersion, helloFeatures } from '#mesh/wire/mesh-version.ts';
+import { advertisedVersion, FEATURE_RELAY, helloFeatures } from '#mesh/wire/mesh-version.ts';
 import type { PeerIdentity, PeerVerdict, SessionHost, Rejection, SessionHandle, SessionOptions } from './host.ts';
 import type { LinkStart } from './link.ts';
 import { LogFetch, LogServer } from './log-exchange.ts';
@@ -33,6 +33,9 @@ const PROLOGUE = labelled('HCTH1:prologue');
 const HANDSHAKE_OVERHEAD_BYTES = 96;
 /** HS1 and HS2 begin with the key that was drawn for this handshake. */
 const EPHEMERAL_BYTES = 32;
+
+/** Stands for the peer's address in the handshake of an end that knows of a relay (W-27). */
+export const SEEN_THROUGH_RELAY = 'relay';
 
 export interface OpeningPort extends SessionHandle {
   peer: PeerIdentity | null;
@@ -64,6 +67,7 @@ export class Opening {
   tokenId: Uint8Array | null = null;
   /** From the peer's HELLO, which the handshake authenticates as its prologue. */
   peerVersion = 1;
+  peerRelays = false;
   readonly #session: OpeningPort;
   readonly #host: SessionHost;
   readonly #options: SessionOptions;
@@ -106,7 +110,7 @@ export class Opening {
       meshTag,
       mode,
       tokenId: mode === 1 ? tokenId : null,
-      features: helloFeatures(this.#host.supportedVersion),
+      features: helloFeatures(this.#host.supportedVersion) | FEATURE_RELAY,
       random: this.#host.entropy(16),
     };
     this.#host.beganHandshake(hello.random);
@@ -235,13 +239,14 @@ export class Opening {
     this.tokenId = hello.tokenId?.slice() ?? null;
     const verdict = this.#host.onHello(this.#session, hello);
     if (verdict.kind === 'refuse') return this.#refuse(verdict);
+    if (verdict.kind === 'hand-over') return verdict.take(bytesOf(frame));
     const answer: Hello = {
       ...hello,
       answer: true,
       versions: [PROTOCOL_VERSION],
       meshTag: verdict.answerTag,
       tokenId: null,
-      features: helloFeatures(this.#host.supportedVersion),
+      features: helloFeatures(this.#host.supportedVersion) | FEATURE_RELAY,
       random: this.#host.entropy(16),
     };
     this.#ownHello = this.#send(MESSAGE_TYPE.HELLO, encodeMessage(answer));
@@ -277,6 +282,7 @@ export class Opening {
       return undefined;
     }
     this.peerVersion = advertisedVersion(decoded.message.features);
+    this.peerRelays = (decoded.message.features & FEATURE_RELAY) !== 0;
     return decoded.message;
   }
 
@@ -387,7 +393,7 @@ export class Opening {
       ledger: this.#host.ledgerPosition(),
       hardwareQuote: null,
       record: this.#host.membershipRecord(),
-      seenAt: this.#session.remote.host,
+      seenAt: this.#options.isCarried === true ? SEEN_THROUGH_RELAY : this.#session.remote.host,
       ...(settlement === null ? {} : { settlement }),
       ...(this.mode !== 0 && role === 'initiator' ? { name: this.#host.hostName().slice(0, 63) } : {}),
     };

@@ -41,6 +41,8 @@ export class Session implements SessionHandle, OpeningPort {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
+  /** It runs inside a link to another member, so the runner does not know its id. */
+  readonly isCarried: boolean;
   /** The key by which connection limits are counted. */
   readonly source: string;
   readonly openedAt: Millis;
@@ -60,6 +62,7 @@ export class Session implements SessionHandle, OpeningPort {
   #out: Uint8Array[] = [];
   #closeWanted = false;
   #now: Millis;
+  readonly #isDistant: boolean;
   #handshakeUntil: Millis;
   #handshakeGraceMs: Millis = LIMITS.handshakeGraceMsMax;
   #partialSince: Millis = NEVER;
@@ -79,11 +82,13 @@ export class Session implements SessionHandle, OpeningPort {
     this.id = options.id;
     this.initiator = options.initiator;
     this.remote = options.remote;
+    this.isCarried = options.isCarried ?? false;
     this.source = sourceKey(options.remote.host);
     this.openedAt = now;
     this.#host = host;
     this.#now = now;
-    this.#handshakeUntil = now + LIMITS.handshakeMsMax;
+    this.#isDistant = options.isDistant ?? false;
+    this.#handshakeUntil = now + this.#handshakeMsMax;
     this.#reader = new FrameReader(host.crypto, PAYLOAD_BYTES_MAX_PRE_AUTH);
     this.#frames = new TokenBucket(
       LEVEL_RATE_LOBBY.framesPerSecond,
@@ -121,6 +126,16 @@ export class Session implements SessionHandle, OpeningPort {
   /** The highest mesh version the peer supports. Send it nothing newer. */
   get peerVersion(): number {
     return this.#opening.peerVersion;
+  }
+
+  /** Whether the peer's agent takes part in relaying. */
+  get peerRelays(): boolean {
+    return this.#opening.peerRelays;
+  }
+
+  /** Unsent bytes, as the transport last reported them. */
+  get backlogBytes(): number {
+    return this.#backlog;
   }
 
   /** The link this session works on; null before it is open. */
@@ -251,7 +266,7 @@ export class Session implements SessionHandle, OpeningPort {
       this.refuse({
         kind: 'refuse',
         code: 'HS_TIMEOUT',
-        why: `the handshake was not complete after ${LIMITS.handshakeMsMax} ms`,
+        why: `the handshake was not complete after ${this.#handshakeMsMax} ms`,
       });
       return;
     }
@@ -557,7 +572,12 @@ export class Session implements SessionHandle, OpeningPort {
       this.#maybeCheckpoint();
   }
 
+  get #handshakeMsMax(): Millis {
+    return this.#isDistant ? LIMITS.distantHandshakeMsMax : LIMITS.handshakeMsMax;
+  }
+
   #partialMsMax(): Millis {
+    if (this.#recorded && (this.#isDistant || this.#link?.isRemote === true)) return LIMITS.distantFrameMsMax;
     if (this.#reader.bytesHeld < HEADER_BYTES) return LIMITS.headerMsMax;
     // 16 KiB/s of a large frame may take longer than the fixed time ("payload ≤ 10 s or ≥ 16 KiB/s").
     return Math.max(LIMITS.payloadMsMax, (this.#reader.bytesHeld * 1_000) / LIMITS.payloadBytesPerSecondMin);

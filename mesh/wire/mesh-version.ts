@@ -14,6 +14,9 @@ export function helloFeatures(version: number): number {
   return version - 1;
 }
 
+/** The bit of HELLO's feature field by which an agent says that it takes part in relaying. */
+export const FEATURE_RELAY = 0x100;
+
 /** The highest mesh version that the sender of a HELLO supports. */
 export function advertisedVersion(features: number): number {
   return (features % MESH_VERSION_MAX) + 1;

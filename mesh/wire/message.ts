@@ -192,6 +192,8 @@ export const GOSSIP_TOPIC = {
   ENDORSEMENT: 16,
   RELEASE: 13,
   FACTS_REQUEST: 14,
+  RELAY: 17,
+  CIRCUIT: 18,
 } as const;
 
 /** News about `origin` (32 bytes); of two bodies on one topic the larger serial is newer. Unknown topics are dropped, not refused. */

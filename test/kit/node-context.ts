@@ -44,6 +44,7 @@ export function nodeWith(ledger: Ledger | null, { log = {}, mesh: meshFields = {
     peers: new Map(),
     contexts: new Map(),
     addresses: [],
+    facts: { name: 'ada' },
     health: stub({ refused: null, contested: null }),
     dials: stub({ addressesOf: () => [] }),
     entropy: (count: number) => bytesFor('entropy', count),

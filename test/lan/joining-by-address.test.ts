@@ -103,11 +103,11 @@ test('MESH-03 with unicast blocked too doctor names the blocked port instead of 
   // The link that stands uses whichever side dialled first; a cut of the standing connection makes both dial again.
   const cut = await lan.lab.cut(alpha, beta);
   const noticed = await waitFor(
-    'beta knows that it does not reach alpha, which the bystander reaches',
+    'beta reaches alpha only through the bystander',
     { withinMs: 30_000, evidence: lan.evidence },
     async () => {
       const alphaThere = (await nodesOf(beta)).find((node) => node.name === 'alpha');
-      return alphaThere?.link === 'failing' && alphaThere.liveness === 'up';
+      return alphaThere?.via === 'bystander' && alphaThere.liveness === 'up';
     },
   );
   record({ useCase: 'MESH-03', what: 'a silent link is noticed', measuredMs: noticed.elapsedMs, promisedMs: null });

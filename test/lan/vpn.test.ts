@@ -83,10 +83,10 @@ test('the proxy and the DNS server work across it', async () => {
   expect(await eventually('four', `busybox wget -qO- --header 'Host: near.internal' http://${address}`)).toBe('b');
 });
 
-test('doctor names the pair that shares no address family', async () => {
+test('the pair that shares no address family is relayed, and doctor says so', async () => {
   await eventually(
-    'a',
-    '{ robonet doctor || true; } | grep "four and six: they are online, but cannot reach each other"',
+    'four',
+    'robonet run --on six -- true; { robonet doctor || true; } | grep "six at .* relays the link"',
   );
   await expectNobodyQuarantined(lan);
 });

@@ -65,6 +65,7 @@ export function defaults(): Settings {
     interfaces: [],
     discovery: true,
     peers: [],
+    public_addresses: [],
     labels: {},
     folders: {},
     skills: {},

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { parseHostPort } from '#core/terminal/address.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { QUEUE_LIMITS } from '#mesh/queue/limits.ts';
+import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { isNodeName } from '#provisioner/discover/mdns/txt.ts';
 
 const interfaceName = z
@@ -37,6 +38,10 @@ const skillCommand = z
   .min(1)
   .max(64);
 
+/** An invitation has room for these beside one local address. */
+const PUBLIC_ADDRESSES_MAX = ADMISSION_LIMITS.tokenPeersMax - 1;
+const PUBLIC_ADDRESS_LENGTH_MAX = ADMISSION_LIMITS.tokenTextCharactersMax - ':65535'.length;
+
 /** The shape of /etc/robonet/config.yaml. Unknown keys are errors, not silence. */
 export const settingsSchema = z.strictObject({
   name: z
@@ -64,6 +69,15 @@ export const settingsSchema = z.strictObject({
     .max(64)
     .default([])
     .describe('extra addresses to try: a list of HOST or HOST:PORT'),
+  public_addresses: z
+    .array(
+      z.string().refine((text) => text.length <= PUBLIC_ADDRESS_LENGTH_MAX && parseHostPort(text).kind === 'value'),
+    )
+    .max(PUBLIC_ADDRESSES_MAX)
+    .default([])
+    .describe(
+      `where devices at other sites reach a member, for the whole mesh: at most ${PUBLIC_ADDRESSES_MAX} of HOST or HOST:PORT, each up to ${PUBLIC_ADDRESS_LENGTH_MAX} characters`,
+    ),
   labels: z.record(label, label).default({}).describe('labels for selecting this node: KEY: VALUE pairs'),
   folders: z
     .record(shortName, folderPath)

@@ -125,6 +125,7 @@ export const node = z.strictObject({
   liveness: z.enum(['up', 'suspect', 'down', 'stopped', 'left']),
   unstable: z.boolean(),
   link: z.enum(['open', 'failing', 'none']),
+  via: text.optional().describe('the member that relays the open link'),
   lastSeen: wall.nullable().describe('null if not seen since this agent started'),
   rttMs: z.number().nullable(),
   address: text.nullable().describe('`host:port` last used'),

@@ -1,6 +1,7 @@
 /** Merges what each feature says about this node into the one announcement that members receive. */
 import { isDeepStrictEqual } from 'node:util';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
 import type { LiveSettings } from '../config/live-settings.ts';
 import type { EffectiveSettings } from '../config/load-config.ts';
@@ -35,7 +36,7 @@ export class Announcer {
   constructor(node: Pick<MeshNode, 'announceSelf'>, live: LiveSettings) {
     this.#node = node;
     this.#settings = live.settings;
-    live.onChange(/^(?:name$|labels\.|folders\.|skills\.)/, () => {
+    live.onChange(/^(?:name$|public_addresses$|labels\.|folders\.|skills\.)/, () => {
       if (this.#isStarted) this.#send();
     });
   }
@@ -73,6 +74,7 @@ export class Announcer {
       name,
       capabilities: { ...machine, skills: [...all], labels: { ...labels }, ...(drain === undefined ? {} : { drain }) },
       conditions: parts.flatMap((part) => part.conditions ?? []),
+      publicAddresses: this.#settings.public_addresses.flatMap((text) => parseAddress(text, this.#settings.port) ?? []),
     });
   }
 }

@@ -288,7 +288,8 @@ export class Admissions {
     const [own, ...ownOthers] = this.#node.addresses;
     // Any voter can admit, so list one address of each.
     const voters = mesh.log.config.voters.flatMap((voter) => this.#node.dials.addressesOf(voter).slice(0, 1));
-    const peers = [...(own === undefined ? [] : [own]), ...voters, ...ownOthers].map(addressText);
+    const { publicAddresses = [] } = this.#node.facts;
+    const peers = [...(own === undefined ? [] : [own]), ...publicAddresses, ...voters, ...ownOthers].map(addressText);
     const order = {
       role: options.role,
       uses: options.uses,

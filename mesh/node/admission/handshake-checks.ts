@@ -8,7 +8,7 @@ import { judgePresentedRecord } from '#mesh/admission/presented-record.ts';
 import { removalWords, voterKeysOf } from '#mesh/admission/registry.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { addressText, isRelayed } from '#mesh/membership/address-policy.ts';
+import { addressText, isPublic, isRelayed } from '#mesh/membership/address-policy.ts';
 import type { ConflictResolutions } from '#mesh/node/history/conflict-resolutions.ts';
 import type { EvidenceRegistry } from '#mesh/node/history/evidence-registry.ts';
 import type { KeyRotations } from '#mesh/node/history/key-rotations.ts';
@@ -16,11 +16,14 @@ import type { LinkHistory } from '#mesh/node/history/link-history.ts';
 import type { Statements } from '#mesh/node/history/statements.ts';
 import type { Connections } from '#mesh/node/links/connections.ts';
 import type { MemberTracker } from '#mesh/node/links/member-tracker.ts';
+import type { Rpc } from '#mesh/node/links/rpc.ts';
+import type { JoinForwarder } from '#mesh/node/relay/join-forwarder.ts';
 import type { Connection } from '#mesh/node/state/connection.ts';
 import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
 import type { HelloVerdict, PeerIdentity, PeerVerdict, Rejection } from '#mesh/session/host.ts';
+import { SEEN_THROUGH_RELAY } from '#mesh/session/opening.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, ResumeBlock } from '#mesh/wire/message.ts';
 import { disconnectReason } from '#mesh/node/links/peer-monitor.ts';
@@ -38,6 +41,8 @@ const OVERTAKEN = rejection('DUP_CONN', 'this node has become a member meanwhile
 interface Dependencies {
   readonly members: MemberTracker;
   readonly connections: Connections;
+  readonly rpc: Rpc;
+  readonly joins: JoinForwarder;
   readonly evidence: EvidenceRegistry;
   readonly statements: Statements;
   readonly rotations: KeyRotations;
@@ -98,7 +103,8 @@ export class HandshakeChecks {
       this.#admissionsUnderWay >= ADMISSION_LIMITS.concurrentAdmissionsMax
     )
       return false;
-    return this.#node.gate.spend(this.#node.isKnownHost(session.remote.host), this.#node.now.mono);
+    const isMember = (session.isCarried && session.mode === 0) || this.#node.isKnownHost(session.remote.host);
+    return this.#node.gate.spend(isMember, this.#node.now.mono);
   }
 
   get #admissionsUnderWay(): number {
@@ -131,11 +137,20 @@ export class HandshakeChecks {
     return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
 
-  /** Detects a relay: without NAT on the link, the peer must see this node at its own address (W-27). */
+  /** Detects an unannounced relay: without NAT on the link, the peer must see this node at its own address (W-27). */
   #noteRelay(context: Connection, peer: PeerIdentity, payload: HandshakePayload): string | null {
-    const { session, local } = context;
+    const { session, local, route } = context;
     const { seenAt } = payload;
+    const isAnnounced = seenAt === SEEN_THROUGH_RELAY;
+    if (isAnnounced && session.initiator && session.mode === 1) context.route = { kind: 'forwarded' };
+    else if (isAnnounced !== (route?.kind === 'relayed')) {
+      const why = `only one end of the connection with ${this.#node.nameOf(peer.text)} knows that it is relayed`;
+      this.#node.incident('RELAY_SUSPECTED', 'warning', `${why}; it was refused`, session.source, peer.text);
+      return why;
+    }
     if (local === null || seenAt === undefined || isRelayed(seenAt, local.host) !== true) return null;
+    // A router may give a forwarded connection its own LAN address, and two sites may number their LANs alike.
+    if (session.initiator && isPublic(session.remote.host, [local])) return null;
     const who = this.#node.nameOf(peer.text);
     const why = session.initiator
       ? `${who} answered at ${session.remote.host}, but saw the connection come from ${seenAt} instead of this node (${local.host}): something is relaying the handshake`
@@ -152,14 +167,23 @@ export class HandshakeChecks {
     // A node without a mesh answers with a zero tag, so that a scan can identify it.
     if (mesh === null) return { kind: 'go', psk: null, answerTag: ZERO_TAG };
     const meshTag = mesh.tag;
+    const { route } = this.#node.contextOf(session);
+    if (route !== undefined && hello.mode !== (route.kind === 'relayed' ? 0 : 1))
+      return rejection('NOT_PERMITTED', 'a relay serves only members and invited machines');
     const anyMesh = hello.mode === 2 && bytesEqual(hello.meshTag, ZERO_TAG);
+    const asksFromInternet = hello.mode === 2 && isPublic(session.remote.host, this.#node.addresses);
+    if (asksFromInternet && (anyMesh || mesh.registry.admission === 'open'))
+      return rejection('NOT_PERMITTED', 'a machine on the internet needs an invitation');
     if (!anyMesh && !bytesEqual(hello.meshTag, meshTag))
       return rejection('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
     const outdated = this.#checkVersion(session);
     if (outdated !== undefined) return outdated;
     if (hello.mode !== 1) return { kind: 'go', psk: null, answerTag: meshTag };
     if (!this.#deps.admission.mayAdmit)
-      return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can accept an invitation');
+      return (
+        this.#deps.joins.verdictFor(session) ??
+        rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can accept an invitation')
+      );
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#node.now.wall);
     if (judged.kind === 'refuse') return rejection(judged.code, judged.why);
     const psk = this.#deps.secrets.of(judged.token.text);
@@ -238,7 +262,7 @@ export class HandshakeChecks {
     if (turnedAway !== undefined) return turnedAway;
     this.#deps.rotations.onProved(session, peer);
     if (payload.settlement !== undefined) this.#deps.resolutions.onWord(peer, payload.settlement);
-    const duplicate = this.#checkDuplicate(session, peer);
+    const duplicate = this.#replaceRelayed(context, peer) ?? this.#checkDuplicate(session, peer);
     if (duplicate !== undefined) return duplicate;
     context.ourBlock = this.#deps.history.blockFor(this.#node.peerOf(peer.aid));
     return { kind: 'go', resume: context.ourBlock };
@@ -268,7 +292,7 @@ export class HandshakeChecks {
       this.#recordUnknown(context, peer, verdict);
       return verdict;
     }
-    const turnedAway = this.#checkMember(session, peer, payload);
+    const turnedAway = this.#checkMember(session, peer, payload) ?? this.#checkTarget(context, peer);
     if (turnedAway !== undefined) return turnedAway;
     this.#deps.rotations.onProved(session, peer);
     if (payload.settlement !== undefined) this.#deps.resolutions.onWord(peer, payload.settlement);
@@ -361,12 +385,26 @@ export class HandshakeChecks {
   }
 
   #checkTarget(context: Connection, peer: PeerIdentity): Rejection | undefined {
-    const { target } = context;
-    if (target?.kind !== 'member' || target.id === peer.text) return undefined;
+    const { target, route } = context;
+    const dialled = target?.kind === 'member' ? target.id : undefined;
+    const expected = route?.kind === 'relayed' ? route.member : dialled;
+    if (expected === undefined || expected === peer.text) return undefined;
     return rejection(
       'IDENTITY_BAD',
-      `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(target.id)} was expected`,
+      `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(expected)} was expected`,
     );
+  }
+
+  /** A direct dial has reached the peer, so its relayed link ends before the shared history is compared. */
+  #replaceRelayed(context: Connection, peer: PeerIdentity): Rejection | undefined {
+    const known = this.#node.peers.get(peer.text);
+    if (known?.session == null || known.via === null || context.route !== undefined) return undefined;
+    const isSameProcess = known.session.peer !== null && bytesEqual(known.session.peer.boot.nonce, peer.boot.nonce);
+    if (!isSameProcess || context.relayed !== null) return undefined;
+    if (!this.#deps.rpc.table.isIdle(peer.text))
+      return rejection('DUP_CONN', 'a call is under way on the relayed link');
+    known.session.close('RENEW');
+    return undefined;
   }
 
   /**

@@ -6,11 +6,12 @@ import { verifyGenesis } from '#mesh/admission/genesis.ts';
 import { verifyMembership } from '#mesh/admission/welcome.ts';
 import { EMPTY_LOG } from '#mesh/consensus/node/stored-log.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { type Address, addressText, isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
+import { type Address, addressText, isLocalAddress, isOnLink, parseAddress } from '#mesh/membership/address-policy.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Connections } from '#mesh/node/links/connections.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { LogReplica } from '#mesh/node/log/log-replica.ts';
+import type { EntryPoints } from '#mesh/node/relay/entry-points.ts';
 import type { Connection } from '#mesh/node/state/connection.ts';
 import { decodeIntent, encodeIntent, Joiner, readIntent } from '#mesh/node/state/joiner.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
@@ -29,6 +30,7 @@ interface Dependencies {
   readonly links: Links;
   readonly connections: Connections;
   readonly replica: LogReplica;
+  readonly entries: EntryPoints;
 }
 
 export class Joining {
@@ -156,11 +158,14 @@ export class Joining {
       this.#node.touched.add(session);
       if (intent.token === null && options.peers.length === 0) this.#node.dials.addHint(session.remote, mono);
     }
+    const distant = new Map<string, Address>();
     for (const text of [...options.peers, ...(intent.token?.peers ?? [])]) {
       const address = parseAddress(text, this.#node.options.port);
       if (address === undefined) continue;
       if (options.peers.includes(text) || isLocalAddress(address.host)) this.#node.dials.addHint(address, mono);
+      if (!isOnLink(address.host, this.#node.addresses)) distant.set(addressText(address), address);
     }
+    this.#deps.entries.remember([...distant.values()]);
     for (const [tag, { address }] of this.#discoveredTags)
       if (this.#joiner.wants(/^[0-9a-f]{16}$/.test(tag) ? tag : null)) this.#node.dials.addHint(address, mono);
     if (this.#joiner.isAmbiguous) this.#joinAmbiguous();

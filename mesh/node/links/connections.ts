@@ -2,7 +2,7 @@
 import { hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { StrangerWatch } from '#mesh/admission/stranger-watch.ts';
-import { type Address, addressText, isLocalAddress, sourceKey } from '#mesh/membership/address-policy.ts';
+import { type Address, addressText, isLocalAddress, isPublic, sourceKey } from '#mesh/membership/address-policy.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Connection, Ends } from '#mesh/node/state/connection.ts';
 import type { Joiner } from '#mesh/node/state/joiner.ts';
@@ -22,6 +22,13 @@ import { chooseToShed, type Holder } from './shed.ts';
 
 /** The runner's error code for a refused connection. */
 const REFUSED = 'ECONNREFUSED';
+
+/** Receives the inputs of a connection that no session reads. */
+interface Diversion {
+  readonly received: (bytes: Uint8Array) => void;
+  readonly backlog: (bytes: number) => void;
+  readonly closed: () => void;
+}
 
 interface Dependencies {
   readonly presence: Presence;
@@ -50,6 +57,9 @@ export class Connections {
   /** Bytes of unfinished frames, over all connections. */
   #inboundBytes = 0;
   #nextDial = -1;
+  readonly #diverted = new Map<ConnectionId, Diversion>();
+  /** The member that last answered at each hinted address. */
+  readonly #answeredBy = new Map<string, string>();
   readonly #pendingDials = new Map<
     ConnectionId,
     { readonly target: DialTarget; readonly address: Address; readonly mode: HelloMode }
@@ -61,7 +71,44 @@ export class Connections {
     this.#hooks = hooks;
     deps.links.ended.on((context) => {
       this.#inboundBytes -= context.bytesHeld;
+      this.#noteAnswer(context);
     });
+    deps.links.opening.on((_peer, session) => this.#noteAnswer(node.contextOf(session)));
+  }
+
+  #noteAnswer({ target, session, route }: Connection): void {
+    if (target?.kind !== 'hint' || session.peer === null || route !== undefined) return;
+    if (this.#answeredBy.size >= LIMITS.addressBooksMax) this.#answeredBy.clear();
+    this.#answeredBy.set(target.key, session.peer.text);
+  }
+
+  /** Whether the member that last answered at this address or name has a direct link. */
+  isConnectedTo(address: Address): boolean {
+    const peer = this.#node.peers.get(this.#answeredBy.get(addressText(address)) ?? '');
+    return peer?.session != null && peer.via === null;
+  }
+
+  /** Starts a session inside a link. Undefined if it is refused. */
+  onCircuit(ends: Ends, isInitiator: boolean): Connection | undefined {
+    const id = this.#nextDial;
+    this.#nextDial -= 1;
+    this.onConnection(id, ends, isInitiator ? { target: null, mode: 0 } : null);
+    return this.#node.contexts.get(id);
+  }
+
+  /** Ends a session and keeps its connection. Returns the function that closes that. */
+  divert(session: Session, diversion: Diversion): () => void {
+    session.disconnected('it was forwarded to a voter');
+    this.#diverted.set(session.id, diversion);
+    return () => {
+      this.#diverted.delete(session.id);
+      this.#node.fx.close(session.id);
+    };
+  }
+
+  onClosed(id: ConnectionId, why: string): void {
+    this.#node.contexts.get(id)?.session.disconnected(why);
+    this.#diverted.get(id)?.closed();
   }
 
   /** Probes every link and redials all other members after a network interface has changed. */
@@ -77,7 +124,7 @@ export class Connections {
 
   onReceived(id: ConnectionId, bytes: Uint8Array): void {
     const context = this.#node.contexts.get(id);
-    if (context === undefined) return;
+    if (context === undefined) return this.#diverted.get(id)?.received(bytes);
     const { session } = context;
     session.receive(bytes, this.#node.now.mono);
     this.#node.touched.add(session);
@@ -124,15 +171,18 @@ export class Connections {
   onConnection(
     id: ConnectionId,
     ends: Ends,
-    initiate: { readonly target: DialTarget; readonly mode: HelloMode } | null,
+    initiate: { readonly target: DialTarget | null; readonly mode: HelloMode } | null,
   ): void {
     if (this.#node.health.stopping) {
       this.#node.fx.close(id);
       return;
     }
-    const { remote, local, mac } = ends;
+    const { remote, local, mac, route } = ends;
     const machine = mac ?? sourceKey(remote.host);
-    if (initiate === null && !this.#mayAccept(id, ends, machine)) return;
+    // Circuits have limits of their own.
+    const isGated = initiate === null && route?.kind !== 'relayed';
+    if (isGated && !this.#mayAccept(id, ends, machine)) return;
+    const isExpected = initiate !== null || this.#node.isKnownHost(remote.host);
     const token = initiate?.mode === 1 ? (this.#hooks.joinAttempt()?.intent ?? null) : null;
     const session = new Session(
       this.#hooks.sessionHost(),
@@ -144,6 +194,8 @@ export class Connections {
         tokenId: token?.token?.tokenId ?? null,
         psk: token?.psk ?? null,
         rates: this.#node.rates,
+        isCarried: route !== undefined,
+        isDistant: route !== undefined || (isExpected && isPublic(remote.host, this.#node.addresses)),
       },
       this.#node.now.mono,
     );
@@ -155,13 +207,14 @@ export class Connections {
       payload: null,
       ourBlock: null,
       lobby: null,
-      counted: initiate === null ? 'half-open' : 'no',
+      counted: isGated ? 'half-open' : 'no',
       probe: null,
       recheck: null,
       bytesHeld: 0,
       machine,
       mac,
       local,
+      route,
       relayed: null,
       pings: new Map(),
       paused: false,
@@ -185,7 +238,7 @@ export class Connections {
     this.strangers.turnedAway({ key: machine, mac, address: remote.host }, this.#node.now);
     this.#node.incident(
       'RATE_LIMIT',
-      'warning',
+      isPublic(remote.host, this.#node.addresses) ? 'info' : 'warning',
       `a connection from ${addressText(remote)} was refused: ${refusal}`,
       source,
       null,
@@ -258,7 +311,7 @@ export class Connections {
 
   onBacklog(id: ConnectionId, bytes: number): void {
     const session = this.#node.contexts.get(id)?.session;
-    if (session === undefined) return;
+    if (session === undefined) return this.#diverted.get(id)?.backlog(bytes);
     session.backlog(bytes);
     this.#node.touched.add(session);
   }
@@ -271,9 +324,14 @@ export class Connections {
     if (this.#node.mesh !== null) {
       if (meshTag !== null && meshTag !== hex(this.#node.mesh.tag)) return;
       if (origin === 'mdns' && this.#learnsFromVoters(this.#node.mesh)) return;
-      if (this.#isKnownAddress(address)) return;
+      if (this.#isKnownAddress(address) || this.isConnectedTo(address)) return;
+      if (this.#node.isRemote && this.#reachesVoter(this.#node.mesh)) return;
       this.#node.dials.addHint(address, mono);
     } else this.hinted.emit(address, meshTag);
+  }
+
+  #reachesVoter(mesh: MeshState): boolean {
+    return mesh.log.config.voters.some((voter) => this.#node.peers.get(voter)?.session != null);
   }
 
   /** Voters of a partial mesh pass on every member's address, so dialling each announcement would only rebuild the full mesh. */
@@ -281,7 +339,7 @@ export class Connections {
     const { self, peers } = this.#node;
     const isReached = (voter: string): boolean => voter === self.text || peers.get(voter)?.session != null;
     const { voters } = mesh.log.config;
-    return mesh.isPartial && (mesh.isVoter(self.text) ? voters.every(isReached) : voters.some(isReached));
+    return mesh.isPartial && (mesh.isVoter(self.text) ? voters.every(isReached) : this.#reachesVoter(mesh));
   }
 
   /** Whether the address is this node's or a member's. Members are dialled with back-off, not at each discovery. */

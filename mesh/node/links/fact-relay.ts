@@ -1,4 +1,4 @@
-/** In a partial mesh, voters pass each member's capabilities and conditions on to the members that have no link to it. */
+/** Voters pass on the capabilities and conditions of members that others have no link to: all in a partial mesh, and remote devices. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { MEMBERSHIP_LIMITS as LIMITS } from '#mesh/membership/limits.ts';
@@ -26,18 +26,18 @@ export class FactRelay {
     const known = facts.get(topic);
     if (body.length > SWARM_LIMITS.factsBytesMax || (known !== undefined && bytesEqual(known, body))) return;
     this.#facts.set(from, facts.set(topic, body.slice()));
-    if (!this.#relays) return;
+    if (!this.#relays(from)) return;
     for (const peer of this.#node.peers.values())
-      if (peer !== from && peer.session !== null) this.#send(peer.session, from, topic, body);
+      if (peer !== from && !peer.isRemote && peer.session !== null) this.#send(peer.session, from, topic, body);
   }
 
   /** A member that links again may have missed changes. */
   onLinked(session: Session): void {
-    if (this.#relays) for (const about of this.#node.peers.values()) this.#sendFacts(session, about);
+    for (const about of this.#node.peers.values()) if (this.#relays(about)) this.#sendFacts(session, about);
   }
 
   onRequest(session: Session, about: Peer): void {
-    if (!this.#relays) return;
+    if (!this.#relays(about)) return;
     this.#sendFacts(session, about);
     this.#send(session, about, GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#node.dials.addressesOf(about.text)));
   }
@@ -45,26 +45,23 @@ export class FactRelay {
   /** Asks the voters in turn for facts that arrived before the log named their member. Without a voter, dials the member. */
   requestMissing(isUp: (peer: Peer) => boolean): void {
     const { mesh, peers, dials, now } = this.#node;
-    if (mesh?.isPartial !== true || now.mono < this.#requestAt) return;
+    if (mesh === null || this.#node.isRemote || now.mono < this.#requestAt) return;
     this.#requestAt = now.mono + LIMITS.factsRequestMs;
     this.#requests += 1;
     const voters = mesh.log.config.voters.flatMap((voter) => peers.get(voter)?.session ?? []);
     const voter = voters[this.#requests % voters.length];
     for (const peer of peers.values()) {
-      if (
-        peer.session !== null ||
-        (peer.capabilities !== null && dials.addressesOf(peer.text).length > 0) ||
-        !isUp(peer)
-      )
-        continue;
+      if (peer.session !== null || !(mesh.isPartial || peer.isRemote)) continue;
+      const isKnown = peer.capabilities !== null && (peer.isRemote || dials.addressesOf(peer.text).length > 0);
+      if (isKnown || !isUp(peer)) continue;
       if (voter !== undefined) this.#send(voter, peer, GOSSIP_TOPIC.FACTS_REQUEST, new Uint8Array(0));
       else if (now.mono >= this.#node.startedAt + LIMITS.demandMsMax) dials.demand(peer.text, now.mono);
     }
   }
 
-  get #relays(): boolean {
+  #relays(about: Peer): boolean {
     const { mesh, self } = this.#node;
-    return mesh !== null && mesh.isPartial && mesh.isVoter(self.text);
+    return mesh !== null && (mesh.isPartial || about.isRemote) && mesh.isVoter(self.text);
   }
 
   #sendFacts(session: Session, about: Peer): void {

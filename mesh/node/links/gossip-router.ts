@@ -11,7 +11,7 @@ import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { Condition } from '#mesh/node/state/views.ts';
 import type { Session } from '#mesh/session/session.ts';
-import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
+import { type Gossip, GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import { FactRelay } from './fact-relay.ts';
 import {
   decodeAddresses,
@@ -25,7 +25,7 @@ import type { Links } from './links.ts';
 import type { MemberTracker } from './member-tracker.ts';
 import type { Presence } from './presence.ts';
 
-type GossipHandler = (peer: Peer, body: Uint8Array, origin: Uint8Array) => void;
+type GossipHandler = (peer: Peer, body: Uint8Array, origin: Uint8Array, serial: number) => void;
 
 interface Dependencies {
   readonly presence: Presence;
@@ -52,10 +52,8 @@ export class GossipRouter {
     this.#deps = deps;
     this.#relay = new FactRelay(node);
     this.#rng = node.options.rng.fork('gossip');
-    deps.links.opened.on((_peer, session) => this.#sendFactsAndAddresses(session));
-    deps.links.messages.handle('gossip', (message, peer) =>
-      this.#onGossip(peer, message.topic, message.body, message.origin),
-    );
+    deps.links.opened.on((peer, session) => this.#sendFactsAndAddresses(peer, session));
+    deps.links.messages.handle('gossip', (message, peer) => this.#onGossip(peer, message));
   }
 
   /** Sends this node's changed facts to every linked member. */
@@ -66,8 +64,9 @@ export class GossipRouter {
   }
 
   /** Sends a new link this node's facts and the other members' addresses. */
-  #sendFactsAndAddresses(session: Session): void {
+  #sendFactsAndAddresses(peer: Peer, session: Session): void {
     this.#sendOwnFacts(session);
+    if (peer.isRemote) return;
     this.#sendAddresses(session, this.#linked);
     this.#relay.onLinked(session);
   }
@@ -85,7 +84,8 @@ export class GossipRouter {
       .sort((a, b) => a.lot - b.lot)
       .map(({ peer }) => peer);
     // A rename may have arrived during the rate limit, or under another leader.
-    for (const { aid, name } of linked) if (name !== null) this.nameHeard.emit(aid, name);
+    for (const { aid, name, session } of this.#node.peers.values())
+      if (name !== null && session !== null) this.nameHeard.emit(aid, name);
     if (this.#round.length === 0) this.#round = linked.map(({ text }) => text);
     const session = this.#node.peers.get(this.#round.pop() ?? '')?.session;
     if (session == null) return;
@@ -96,8 +96,10 @@ export class GossipRouter {
     );
   }
 
+  /** The linked members that exchange addresses and repetitions. Remote devices take no part. */
   get #linked(): readonly Peer[] {
-    return [...this.#node.peers.values()].filter(({ session }) => session !== null);
+    if (this.#node.isRemote) return [];
+    return [...this.#node.peers.values()].filter(({ session, isRemote }) => session !== null && !isRemote);
   }
 
   #sendOwnFacts(session: Session): void {
@@ -126,9 +128,9 @@ export class GossipRouter {
     }
   }
 
-  #onGossip(peer: Peer, topic: number, body: Uint8Array, origin: Uint8Array): void {
+  #onGossip(peer: Peer, { topic, body, origin, serial }: Gossip): void {
     const handler = this.#handlers.get(topic);
-    if (handler !== undefined) return handler(peer, body, origin);
+    if (handler !== undefined) return handler(peer, body, origin, serial);
 
     if (topic === GOSSIP_TOPIC.ADDRESSES) return this.#onAddresses(peer, aidText(origin), body);
     if (!bytesEqual(origin, peer.aid)) return this.#onRelayed(peer, topic, body, this.#node.peers.get(aidText(origin)));
@@ -148,7 +150,8 @@ export class GossipRouter {
   /** Facts about a third member are accepted only from a voter, and only without a link to that member. */
   #onRelayed(from: Peer, topic: number, body: Uint8Array, about: Peer | undefined): void {
     const { mesh } = this.#node;
-    if (about === undefined || from.session === null || mesh?.isPartial !== true) return;
+    if (about === undefined || from.session === null || mesh === null) return;
+    if (!mesh.isPartial && !about.isRemote) return;
     if (topic === GOSSIP_TOPIC.FACTS_REQUEST) return this.#relay.onRequest(from.session, about);
     if (about.session !== null || !mesh.isVoter(from.text)) return;
     if (topic === GOSSIP_TOPIC.CAPABILITIES)
@@ -157,14 +160,14 @@ export class GossipRouter {
   }
 
   #onAddresses(from: Peer, about: AidText, body: Uint8Array): void {
-    if (about === this.#node.self.text) return;
+    if (about === this.#node.self.text || (from.isRemote && about !== from.text)) return;
     const addresses = (decodeAddresses(body) ?? []).filter((address) => isDialable(address.host, this.#node.addresses));
     if (addresses.length === 0) return;
     const news = this.#deps.members.noteAddresses(about, addresses);
     // Forward only what a member said about itself, so that it travels one hop.
     if (!news || about !== from.text) return;
     this.#deps.members.storePeerCache();
-    for (const peer of this.#node.peers.values()) {
+    for (const peer of this.#linked) {
       if (peer === from || peer.session === null) continue;
       peer.session.send({
         kind: 'gossip',
@@ -211,8 +214,8 @@ export class GossipRouter {
 
   /** Registers the handler of a topic that counts only when it comes from its origin. */
   handleFirstHand(topic: number, handler: GossipHandler): void {
-    this.handle(topic, (peer, body, origin) => {
-      if (bytesEqual(origin, peer.aid)) handler(peer, body, origin);
+    this.handle(topic, (peer, body, origin, serial) => {
+      if (bytesEqual(origin, peer.aid)) handler(peer, body, origin, serial);
     });
   }
 

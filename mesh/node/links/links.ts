@@ -1,14 +1,15 @@
 /** Opens and closes authenticated links, and routes their messages to registered handlers. */
 import { NEVER } from '#core/time/time.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
-import { type Address, addressText } from '#mesh/membership/address-policy.ts';
+import { type Address, addressText, isPublic } from '#mesh/membership/address-policy.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Connection } from '#mesh/node/state/connection.ts';
 import { type NodeContext, rejection } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
 import type { Ending, PeerIdentity } from '#mesh/session/host.ts';
-import { slotOf } from '#mesh/session/link.ts';
+import { SESSION_LIMITS } from '#mesh/session/limits.ts';
+import { type Link, slotOf } from '#mesh/session/link.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
 import { isFarewellCode, type RefusalCode } from '#mesh/wire/refusal.ts';
@@ -59,6 +60,8 @@ export class Links {
   readonly #deps: Dependencies;
   #spoken = false;
   #nextPing = 1;
+  /** The last slot in which challenges were sent. */
+  #slot = -1;
   /** Caches the sender of the current frame, for consecutive calls and responses. */
   #speaker: { readonly session: Session; readonly peer: Peer } | null = null;
 
@@ -103,6 +106,7 @@ export class Links {
     }
     const former = peer.session;
     peer.session = session;
+    peer.via = context.route?.kind === 'relayed' ? context.route.via : null;
     peer.opened(link);
     if (peer.version !== session.peerVersion) peer.versionSince = this.#node.now.mono;
     peer.version = session.peerVersion;
@@ -116,13 +120,16 @@ export class Links {
     peer.meter.setLinked(true);
     this.#spoken = true;
     this.#deps.access.applyLevel(peer);
-    this.#node.dials.linked(peer.text);
-    if (session.initiator) this.#node.dials.addressOf(peer.text, session.remote, this.#node.now.mono);
-    this.#node.dials.linked(peer.text);
+    if (peer.via === null) this.#node.dials.linked(peer.text);
+    else this.#node.dials.relayed(peer.text, true, this.#node.now.mono);
+    if (context.route === undefined) {
+      if (session.initiator) this.#node.dials.addressOf(peer.text, session.remote, this.#node.now.mono);
+      peer.linkedHost = session.remote.host;
+    }
     this.#clearTarget(context);
     this.#deps.members.storePeerCache();
-    peer.linkedHost = session.remote.host;
     this.#deps.presence.onLinked(peer);
+    this.#paceChallenges(peer, link);
     peer.heardWall = this.#node.now.wall;
     peer.changed = true;
     this.#deps.members.firstRecord(peer);
@@ -230,11 +237,12 @@ export class Links {
     // A handler may have taken this node out of the mesh.
     if (this.#node.mesh === null) return;
     const farewell = ending.by === 'peer' && ending.code !== null && isFarewellCode(ending.code) ? ending.code : null;
+    if (peer.via !== null) this.#node.dials.relayed(peer.text, false, mono);
     if (farewell === 'SHUTDOWN' || farewell === 'LEAVE') {
       this.#deps.presence.onUnlinked(peer, farewell === 'LEAVE' ? 'left' : 'stopped');
       this.#node.dials.resting(peer.text, mono);
     } else if (ending.by === 'network' || ending.code === 'RENEW') {
-      this.#node.dials.broken(peer.text, mono);
+      if (peer.via === null) this.#node.dials.broken(peer.text, mono);
       this.#deps.presence.onUnlinked(peer, ending.by === 'network' ? 'broken' : 'closed');
     } else {
       this.#deps.presence.onUnlinked(peer, 'closed');
@@ -256,7 +264,13 @@ export class Links {
 
   #onOpeningEnded(context: Connection, ending: Ending): void {
     const { session, target } = context;
-    if (!session.initiator && session.peer === null)
+    const isAnonymous = !session.initiator && session.peer === null;
+    // Scanners try every forwarded port, and a public address may be shared with strangers.
+    const isFromInternet = isAnonymous && isPublic(session.remote.host, this.#node.addresses);
+    // The private address of a member at another site may belong to any machine here.
+    const isGuess = target?.kind === 'member' && (this.#node.isRemote || this.#node.peers.get(target.id)?.via != null);
+    const isExpected = isFromInternet || (isGuess && session.peer?.text !== target.id);
+    if (isAnonymous && !isFromInternet && !session.isCarried)
       for (const peer of this.#node.peers.values())
         if (peer.linkedHost === session.remote.host) peer.traffic.bareConnections += 1;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
@@ -273,7 +287,7 @@ export class Links {
     if (code !== null && !(code === 'IDENTITY_CONTESTED' && ending.by === 'us'))
       this.#node.incident(
         code,
-        HARMLESS.has(code) ? 'info' : 'warning',
+        HARMLESS.has(code) || isExpected ? 'info' : 'warning',
         `${session.initiator ? 'the dial to' : 'a connection from'} ${addressText(session.remote)} was refused ${ending.by === 'us' ? 'here' : 'there'}: ${ending.why}`,
         session.source,
         session.peer?.text ?? null,
@@ -293,8 +307,21 @@ export class Links {
   /** Challenges each peer once per slot, because trust needs fresh responses. */
   tick(): void {
     const slot = slotOf(this.#node.now.mono);
-    for (const { session } of this.#node.peers.values())
-      if (session?.link?.challenges.isDue(slot) === true) this.ping(session, null);
+    if (slot === this.#slot) return;
+    this.#slot = slot;
+    for (const peer of this.#node.peers.values()) {
+      const { session } = peer;
+      if (session?.link == null) continue;
+      this.#paceChallenges(peer, session.link);
+      if (session.link.isChallengeDue(slot)) this.ping(session, null);
+    }
+  }
+
+  /** A remote device's links save traffic, unless it still has to earn its rights. */
+  #paceChallenges(peer: Peer, link: Link): void {
+    const isRare = this.#node.isRemote || (peer.isRemote && this.#deps.access.rightsOf(peer).own);
+    link.isRemote = this.#node.isRemote || peer.isRemote;
+    link.challengeSlots = isRare ? SESSION_LIMITS.remoteChallengeSlots : 1;
   }
 
   /** Sends a ping. Returns its id, or null if it cannot be sent. */
@@ -303,7 +330,7 @@ export class Links {
     const context = this.#node.contexts.get(session.id);
     if (link === null || context === undefined) return null;
     const slot = slotOf(this.#node.now.mono);
-    if (link.challenges.isDue(slot)) link.challenges.issue(slot, this.#node.entropy(16));
+    if (link.isChallengeDue(slot)) link.challenges.issue(slot, this.#node.entropy(16));
     const id = this.#nextPing + (command === null ? 0 : ORDERED_PING_ID_MIN);
     this.#nextPing += 1;
     if (context.pings.size > 64) {

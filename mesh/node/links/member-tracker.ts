@@ -20,12 +20,17 @@ import { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import type { PeerAccess } from './peer-access.ts';
 import type { Presence } from './presence.ts';
 
+/** In the address cache, an entry point has this in place of an identity. */
+const ANY_MEMBER = '';
+
 interface Dependencies {
   readonly access: PeerAccess;
   readonly presence: Presence;
 }
 
 export class MemberTracker {
+  /** The addresses at other sites by which this node has joined. They are stored with the members' addresses. */
+  entryPoints: readonly Address[] = [];
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   /** The last gossiped addresses by identity, including members that the local log does not have yet. */
@@ -108,7 +113,7 @@ export class MemberTracker {
 
   /** Writes the address cache only if it has changed, to spare SD cards. */
   storePeerCache(): void {
-    const cache: CachedAddress[] = [];
+    const cache: CachedAddress[] = this.entryPoints.map(({ host, port }) => ({ aid: ANY_MEMBER, host, port }));
     for (const peer of this.#node.peers.values())
       for (const { host, port } of this.#node.dials.addressesOf(peer.text)) cache.push({ aid: peer.text, host, port });
     const text = JSON.stringify(cache, undefined, 1);
@@ -149,6 +154,7 @@ export class MemberTracker {
       peer.stored = true;
       this.#node.peers.set(text, peer);
     }
+    this.entryPoints = documents.peerCache.filter(({ aid }) => aid === ANY_MEMBER);
     for (const cached of documents.peerCache) {
       if (this.#node.mesh !== null)
         this.#node.dials.addressOf(cached.aid, { host: cached.host, port: cached.port }, now.mono);

@@ -26,12 +26,13 @@ export class PeerAccess {
   }
 
   /**
-   * In a partial mesh a member shares little history with most others, so it uses the voters' median score where that is
+   * In a partial mesh, or at another site, a member shares little history with most others, so it uses the voters' median score where that is
    * higher. Null where its own score counts, as it always does once it has seen the peer misbehave.
    */
   votersScoreOf(peer: Peer): Score | null {
     const { mesh } = this.#node;
-    if (mesh?.isPartial !== true || !peer.trust.isClean) return null;
+    if (mesh === null || !peer.trust.isClean) return null;
+    if (!mesh.isPartial && !this.#node.isRemote && !peer.isRemote) return null;
     const score = this.#meshScoreOf(mesh.registry, peer.text);
     return score !== null && score > peer.trust.score ? score : null;
   }

@@ -7,6 +7,7 @@ import type { MemberChange } from '#mesh/membership/swim/judge.ts';
 import { Swim, type SwimInput, type SwimOutput } from '#mesh/membership/swim/machine.ts';
 import type { SwimMessage } from '#mesh/membership/swim/messages.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
+import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import { Signal } from '#mesh/node/state/signal.ts';
@@ -16,6 +17,15 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 export class Presence {
   readonly memberDown = new Signal<[id: AidText, incarnation: number]>();
   readonly memberUp = new Signal<[id: AidText, incarnation: number]>();
+  /** Any member's liveness has changed. */
+  readonly changed = new Signal<[]>();
+  /** A peer, or (null) this node, has become a remote device or ceased to be one. */
+  readonly markChanged = new Signal<[peer: Peer | null]>();
+  /** These two concern only members that this node does not probe. */
+  readonly reportedUp = new Signal<[peer: Peer]>();
+  readonly unlinked = new Signal<[peer: Peer, hasStopped: boolean]>();
+  /** The members that this node does not probe: remote devices, and on a remote device all. */
+  #reported = new Map<AidText, Liveness>();
   readonly #node: NodeContext;
   readonly #rate: number;
   #swim: Swim | null = null;
@@ -48,7 +58,7 @@ export class Presence {
     );
   }
 
-  /** Members came or went. */
+  /** Members came or went, or their marks may have changed. */
   membersChanged(): void {
     this.#isStale = true;
   }
@@ -59,7 +69,7 @@ export class Presence {
   }
 
   livenessOf(text: AidText): Liveness {
-    const state = this.#swim?.state(text) ?? 'down';
+    const state = this.#reported.get(text) ?? this.#swim?.state(text) ?? 'down';
     // Do not report a flapping member as suspect.
     return state === 'suspect' && this.isUnstable(text) ? 'up' : state;
   }
@@ -69,12 +79,23 @@ export class Presence {
     return this.#swim?.isUnstable(text, this.#now) === true;
   }
 
+  /** Sets the liveness of a member that this node does not probe. */
+  report(peer: Peer, to: Liveness, why: string): void {
+    const from = this.#reported.get(peer.text);
+    if (from === undefined || from === to) return;
+    this.#reported.set(peer.text, to);
+    if (to === 'up') this.reportedUp.emit(peer);
+    this.#announce({ id: peer.text, from, to, why });
+  }
+
   onLinked(peer: Peer): void {
     this.#feed({ kind: 'linked', id: peer.text, incarnation: peer.boot?.incarnation ?? 0 });
+    this.report(peer, 'up', 'a link is open');
   }
 
   onUnlinked(peer: Peer, how: 'broken' | 'closed' | 'stopped' | 'left'): void {
     this.#feed({ kind: 'unlinked', id: peer.text, how });
+    if (this.#reported.has(peer.text)) this.unlinked.emit(peer, how === 'stopped' || how === 'left');
   }
 
   /** Records a frame from the peer as a sign of life. */
@@ -95,6 +116,9 @@ export class Presence {
   onMessage(peer: Peer, body: Uint8Array): void {
     const message = decodeSwimMessage(body);
     if (message !== undefined) this.#feed({ kind: 'receive', from: peer.text, message });
+    // The peer's log does not have the mark yet.
+    if (message?.kind === 'probe' && this.#reported.has(peer.text))
+      this.#sendSwim(peer.text, { kind: 'ack', number: message.number, updates: [] });
   }
 
   /** Reports a stall of the local event loop. */
@@ -117,7 +141,26 @@ export class Presence {
   }
 
   #directory(): Directory {
-    return Directory.of(this.#node.mesh?.members().map(({ text }) => text) ?? []);
+    const members = this.#node.mesh?.members().map(({ text }) => text) ?? [];
+    return Directory.of(members.filter((text) => !this.#reported.has(text)));
+  }
+
+  /** Divides the members into those that are probed and those that are reported. */
+  #reviewMembers(swim: Swim, mesh: MeshState): void {
+    const node = this.#node;
+    const before = this.#reported;
+    const peers = [...node.peers.values()];
+    const changed = [null, ...peers].filter(
+      (peer) => (peer ?? node).isRemote !== mesh.isRemote((peer ?? node.self).text),
+    );
+    node.isRemote = mesh.isRemote(node.self.text);
+    for (const peer of peers) peer.isRemote = mesh.isRemote(peer.text);
+    const unprobed = peers.filter((peer) => node.isRemote || peer.isRemote);
+    this.#reported = new Map(unprobed.map(({ text }) => [text, this.livenessOf(text)]));
+    this.#perform(swim.step({ kind: 'members', directory: this.#directory() }, this.#now));
+    for (const peer of peers)
+      if (peer.session !== null && before.has(peer.text) && !this.#reported.has(peer.text)) this.onLinked(peer);
+    for (const peer of changed) this.markChanged.emit(peer);
   }
 
   #feed(input: SwimInput): void {
@@ -125,7 +168,7 @@ export class Presence {
     if (swim === null || this.#node.mesh === null) return;
     if (this.#isStale) {
       this.#isStale = false;
-      this.#perform(swim.step({ kind: 'members', directory: this.#directory() }, this.#now));
+      this.#reviewMembers(swim, this.#node.mesh);
     }
     this.#perform(swim.step(input, this.#now));
   }
@@ -158,6 +201,11 @@ export class Presence {
     if (to === 'up' && peer !== undefined && peer.session === null) this.#node.dials.returned(id, this.#node.now.mono);
     // Only neighbours are probed, so another link to a dead member would stay open.
     if (to === 'down' && !this.neighbours.includes(id)) this.#sendSwim(id, { kind: 'probe', number: 0, updates: [] });
+    this.#announce({ id, from, to, why });
+  }
+
+  #announce({ id, from, to, why }: Pick<MemberChange, 'id' | 'from' | 'to' | 'why'>): void {
+    this.changed.emit();
     // The ledger reports a departure (MEMBER_LEFT), so no warning is needed.
     if (to === 'left' || this.#node.mesh?.member(id) === undefined) return;
     const [code, severity] = EVENTS[to];

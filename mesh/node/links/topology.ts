@@ -1,6 +1,7 @@
 /**
  * Decides which links this node keeps. In a small mesh that is all of them. In a large one it keeps standing links to the
  * log's servers and its ring neighbours, dials other members on demand, and releases those links when both ends are idle.
+ * A remote device has standing links only to its watcher and the voters.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
@@ -33,6 +34,11 @@ interface Hooks {
   readonly mayDial: () => boolean;
   /** Whether no call to or from the member is under way. */
   readonly isIdle: (member: AidText) => boolean;
+  /** Whether the link carries other links, or is a remote device's uplink. */
+  readonly isCarrier: (peer: Peer) => boolean;
+  /** The watcher of this node, if it is a remote device. */
+  readonly watcher: () => Peer | undefined;
+  readonly hasNoRelay: (peer: Peer) => boolean;
 }
 
 export class Topology {
@@ -45,12 +51,15 @@ export class Topology {
   /** Null while every link is a standing one. */
   #standing: ReadonlySet<string> | null = null;
   #sweepAt: Millis = NEVER;
+  /** When each member's last link ended. */
+  readonly #closedAt = new WeakMap<Peer, Millis>();
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
     this.#deps = deps;
     this.#hooks = hooks;
     deps.links.ready.on((peer) => this.#onLinked(peer));
+    deps.links.closed.on((peer) => this.#closedAt.set(peer, node.now.mono));
     deps.gossip.handleFirstHand(GOSSIP_TOPIC.RELEASE, (peer, body) => this.#onRelease(peer, body));
   }
 
@@ -101,13 +110,14 @@ export class Topology {
     const { mono } = this.#node.now;
     this.#standing = this.#standingLinks();
     this.#node.dials.keepOnly(this.#standing, mono);
+    for (const peer of this.#node.peers.values()) this.#node.dials.pace(peer.text, this.#dialPaceOf(peer), mono);
     if (mono >= this.#sweepAt) this.#sweepWaiters();
     if (this.#standing === null) return;
     for (const peer of this.#node.peers.values()) {
       const { session } = peer;
       if (
         session === null ||
-        mono < peer.usedAt + LIMITS.idleLinkMs ||
+        mono < peer.usedAt + this.#idleMsMax(peer) ||
         this.#releasing.has(session) ||
         !this.#isSpare(peer)
       )
@@ -121,13 +131,37 @@ export class Topology {
 
   #standingLinks(): ReadonlySet<string> | null {
     const { mesh, self } = this.#node;
-    if (mesh === null || !mesh.isPartial || mesh.log.isServer(self.text)) return null;
+    if (mesh === null) return null;
     const { voters, learners } = mesh.log.config;
-    return new Set([...voters, ...learners.map(({ id }) => id), ...this.#deps.presence.neighbours]);
+    const peers = [...this.#node.peers.values()];
+    const local = peers.filter(({ isRemote }) => !isRemote).map(({ text }) => text);
+    if (this.#node.isRemote) {
+      const watcher = this.#hooks.watcher();
+      return new Set(watcher === undefined ? local : [...voters, watcher.text]);
+    }
+    if (mesh.isPartial && !mesh.log.isServer(self.text))
+      return new Set([...voters, ...learners.map(({ id }) => id), ...this.#deps.presence.neighbours]);
+    return local.length === peers.length || voters.includes(self.text) ? null : new Set(local);
   }
 
-  #isSpare({ text }: Peer): boolean {
-    return this.#standing?.has(text) === false && this.#hooks.isIdle(text);
+  /** A remote device is never dialled, and dials rarely, because most private addresses lead nowhere from another site. */
+  #dialPaceOf(peer: Peer): Millis | null {
+    if (peer.isRemote) return NEVER;
+    if (!this.#node.isRemote) return null;
+    if (this.#hooks.watcher() !== undefined) return LIMITS.remoteBackoffMsMax;
+    const isLikely = peer.linkedHost !== null || this.#node.mesh?.isVoter(peer.text) === true;
+    return isLikely ? LIMITS.remoteLikelyBackoffMsMax : LIMITS.remoteLostBackoffMsMax;
+  }
+
+  #idleMsMax(peer: Peer): Millis {
+    if (!this.#node.isRemote && !peer.isRemote) return LIMITS.idleLinkMs;
+    const pauseMs = peer.linkedAt - (this.#closedAt.get(peer) ?? Number.NEGATIVE_INFINITY);
+    const wasMissed = pauseMs > LIMITS.demandMsMax && pauseMs < LIMITS.remoteIdleLinkMs;
+    return wasMissed ? LIMITS.remoteIdleLinkMs : LIMITS.idleLinkMs;
+  }
+
+  #isSpare(peer: Peer): boolean {
+    return this.#standing?.has(peer.text) === false && this.#hooks.isIdle(peer.text) && !this.#hooks.isCarrier(peer);
   }
 
   #isUnreachable(peer: Peer): boolean {
@@ -136,7 +170,7 @@ export class Topology {
       !this.#hooks.mayDial() ||
       peers.get(peer.text) !== peer ||
       this.#deps.presence.livenessOf(peer.text) !== 'up' ||
-      dials.isAbsent(peer.text)
+      ((peer.isRemote || dials.isAbsent(peer.text)) && this.#hooks.hasNoRelay(peer))
     );
   }
 

@@ -97,6 +97,12 @@ export class LogReplica {
     this.#deps = deps;
     this.#hooks = hooks;
     this.#rng = node.options.rng.fork('consensus');
+    // The marks of remote devices are approved keys of the store.
+    this.approvalsChanged.on((effects) => {
+      if (effects.some(({ kind }) => kind === 'done')) deps.presence.membersChanged();
+    });
+    this.restored.on(() => deps.presence.membersChanged());
+    this.replaced.on(() => deps.presence.membersChanged());
   }
 
   /** Persist, replicate, apply. */

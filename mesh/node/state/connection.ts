@@ -1,12 +1,19 @@
 /** A connection: its session, and the state that the node's components keep for it. */
 import type { Millis } from '#core/time/time.ts';
+import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { DialTarget } from '#mesh/membership/dial-plan.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { PeerIdentity } from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { HandshakePayload, ResumeBlock } from '#mesh/wire/message.ts';
 
+/** How a connection passes through another member: as a relayed link to `member`, or as a join that was forwarded to a voter. */
+type Route =
+  | { readonly kind: 'relayed'; readonly via: AidText; readonly member: AidText }
+  | { readonly kind: 'forwarded' };
+
 export interface Ends {
+  readonly route?: Route;
   readonly remote: Address;
   /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
@@ -50,7 +57,9 @@ export interface Connection {
   readonly mac: string | null;
   /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
-  /** Why the connection appears to be relayed; otherwise null. */
+  /** Undefined for a direct connection. */
+  route: Route | undefined;
+  /** Why the connection appears to pass an unannounced relay; otherwise null. */
   relayed: string | null;
   paused: boolean;
   pausedUntil: Millis;

@@ -107,6 +107,8 @@ export class NodeContext {
   /** The sending chains to members that were removed in this run and may return. */
   readonly formerSending = new Map<AidText, LinkChain>();
   readonly touched = new Set<Session>();
+  /** This node is marked as a remote device. `Presence` copies this from the store. */
+  isRemote = false;
   #mesh: MeshState | null = null;
   #now: Instant = { mono: 0, wall: 0 };
   #facts: SelfFacts;
@@ -135,9 +137,15 @@ export class NodeContext {
   /** Whether a member was last seen at this exact host. Matching its subnet would include every stranger on the LAN. */
   isKnownHost(host: string): boolean {
     for (const peer of this.peers.values()) {
+      if (peer.linkedHost === host) return true;
       for (const address of this.dials.addressesOf(peer.text)) if (address.host === host) return true;
     }
     return false;
+  }
+
+  /** The end of a span of real time, even when a test speeds up this node's clock. */
+  after(spanMs: Millis, from: Millis = this.now.mono): Millis {
+    return from + spanMs * (this.options.clockRate ?? 1);
   }
 
   giveUp(session: Session, why: string): void {

@@ -39,6 +39,10 @@ export class Peer {
   versionSince: Millis = 0;
   /** The open session, if any. */
   session: Session | null = null;
+  /** The member that relays its open or last link; null for a direct one. */
+  via: AidText | null = null;
+  /** It is marked as a remote device. `Presence` copies this from the store. */
+  isRemote = false;
   /** The connection whose resume position was decided last. Only that one may open (H-39). */
   judged: Session | null = null;
   /** When the newest link opened, on the monotonic clock. */
@@ -68,7 +72,7 @@ export class Peer {
   heardAt: Millis = Number.NEGATIVE_INFINITY;
   /** The local commit index at that time. */
   heardCommit = 0;
-  /** The remote host of the last link. */
+  /** The remote host of the last direct link. */
   linkedHost: string | null = null;
   /** The last round trip over a link with it. */
   rttMs: Millis | null = null;

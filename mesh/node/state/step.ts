@@ -34,6 +34,8 @@ export interface SelfFacts {
   readonly name: string;
   readonly capabilities: Capabilities;
   readonly conditions: readonly Condition[];
+  /** Where devices at other sites reach the mesh. It is not gossiped. */
+  readonly publicAddresses?: readonly Address[];
 }
 
 /** A command to this node. Each gets exactly one reply with the same id. */

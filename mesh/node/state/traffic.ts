@@ -27,8 +27,17 @@ export const ORDERED_PING_ID_MIN = 2 ** 30;
 const UNKNOWN_METHODS_MAX = 64;
 const METHOD_LENGTH_MAX = 200;
 const WORK_KINDS: ReadonlySet<LinkMessage['kind']> = new Set(['raft', 'ckpt', 'err', 'cancel', 'pong']);
-const { STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT } = GOSSIP_TOPIC;
-const WORK_TOPICS: ReadonlySet<number> = new Set([STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT]);
+const { STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT, RELAY, CIRCUIT } = GOSSIP_TOPIC;
+const WORK_TOPICS: ReadonlySet<number> = new Set([
+  STATEMENT,
+  DECISION,
+  OUTCOME,
+  REQUEST,
+  INVITATION,
+  ENDORSEMENT,
+  RELAY,
+  CIRCUIT,
+]);
 
 export function noTraffic(): Traffic {
   return {

@@ -144,6 +144,8 @@ export interface NodeView {
   readonly unstable: boolean;
   /** The link between this node and it. */
   readonly link: LinkState;
+  /** The name of the member that relays the open link. */
+  readonly via?: string;
   /** Wall clock of this node when it last heard from the peer; null for never. */
   readonly lastSeen: Millis | null;
   readonly rttMs: number | null;

@@ -1,5 +1,6 @@
 /** Commits this voter's trust scores for other members when they have changed enough. */
 import { type Millis, NEVER } from '#core/time/time.ts';
+import { admissionOf } from '#mesh/admission/admission-kind.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { makeScoreReport } from '#mesh/admission/score-report.ts';
 import type { Proposals } from '#mesh/node/log/proposals.ts';
@@ -44,9 +45,12 @@ export class ScoreReporter {
   /** The scores that differ from the log's. If they exceed one entry, the largest changes. */
   #news(mesh: MeshState): readonly { readonly aid: Uint8Array; readonly score: number }[] {
     const logged = mesh.registry.scores.reports.get(this.#node.self.text)?.scores;
-    const moved = [...mesh.registry.members.values()].flatMap(({ aid, text }) => {
+    const moved = [...mesh.registry.members.values()].flatMap((member) => {
+      const { aid, text } = member;
       const peer = this.#node.peers.get(text);
       if (peer === undefined) return [];
+      // No right of such a device depends on its score, and each report goes to the whole fleet.
+      if (peer.isRemote && !mesh.registry.strict && admissionOf(member) !== 'unattended') return [];
       const { score } = peer.trust;
       const by = Math.abs(score - (logged?.get(text) ?? 0));
       return by >= ADMISSION_LIMITS.scoreStep ? [{ aid, score, by }] : [];

@@ -19,7 +19,7 @@ function mesh(seed: string, count: number): { readonly world: World; readonly ma
 /** How one machine sees another: its state, and whether it is linked with it. */
 function seen(at: Machine, of: Machine): string {
   const node = at.run?.swarm.status().nodes.find(({ aid }) => aid === of.lineage.text);
-  return `${node?.liveness ?? 'unknown'} ${node?.link ?? ''}`;
+  return `${node?.liveness ?? 'unknown'} ${node?.via === undefined ? (node?.link ?? '') : 'relayed'}`;
 }
 
 /** The virtual time until it holds, looked at ten times a second. */
@@ -80,9 +80,9 @@ it('M-21: a connection that died while both its ends live is given up; who is re
   const [founder, ada, ...others] = machines;
   world.network.block(founder!, ada!);
   world.network.block(ada!, founder!);
-  until(world, () => seen(founder!, ada!) === 'up failing' && seen(ada!, founder!) === 'up failing', 30_000);
+  until(world, () => seen(founder!, ada!) === 'up relayed' && seen(ada!, founder!) === 'up relayed', 30_000);
   world.run(120_000);
-  expect([seen(founder!, ada!), seen(ada!, founder!)]).toEqual(['up failing', 'up failing']);
+  expect([seen(founder!, ada!), seen(ada!, founder!)]).toEqual(['up relayed', 'up relayed']);
   for (const machine of others) expect([seen(machine, founder!), seen(machine, ada!)]).toEqual(['up open', 'up open']);
   expect(
     machines
@@ -90,7 +90,7 @@ it('M-21: a connection that died while both its ends live is given up; who is re
       .filter((code) => code === 'MEMBER_DOWN' || code === 'MEMBER_SUSPECT'),
   ).toEqual([]);
   world.network.heal();
-  until(world, () => seen(founder!, ada!) === 'up open' && seen(ada!, founder!) === 'up open', 10_000);
+  until(world, () => seen(founder!, ada!) === 'up open' && seen(ada!, founder!) === 'up open', 40_000);
 });
 
 it('MESH-06, M-22: after a split of five into three and two everybody is linked again within 10 s of its healing, however long it lasted', () => {

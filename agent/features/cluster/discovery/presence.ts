@@ -2,6 +2,7 @@
  * Keeps this node's advertisement in line with its mesh state, and turns sightings into address hints. Configured addresses are hinted again when the
  * interfaces change.
  */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import { Discovery } from './public/discovery.ts';
 import type { OwnEvent } from '#agent/features/cluster/hardware/contract.ts';
@@ -129,19 +130,23 @@ export class Presence {
 
   // Repeats the hints, so that a lost link need not wait for the next mDNS answer.
   #seek(): void {
-    if (this.#missesNobody()) return;
+    const { state, nodes } = this.#options.node.status();
+    if (state !== 'joining' && nodes.every(({ liveness }) => liveness === 'up')) return;
     this.#hintConfigured();
+    if (this.#missesNobody()) return;
     const periodMs = Math.max(SEEK_MS, this.discovery.agents().length * SEEK_MS_PER_AGENT);
     this.#seeks += 1;
     // On a crowded LAN, a joining node gets no new answers for a while.
-    const isJoining = this.#options.node.ownStatus().state === 'joining';
-    if (isJoining || this.#seeks % Math.floor(periodMs / SEEK_MS) === 0) this.discovery.hintAgain();
+    if (state === 'joining' || this.#seeks % Math.floor(periodMs / SEEK_MS) === 0) this.discovery.hintAgain();
     this.discovery.askUnlessAsked(SEEK_MS);
   }
 
+  /** Remote devices are not sought on the LAN, and need only one member themselves. */
   #missesNobody(): boolean {
-    const { state, nodes } = this.#options.node.status();
-    return state !== 'joining' && nodes.every((node) => node.self || node.liveness === 'up');
+    const { state, nodes, self } = this.#options.node.status();
+    const local = nodes.filter((node) => !node.self && !isRemote(node));
+    const up = local.filter(({ liveness }) => liveness === 'up');
+    return state !== 'joining' && (isRemote(self) ? up.length > 0 : up.length === local.length);
   }
 
   #hintConfigured(): void {

@@ -1,0 +1,60 @@
+/** Limits of relayed links and remote devices. */
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+
+export const RELAY_LIMITS = {
+  /** Circuits that one member has opened through a relay, and all circuits of a node; more are refused. */
+  circuitsPerMemberMax: 1_024,
+  circuitsMax: 4_096,
+  /** Circuits that a remote device has opened through a relay. */
+  circuitsPerDeviceMax: 32,
+  /** Circuits from one member to another; more are refused. */
+  circuitsPerPairMax: 2,
+  /** Rate at which one link may open circuits; more are refused. */
+  opensPerSecond: 20,
+  opensBurst: 128,
+  /** Unsent bytes on one link, and on all links with circuits. A circuit that adds to them is closed. */
+  backlogBytesMax: 3 * 1024 * 1024,
+  backlogTotalBytesMax: 32 * 1024 * 1024,
+  /** Unread bytes of a relayed peer that exceeds its rate; then its circuit is closed. */
+  unreadBytesMax: 512 * 1024,
+  /** How long direct dials are tried alone. */
+  directFirstMs: 2 * SECOND,
+  /** First and longest delay between attempts to link through a relay. */
+  retryMsMin: 500,
+  retryMsMax: 2 * MINUTE,
+  /** Attempts after which calls no longer wait for a relayed link. */
+  attemptsAwaited: 4,
+  /** Linked members that are asked for a relay at once. */
+  askedMax: 16,
+  /** A member that has answered a direct dial gets no relayed one for this long. */
+  answeredMs: 40 * SECOND,
+  /** Joining machines that a member forwards to a voter at once, and for how long. */
+  forwardedJoinsMax: 8,
+  forwardedJoinMsMax: 10 * MINUTE,
+  /** Sources whose first attempt to join is remembered; beyond it the list is cleared. */
+  joinSourcesMax: 256,
+  /** Silence after which a remote device pings its watcher. Some routers forget a connection after 30 s. */
+  keepAliveMs: 25 * SECOND,
+  /** The same on its other direct links. */
+  standbyKeepAliveMs: 4 * MINUTE,
+  /** The other end waits this much longer, so that only one of them pings. */
+  keepAliveSlackMs: 5 * SECOND,
+  /** A link that stays silent for this long after such a ping is closed. */
+  keepAliveTimeoutMs: 20 * SECOND,
+  /** A member that nobody reports any more is suspect after the first time, and down after the second. */
+  suspectMs: 5 * SECOND,
+  downMs: 15 * SECOND,
+  /** Changes of liveness are collected for this long before they are reported. */
+  reportDelayMs: 100,
+  /** Interval at which a remote device hears of changes among the other remote devices. */
+  fleetReportMs: 15 * MINUTE,
+  /** Absent members that a remote device is told of. */
+  absentMax: 256,
+  /** Addresses from a join that are kept for finding the mesh again. */
+  entryPointsMax: 16,
+  /** Longest delay between dials to the mesh's public addresses: without any direct link, and with one. */
+  entryRetryMsMax: 30 * SECOND,
+  entryLinkedRetryMsMax: 5 * MINUTE,
+  /** A public address that has led to this node itself is not dialled for this long. */
+  ownEntryMs: HOUR,
+} as const;
