@@ -1,4 +1,6 @@
 /** Probes the ports of offline members, so that `status` can tell a power cut from a failed agent or disk, and finds what only they have. */
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
@@ -30,7 +32,7 @@ export class Absences {
         return [
           [
             aid,
-            last !== undefined && now - last.at < FRESH_MS ? last : { at: now, answer: this.#examine(aid, address) },
+            last !== undefined && now - last.at < FRESH_MS ? last : { at: now, answer: this.#examine(member, address) },
           ] as const,
         ];
       }),
@@ -41,11 +43,13 @@ export class Absences {
     return this.known;
   }
 
-  async #examine(aid: string, address: string): Promise<Absence> {
+  async #examine(member: NodeView, address: string): Promise<Absence> {
     const { node, workloads } = this.#platform;
+    // An address at another site may belong to any machine here.
+    const isElsewhere = isRemote(member) || isRemote(node.ownStatus().self);
     const [port, holdings] = await Promise.all([
-      node.probePort(address),
-      Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
+      isElsewhere ? ('unreachable' as const) : node.probePort(address),
+      Promise.race([workloads.holdings(member.aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
     ]);
     // Unreplicated changes have their own line beneath the node's problem.
     const names =

@@ -1,4 +1,5 @@
 /** Runs the probes of `doctor`: multicast, TCP and the disk. examine.ts turns the results into findings. */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
@@ -82,7 +83,9 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
 }
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
-  const members = (inputs.status?.().nodes ?? []).flatMap((node) => {
+  const status = inputs.status?.();
+  const sameSite = status?.nodes.filter((node) => !isRemote(node) && !isRemote(status.self)) ?? [];
+  const members = sameSite.flatMap((node) => {
     const place =
       node.self || isAsleep(node) || node.address === null ? undefined : placeOf(node.address, inputs.portDefault);
     return place === undefined
@@ -102,7 +105,8 @@ function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
         reach(host, port, REACH_MS),
         aid !== null && up ? roundTrip(inputs, aid) : null,
       ]);
-      return { subject, fingerprint, host, port, reach: outcome, linkMs, isUp: up };
+      const via = sameSite.find((node) => node.aid === aid)?.via;
+      return { subject, fingerprint, host, port, reach: outcome, linkMs, isUp: up, via };
     }),
   );
 }

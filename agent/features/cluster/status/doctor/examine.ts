@@ -1,4 +1,5 @@
 /** Turns the results of the probes (doctor.ts) and the mesh's status into findings with a next step. Pure. */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { endWords, type LastEnd } from '#agent/api/last-end.ts';
 import type { Finding, FindingLevel } from './report.ts';
 import type { MulticastProbe } from '#agent/features/cluster/discovery/public/discovery.ts';
@@ -25,6 +26,8 @@ export interface Attempt {
   readonly linkMs: number | null;
   /** Other members reach it. */
   readonly isUp: boolean;
+  /** The member that relays the link. */
+  readonly via?: string | undefined;
 }
 
 /** Measurements of the state folder. */
@@ -191,7 +194,7 @@ function peers(facts: Examination): readonly Finding[] {
       facts.probe === null ||
       answered.has(attempt.host) ||
       (attempt.fingerprint !== null && answered.has(attempt.fingerprint));
-    if (inSight) return [unicast];
+    if (inSight || attempt.via !== undefined) return [unicast];
     const works = attempt.reach.kind === 'open' || attempt.linkMs !== null;
     return [
       unicast,
@@ -214,7 +217,15 @@ function peers(facts: Examination): readonly Finding[] {
   });
 }
 
-function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: string): Finding {
+function unicastFinding({ subject, reach, linkMs, port, isUp, via }: Attempt, place: string): Finding {
+  if (via !== undefined)
+    return finding(
+      'unicast',
+      subject,
+      'warning',
+      `TCP port ${String(port)} of ${subject} at ${place} is blocked, so ${via} relays the link`,
+      `Allow TCP port ${String(port)} between both machines. If one is at another site, mark it with \`robonet node remote\`.`,
+    );
   if (linkMs !== null)
     return finding('unicast', subject, 'ok', `connected to ${subject} at ${place}, round trip ${linkMs.toFixed(1)} ms`);
   switch (reach.kind) {
@@ -283,9 +294,25 @@ function mesh({ status, ended }: Examination): readonly Finding[] {
           : 'Run `robonet status` for the next step.',
       ),
     );
-  for (const node of status.nodes)
-    if (!node.self && node.liveness !== 'up' && node.address === null && !isAsleep(node)) rows.push(noAddress(node));
+  for (const node of status.nodes) {
+    if (node.self || isAsleep(node)) continue;
+    if (isRemote(status.self) ? node.voter : isRemote(node)) rows.push(otherSite(node));
+    else if (!isRemote(status.self) && node.liveness !== 'up' && node.address === null) rows.push(noAddress(node));
+  }
   return rows;
+}
+
+function otherSite({ name, liveness, link, via }: NodeView): Finding {
+  if (link === 'open')
+    return finding('unicast', name, 'ok', `connected to ${name}${via === undefined ? '' : ` through ${via}`}`);
+  if (liveness === 'up' && link === 'none') return finding('unicast', name, 'ok', `${name} is online at another site`);
+  return finding(
+    'unicast',
+    name,
+    'warning',
+    `${name} is at another site, and not connected`,
+    'Check the power and internet there, the forwarded port, and `robonet config get public_addresses`.',
+  );
 }
 
 function noAddress(node: NodeView): Finding {
