@@ -8,6 +8,7 @@ import type { Clock } from '../time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { Author } from './author.ts';
+import { isDelegationBy } from './delegation.ts';
 import type { Role } from '../contract/contract.ts';
 import type { Members } from '../peers/members.ts';
 import { describePrincipal, OPERATION_PROOF, type Principal } from '../contract/principal.ts';
@@ -33,6 +34,8 @@ export interface AuthorRights {
   readonly isRevoked?: true;
   /** The signatures were checked. False for a definition without an author. */
   readonly isVerified: boolean;
+  /** Only an operation's signature proves the operator. It has no expiry, so it does not show that they have acted recently. */
+  readonly isDelegated?: true;
 }
 
 /** A change for the timeline. The code must be among the contract's `events`. */
@@ -129,6 +132,7 @@ export class Authority {
       ...(key !== undefined && { key }),
       ...(via !== undefined && { via }),
       ...(session !== undefined && { session }),
+      ...(operation?.delegation !== undefined && { delegation: operation.delegation }),
     };
     return {
       ...author,
@@ -161,11 +165,20 @@ export class Authority {
     if (operator === undefined && credentials.commitIndex() < author.index)
       return { role: 'user', ended: null, isVerified: false };
     if (operator === undefined) return { ...ended(`${author.name} is no longer an operator`), isRevoked: true };
-    const isVerified =
-      isSigned === true &&
-      operator.name === author.name &&
-      (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
-    return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
+    if (isSigned === true && operator.name === author.name) {
+      const verified = { role: operator.role, ended: null, isVerified: true };
+      if (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key) return verified;
+      if (this.#isDelegated(author)) return { ...verified, isDelegated: true };
+    }
+    return { role: operator.role === 'admin' ? 'user' : operator.role, ended: null, isVerified: false };
+  }
+
+  /** Every member can read an operation's signature, so it counts only for the nodes that it names, and for later voters. */
+  #isDelegated({ delegation, key, node }: Author): boolean {
+    if (delegation === undefined || key === undefined) return false;
+    if (!delegation.nodes.includes(node) && this.#members.get(node)?.voter !== true) return false;
+    const mesh = this.#node.credentials.meshId();
+    return cached(this.#signatures, JSON.stringify([key, mesh, delegation]), () => isDelegationBy(key, mesh, delegation));
   }
 
   /** Why the operator may no longer act, or undefined. `index` is the commit index of their request, which a restarted node may not have reached. */

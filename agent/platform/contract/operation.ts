@@ -42,8 +42,10 @@ export interface OperationKind<Input = unknown> {
   approves?(input: Input, request: RequestedWrites): boolean;
   /** True for a permitted call whose request the input does not determine, so that the voters wait for a signature. */
   needsSignature?(input: Input, call: Call): boolean;
-  /** The only node that can run it, and call in its name. */
+  /** The node that starts it. Without `privateDigest`, no other can run it or call in its name. */
   runsOn?(input: Input): string | undefined;
+  /** `digestOf` its `salted` private data. Voters then get a copy, and one of them continues if its node fails. It needs `runsOn`. */
+  privateDigest?(input: Input): string | undefined;
   /** A node that should not run it, such as the one that it removes. */
   avoids?(input: Input): string | undefined;
   /** It is recorded only on its node, and so needs no quorum. It cannot be signed. */
@@ -92,7 +94,7 @@ export interface StepContextOn<Platform, Input = unknown, Checkpoint = unknown> 
   readonly startedAt: Millis;
   /** What `save` stored last. Any member can alter that of an operation that may move, so it must give no rights. */
   readonly checkpoint: Checkpoint | undefined;
-  /** Given at the start, and kept only on this node. */
+  /** Given at the start, and stored sealed. */
   readonly privateData: unknown;
   save(this: void, checkpoint: Checkpoint): Promise<void>;
   emit(this: void, event: OperationEvent): void;
@@ -108,6 +110,10 @@ export interface OperationStepsOn<Platform, Input = unknown, Observed = unknown,
   readonly checkpoint?: z.ZodType<Checkpoint>;
   /** Throws to refuse the start. Nothing is stored then. */
   check?(input: Input, platform: Platform, acceptLosses: readonly string[]): Promise<void> | void;
+  /** For private data that the starting node has already, instead of the client. */
+  privateDataOf?(input: Input, platform: Platform): Promise<unknown>;
+  /** The only nodes that could continue it. No other gets its private data. */
+  ableNodes?(input: Input, platform: Platform): Promise<readonly string[]>;
   observe(context: StepContextOn<Platform, Input, Checkpoint>): Promise<Observed> | Observed;
   /** Pure. */
   nextStep(input: Input, observed: Observed): Next<Step>;
@@ -119,6 +125,6 @@ export interface OperationStepsOn<Platform, Input = unknown, Observed = unknown,
 
 export interface StartOptions {
   readonly acceptLosses?: readonly string[] | undefined;
-  /** JSON that the signature does not cover. Only the accepting node gets it, and the operation stays there. */
+  /** JSON that members must not read. Unless the kind has a `privateDigest`, the operation stays on the accepting node. */
   readonly privateData?: unknown;
 }

@@ -32,6 +32,20 @@ export interface OperationClaim {
   readonly isAdmitted?: boolean;
   /** The author's session token for this node, if they started the operation here. */
   readonly session?: string | undefined;
+  /** Set once this node has verified it. */
+  readonly delegation?: Delegation | undefined;
+}
+
+/** An admin's signature of an operation, with what it covers besides the mesh. */
+export interface Delegation {
+  readonly id: string;
+  /** The revision that created the operation's intent. */
+  readonly created: number;
+  /** Of the kind, the input and the accepted losses. */
+  readonly digest: string;
+  /** The identities of the nodes that may write definitions in the admin's name. */
+  readonly nodes: readonly string[];
+  readonly value: string;
 }
 
 /** Followed by the operation's id. */

@@ -114,7 +114,7 @@ export class DefinitionHistory<Value> {
     const signed = author !== undefined && authority.isSigned(author, subject) === true ? author : undefined;
     // Any member can write a signed record again, as a revert does.
     const by = (writer ?? signed?.node) === signed?.node ? signed : undefined;
-    const isByOperator = by?.key !== undefined && authority.rightsOf(by, subject).isVerified;
+    const isByOperator = by?.key !== undefined && isOperatorsChange(this.#platform, by, subject);
     const isLive = writer !== undefined && clock.now().mono - this.#startedAt > CATCH_UP_MS;
     const seenAt = isExpiry ? 0 : last === undefined ? Math.min(now, signed?.at ?? (isLive ? now : 0)) : now;
     const arrivedAt = writer !== undefined && now - seenAt > RECENT_MS && signed !== undefined ? now : undefined;
@@ -300,4 +300,11 @@ function thinned(versions: readonly Version[]): readonly Version[] {
 
 function asJson(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value));
+}
+
+/** A node must not escape `sentinel undo` with the signature of an operation that has ended. */
+export function isOperatorsChange({ authority, node }: Platform, by: Author, subject: string): boolean {
+  const { isVerified, isDelegated } = authority.rightsOf(by, subject);
+  if (isDelegated !== true || by.delegation === undefined) return isVerified;
+  return node.store.local.get(`operations/trusted/intents/${by.delegation.id}`)?.created === by.delegation.created;
 }

@@ -53,6 +53,7 @@ export class Attempt {
   /** While that step is retried, the record keeps the reason. */
   #lastBegun: string | undefined;
   #endsOnFailure = false;
+  #privateData: unknown;
 
   constructor(parts: RunnerParts, id: string, events: EventLog, restartedAt: Millis) {
     this.#restartedAt = restartedAt;
@@ -122,7 +123,9 @@ export class Attempt {
     });
     try {
       if (operation.progress.request !== null) await this.#settled(operation.progress.request);
-      const context = this.#contextOf(mandate, await openPrivate(platform, operation.own?.privateData));
+      const needsPrivateData = operation.own?.hasPrivateData === true || steps.kind.privateDigest?.(input) !== undefined;
+      if (needsPrivateData) this.#privateData ??= await openPrivate(platform, this.#id);
+      const context = this.#contextOf(mandate);
       const next = steps.nextStep(input, await steps.observe(context));
       if (next.kind === 'stop') throw next.fault;
       if (next.kind === 'done')
@@ -148,7 +151,7 @@ export class Attempt {
     await this.#write({ steps: this.#current().progress.steps + 1, isStuck: false });
   }
 
-  #contextOf(mandate: Mandate, privateData: unknown): StepContext {
+  #contextOf(mandate: Mandate): StepContext {
     const { input, acceptLosses, principal, feature } = mandate;
     const platform = this.#parts.platform.platformOf(feature).as(principal);
     const { progress } = this.#current();
@@ -170,7 +173,7 @@ export class Attempt {
       principal,
       signal,
       startedAt: progress.startedAt,
-      privateData,
+      privateData: this.#privateData,
       get checkpoint() {
         return checkpoint();
       },

@@ -8,15 +8,15 @@ import { USE_ADMIN_KEY } from '../policy/touches.ts';
 import { cut, type RunnerParts } from './attempt.ts';
 import { errors } from './errors.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
-import { sealPrivate } from './private-data.ts';
+import { keepPrivate } from './private-data.ts';
 import { type Intent, intentOf, type Operation, type Progress } from './records.ts';
 import { overlap } from './rules.ts';
 import type { Runner } from './runner.ts';
+import { copyToStandbys, possibleStandbys, requireSignedData } from './standbys.ts';
 import { isOpen, type OperationRequest, type Signature, type Ticket } from './view.ts';
 
 export interface Start extends OperationRequest {
   readonly signature?: Signature | undefined;
-  /** JSON that stays in this node's private file, and so keeps the operation on this node. */
   readonly privateData?: unknown;
   /** For an operation that an earlier release began. */
   readonly checkpoint?: unknown;
@@ -41,7 +41,7 @@ export class Control {
   /** Returns the id. If the same operation is running already, it returns that one's. */
   async start(start: Start, caller: Principal): Promise<string> {
     const { platform, records, mandates } = this.#parts;
-    const { signature, privateData, checkpoint } = start;
+    const { signature, checkpoint } = start;
     const { feature, steps } = await mandates.declared(start.kind);
     const { kind } = steps;
     const input = validate(kind.input, start.input);
@@ -66,9 +66,18 @@ export class Control {
       });
     const twin = records.list().find((each) => each.id === id || isRunningTwin(each, intent));
     if (twin !== undefined) return twin.id;
-    await steps.check?.(input, platform.platformOf(feature).as(by), start.acceptLosses);
+    const acting = platform.platformOf(feature).as(by);
+    await steps.check?.(input, acting, start.acceptLosses);
+    const privateData = (await steps.privateDataOf?.(input, acting)) ?? start.privateData;
+    const digest = kind.privateDigest?.(input);
+    if (digest !== undefined) requireSignedData(privateData, digest);
 
-    const canMove = signer !== undefined && pinned === undefined && privateData === undefined;
+    let canMove = signer !== undefined && pinned === undefined && privateData === undefined;
+    if (signature !== undefined && digest !== undefined) {
+      const able = await steps.ableNodes?.(input, acting);
+      const standbys = possibleStandbys(platform).filter((node) => able?.includes(node) !== false);
+      canMove = await copyToStandbys(platform, standbys, { ...start, signature, privateData });
+    }
     const progress: Progress = {
       ...BEGINNING,
       kind: kind.name,
@@ -87,11 +96,16 @@ export class Control {
       intent,
       by,
       index: platform.node.credentials.commitIndex(),
-      privateData: await sealPrivate(platform, privateData),
+      hasPrivateData: privateData !== undefined,
       checkpoint,
     };
     this.#runner.starting.add(id);
     try {
+      if (own.hasPrivateData) {
+        // The record comes first, because the file is deleted with it.
+        records.keep(id, own);
+        await keepPrivate(platform, id, privateData);
+      }
       await this.#oneStart.run(async () => {
         for (;;) {
           const unchanged = kind.isLocal === true ? undefined : await records.sync();

@@ -6,6 +6,14 @@ export const OPERATION_LIMITS = {
   inputCharactersMax: 32_768,
   /** Characters of a result, or of the checkpoint of an operation that may move; a larger one stops the operation. */
   progressCharactersMax: 16_384,
+  /** Bytes of an operation's private data as JSON; more is refused. */
+  privateBytesMax: 384 * 1024 * 1024,
+  /** Voters that get a copy of the private data. */
+  standbysMax: 2,
+  /** Bytes of that copy; with more, the operation stays on its node. */
+  standbyBytesMax: 16 * 1024 * 1024,
+  /** Time for a voter to store it. */
+  standbyMs: 20 * SECOND,
   /** Characters of a title or of a step's text; a longer one is cut. */
   textCharactersMax: 500,
   /** Operations that are running or stopped; a further one is refused. */

@@ -2,12 +2,12 @@
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
 import type { Call } from '../contract/operation.ts';
-import { OPERATION_PROOF, type Principal } from '../contract/principal.ts';
+import { type Delegation, OPERATION_PROOF, type Principal } from '../contract/principal.ts';
 import type { Feature, OperationSteps, Platform } from '../feature.ts';
 import { errors } from './errors.ts';
 import { type Intent, type Operation, type Records, requestOf } from './records.ts';
 import { follows } from './rules.ts';
-import { isSignatureOf } from './signature.ts';
+import { delegationOf, isSignatureOf } from './signature.ts';
 import type { Ticket } from './view.ts';
 
 export interface Declared {
@@ -28,7 +28,7 @@ export class Mandates {
   readonly #platform: Platform;
   readonly #records: Records;
   /** Intents whose signature was verified. The store returns the same object until the key changes. */
-  readonly #verified = new WeakSet<Intent>();
+  readonly #verified = new WeakMap<Intent, Delegation>();
 
   constructor(platform: Platform, records: Records) {
     this.#platform = platform;
@@ -51,7 +51,8 @@ export class Mandates {
     if (signature === undefined) throw refusal('it is not signed, and this node has no record of it');
     if (!this.#verified.has(intent) && !isSignatureOf(signature, ticket, requestOf(intent)))
       throw refusal('its record is not what was signed');
-    this.#verified.add(intent);
+    const delegation = this.#verified.get(intent) ?? delegationOf(signature, ticket, requestOf(intent));
+    this.#verified.set(intent, delegation);
     const { node, members } = this.#platform;
     const operator = node.credentials.operator(signature.key);
     if (operator?.role !== 'admin') throw refusal('its author is no longer an admin');
@@ -62,7 +63,7 @@ export class Mandates {
       role: 'admin',
       key: signature.key,
       proof: OPERATION_PROOF + ticket.id,
-      operation: { id: ticket.id },
+      operation: { id: ticket.id, delegation },
     };
   }
 
@@ -77,9 +78,9 @@ export class Mandates {
     const mandate = { ...declared, input: validate(kind.input, input), acceptLosses };
     if (!isUnsigned) {
       const signer = this.signerOf(intent, this.#records.ticket(id, created));
-      // Other nodes accept the definitions that it writes as the admin's only with a session token.
+      // An agent of release 0.4 believes the author of a definition only with a session token.
       const session = own?.by.key === signer.key ? own?.by.proof : undefined;
-      return { ...mandate, principal: { ...signer, operation: { id, session } } };
+      return { ...mandate, principal: { ...signer, operation: { ...signer.operation, id, session } } };
     }
     const { authority } = this.#platform;
     const { by, index } = own;
@@ -108,10 +109,21 @@ export class Mandates {
     // A member's call can arrive before the start or the resumption does.
     if (this.#records.get(id)?.progress.state !== 'running') await this.#records.sync();
     const mandate = await this.signed(id);
-    const isFromItsNode = (mandate?.steps.kind.runsOn?.(mandate.input) ?? caller.node) === caller.node;
-    if (mandate !== undefined && isFromItsNode && follows(mandate.steps.kind, mandate, call))
-      return { ...mandate.principal, node: caller.node, operation: { ...operation, id, isAdmitted: true } };
+    if (mandate !== undefined && follows(mandate.steps.kind, mandate, call) && (await this.#mayCall(caller.node, id, mandate))) {
+      const delegation = mandate.principal.operation?.delegation;
+      return { ...mandate.principal, node: caller.node, operation: { ...operation, id, delegation, isAdmitted: true } };
+    }
     const member = this.#platform.authority.ofPeer(caller.node, undefined);
     return isApi ? { ...member, role: 'viewer', via: `operation ${id}` } : member;
+  }
+
+  /** A node that has lost the operation to a standby loses its rights too. */
+  async #mayCall(node: string, id: string, { steps: { kind }, input }: Mandate): Promise<boolean> {
+    const isFirstNode = (kind.runsOn?.(input) ?? node) === node;
+    if (kind.privateDigest?.(input) === undefined) return isFirstNode;
+    // Any member that may start work can name itself in the progress.
+    if (!isFirstNode && this.#platform.members.get(node)?.voter !== true) return false;
+    const isRunning = (): boolean => this.#records.get(id)?.progress.node === node;
+    return isRunning() || this.#records.sync().then(isRunning);
   }
 }

@@ -1,17 +1,26 @@
-/** An operation's private data may hold passwords or keys, so the node stores it as it stores secrets. */
+/** An operation's private data may hold passwords or keys, so a node stores it as it stores secrets. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Platform } from '../feature.ts';
+import type { StateFile } from '../state/state-file.ts';
 import { errors } from './errors.ts';
+import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 
 const LABEL = 'operation';
 
-export async function sealPrivate(platform: Platform, data: unknown): Promise<unknown> {
-  return data === undefined ? undefined : (await platform.use('secrets')).sealForSelf(LABEL, JSON.stringify(data));
+export const privateFile = ({ state }: Platform, id: string): StateFile =>
+  state.file({ name: `private-${id}.json`, isCache: true });
+
+export async function keepPrivate(platform: Platform, id: string, data: unknown): Promise<void> {
+  const text = JSON.stringify(data);
+  if (Buffer.byteLength(text) > LIMITS.privateBytesMax)
+    throw new Fault('RN-AGENT-008', `an operation's private data has at most ${LIMITS.privateBytesMax} bytes`);
+  const secrets = await platform.use('secrets');
+  privateFile(platform, id).writeJson(secrets.sealForSelf(LABEL, text));
 }
 
-export async function openPrivate(platform: Platform, sealed: unknown): Promise<unknown> {
-  if (sealed === undefined) return undefined;
-  const text = (await platform.use('secrets')).open(LABEL, sealed as never);
-  if (text === undefined) throw new Fault(errors['RN-OPERATION-003'], 'this node has lost the key of its private data');
+export async function openPrivate(platform: Platform, id: string): Promise<unknown> {
+  const sealed = privateFile(platform, id).readJson((json) => json, 2 * LIMITS.privateBytesMax).value;
+  const text = sealed === undefined ? undefined : (await platform.use('secrets')).open(LABEL, sealed as never);
+  if (text === undefined) throw new Fault(errors['RN-OPERATION-003'], 'this node has lost its private data');
   return JSON.parse(text);
 }

@@ -54,7 +54,8 @@ export interface OwnRecord {
   readonly by: Principal;
   /** The log's commit index at the start. */
   readonly index: number;
-  readonly privateData?: unknown;
+  /** It is in a file of its own. */
+  readonly hasPrivateData?: boolean;
   readonly checkpoint?: unknown;
   /** Only for a local operation. */
   readonly local?: { readonly progress: Progress; readonly revision: number };
@@ -144,7 +145,13 @@ export class Records {
   async prepare(id: string): Promise<Ticket> {
     const unsigned = { kind: '', input: 'null', acceptLosses: [] };
     const { revision } = await this.#intents.put(id, unsigned, { ttlMs: LIMITS.signatureMs });
-    return this.ticket(id, revision);
+    const runners = this.#platform.members.list().filter(({ self, voter }) => self || voter);
+    return { ...this.ticket(id, revision), nodes: runners.map(({ aid }) => aid) };
+  }
+
+  /** It can still be started. */
+  isPrepared(id: string): boolean {
+    return this.#intents.local.list(id).entries.some(({ key, lease }) => key === id && lease !== 0);
   }
 
   ticket(id: string, created = this.#platform.store.local.get(INTENT_KEYS + id)?.created ?? 0): Ticket {
@@ -176,8 +183,7 @@ export class Records {
     const own = this.#own.get(id);
     if (own?.local !== undefined) {
       if (own.local.revision !== revision) return undefined;
-      const kept = isOpen(next) ? own : { ...own, privateData: undefined };
-      this.keep(id, { ...kept, local: { progress: next, revision: revision + 1 } });
+      this.keep(id, { ...own, local: { progress: next, revision: revision + 1 } });
       return this.get(id);
     }
     const checks: Check[] = [{ kind: 'revision', key: PROGRESS_KEYS + id, equals: revision }];

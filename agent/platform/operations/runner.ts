@@ -9,6 +9,7 @@ import { Attempt, checkpointOf, type RunnerParts, requestView } from './attempt.
 import { errors } from './errors.ts';
 import { EventLog } from './events.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
+import { privateFile } from './private-data.ts';
 import { type Operation, requestOf } from './records.ts';
 import { isOpen } from './view.ts';
 
@@ -88,7 +89,11 @@ export class Runner {
     const mandate = await mandates.signed(operation.id);
     if (mandate === undefined || operation.intent === undefined) return;
     const { kind } = mandate.steps;
-    if ((kind.runsOn?.(mandate.input) ?? self) !== self || kind.avoids?.(mandate.input) === self) return;
+    const isAble =
+      kind.privateDigest?.(mandate.input) === undefined
+        ? (kind.runsOn?.(mandate.input) ?? self) === self
+        : operation.own?.hasPrivateData === true;
+    if (!isAble || kind.avoids?.(mandate.input) === self) return;
     const { intent, id } = operation;
     const by = { ...mandate.principal, proof: undefined };
     records.keep(id, operation.own ?? { intent, by, index: platform.node.credentials.commitIndex() });
@@ -101,12 +106,15 @@ export class Runner {
     const isBusy = (): boolean => this.starting.has(id) || this.#attempts.has(id);
     if (records.get(id) === undefined && !isBusy()) await records.sync();
     const operation = records.get(id);
-    if (isBusy() || (operation !== undefined && isOpen(operation.progress))) return;
+    // A standby gets its copy before the start.
+    const isNeeded = operation === undefined ? records.isPrepared(id) : isOpen(operation.progress);
+    if (isBusy() || isNeeded) return;
     const own = operation?.own;
     if (own?.isReleased === true) return;
     try {
       if (operation?.progress.state === 'cancelled') await this.#cleanUp(operation);
     } finally {
+      privateFile(this.#parts.platform, id).remove();
       const local = records.get(id)?.own;
       records.keep(id, local?.local === undefined ? undefined : { ...local, checkpoint: undefined, isReleased: true });
     }

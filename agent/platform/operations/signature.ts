@@ -1,24 +1,37 @@
 /** An admin's one signature for a whole operation. */
-import { hash } from 'node:crypto';
-import { concat, hex, utf8 } from '#core/bytes/bytes.ts';
-import { createNodeCrypto } from '#core/node/crypto.ts';
+import { hash, randomUUID } from 'node:crypto';
+import { hex } from '#core/bytes/bytes.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
-import { labelled } from '#mesh/hcth/labels.ts';
+import { delegationMessage, isDelegationBy } from '../authority/delegation.ts';
 import { canonicalJson } from '../codec/canonical-json.ts';
+import type { Delegation } from '../contract/principal.ts';
 import type { OperationRequest, Signature, Ticket } from './view.ts';
 
+export const digestOf = (json: unknown): string => hash('sha256', canonicalJson(json ?? null));
+
+/** Private data whose digest every member can read. The salt keeps them from testing guesses of a password. */
+export interface Salted<Value> {
+  readonly salt: string;
+  readonly value: Value;
+}
+
+export const salted = <Value>(value: Value): Salted<Value> => ({ salt: randomUUID(), value });
+
 export async function signOperation(signer: Signer, ticket: Ticket, request: OperationRequest): Promise<Signature> {
-  const value = await signer.sign(messageOf(ticket, request));
-  return { id: ticket.id, key: hex(signer.publicKey), value: Buffer.from(value).toString('base64url') };
+  const { id, mesh, created, nodes = [] } = ticket;
+  const value = await signer.sign(delegationMessage(mesh, { id, created, digest: digestOfRequest(request), nodes }));
+  return { id, key: hex(signer.publicKey), nodes, value: Buffer.from(value).toString('base64url') };
 }
 
 /** The caller checks that the key is an admin's. */
-export function isSignatureOf({ key, value }: Signature, ticket: Ticket, request: OperationRequest): boolean {
-  const message = messageOf(ticket, request);
-  return createNodeCrypto().verify(Buffer.from(key, 'hex'), Buffer.from(value, 'base64url'), message);
+export function isSignatureOf(signature: Signature, ticket: Ticket, request: OperationRequest): boolean {
+  return isDelegationBy(signature.key, ticket.mesh, delegationOf(signature, ticket, request));
 }
 
-function messageOf({ mesh, id, created }: Ticket, { kind, input, acceptLosses }: OperationRequest): Uint8Array {
-  const digest = hash('sha256', canonicalJson([kind, input ?? null, acceptLosses]));
-  return concat(labelled('HCTH1:operation'), utf8(`${mesh} ${id} ${String(created)} ${digest}`));
+export function delegationOf({ nodes = [], value }: Signature, { id, created }: Ticket, request: OperationRequest): Delegation {
+  return { id, created, digest: digestOfRequest(request), nodes, value };
+}
+
+function digestOfRequest({ kind, input, acceptLosses }: OperationRequest): string {
+  return digestOf([kind, input ?? null, acceptLosses]);
 }

@@ -1,5 +1,6 @@
 /** An operation as clients see it, and what they send to start one. */
 import * as z from 'zod';
+import { delegatedNodes } from '../authority/author.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 
 export const operationId = z.string().regex(/^[\da-f]{12}$/);
@@ -66,8 +67,10 @@ export const request = z.object({
 });
 export type OperationRequest = z.output<typeof request>;
 
+const nodes = delegatedNodes.optional().describe("the nodes that may write its definitions in the admin's name");
+
 /** Binds a signature to one record of the store, so that it is void once the operation has ended. */
-export const ticket = z.object({ id: operationId, mesh: z.string().max(64), created: z.int() });
+export const ticket = z.object({ id: operationId, mesh: z.string().max(64), created: z.int(), nodes });
 export type Ticket = z.output<typeof ticket>;
 
 export const signature = z.object({
@@ -76,6 +79,7 @@ export const signature = z.object({
     .string()
     .regex(/^[\da-f]{64}$/)
     .describe("the admin's public key in hexadecimal"),
+  nodes,
   value: z.base64url().length(86),
 });
 export type Signature = z.output<typeof signature>;

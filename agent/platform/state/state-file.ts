@@ -101,10 +101,10 @@ export class StateFile {
   }
 
   /** The value is undefined without a readable file. `parse` throws for a value of the wrong form. */
-  readJson<Value>(parse: (json: unknown) => Value): Opened<Value | undefined> {
+  readJson<Value>(parse: (json: unknown) => Value, bytesMax: number = JSON_BYTES_MAX): Opened<Value | undefined> {
     return this.open((path) => {
       try {
-        const bytes = readWholeFile(path, JSON_BYTES_MAX);
+        const bytes = readWholeFile(path, bytesMax);
         return bytes === undefined ? undefined : parse(JSON.parse(textOf(bytes) ?? ''));
       } catch (error) {
         throw isFault(error) ? error : new DamageError('it does not hold the expected JSON', { cause: error });

@@ -22,7 +22,7 @@ import {
 
 const start = request.extend({
   signature: signature.optional(),
-  privateData: z.unknown().optional().describe('kept only on the accepting node, where the operation then stays'),
+  privateData: z.unknown().optional().describe('stored sealed, on the accepting node and on its standbys'),
 });
 const named = z.strictObject({
   id: operationId,
@@ -131,6 +131,16 @@ export const contract = {
         events: z.array(operationEvent),
         cursor: cursor.nullable(),
       }),
+    },
+  },
+  streams: {
+    'operations.stand-by': {
+      summary: 'Keep the private data of a signed operation, to continue it if its node fails.',
+      access: 'work',
+      touches: 'unprotected',
+      input: z.object({}),
+      upload: 'bytes',
+      output: z.boolean(),
     },
   },
 } as const satisfies Contract;

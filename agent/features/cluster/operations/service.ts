@@ -10,6 +10,7 @@ import { Mandates } from '#agent/platform/operations/mandates.ts';
 import { Records, requestOf } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Runner } from '#agent/platform/operations/runner.ts';
+import { standBy } from '#agent/platform/operations/standbys.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -73,6 +74,12 @@ export function start(platform: Platform): Service<'operations'> {
       'operations.follow': ({ id, node }, { signal }) => follow(parts, id, signal, node),
       'operations.resume': (input, { principal }) => controlAnywhere(parts, { ...input, action: 'resume' }, principal),
       'operations.cancel': (input, { principal }) => controlAnywhere(parts, { ...input, action: 'cancel' }, principal),
+    },
+    streams: {
+      async *'operations.stand-by'(_, { upload }) {
+        await standBy(shared, upload);
+        yield true;
+      },
     },
     rpc: {
       'operations.start-here': (input, { principal }) => {

@@ -1,6 +1,5 @@
 /** Operations as clients and `status` see them. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { errors } from '#agent/platform/operations/errors.ts';
 import { type Operation, requestOf } from '#agent/platform/operations/records.ts';
@@ -64,13 +63,18 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
   }
   if (state !== 'running') return [];
   const isOrphaned = own?.local === undefined && isAway(platform.members, node);
+  // It keeps its locks, so it is reported beside the node's own problem.
+  if (isOrphaned && !progress.canMove) {
+    const text = `${title} has not finished: ${activity}`;
+    const advice = advise`Only that node can continue it. Unless it returns, end it with ${cancel}, and start it again.`;
+    return [{ ...common, code: 'OPERATION_STUCK', text, ...advice }];
+  }
   if (isStuck || isOrphaned)
     return [
       {
         ...common,
         code: 'OPERATION_STUCK',
         text: `${title} has not finished: ${awaitedRequest === null || isOrphaned ? activity : `${activity} waits for its request`}`,
-        dependsOn: [fact('online', node)],
         ...advise`It goes on by itself once it can. To give it up, run ${cancel}.`,
       },
     ];

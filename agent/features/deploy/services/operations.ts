@@ -3,11 +3,12 @@ import * as z from 'zod';
 import { stepsOfCalls } from '#agent/features/cluster/operations/public/call-list.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
+import type { Salted } from '#agent/platform/operations/signature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { faultFromReport } from '#core/errors/fault.ts';
 import { isUncommitted } from './deployment/jobs.ts';
 import type { DeployRequest } from './public/deployment.ts';
-import { type AppChange, changeOfApp, type PlannedMove, spreading } from './public/operations.ts';
+import { type ChangeOrder, changeOfApp, type PlannedMove, spreading } from './public/operations.ts';
 import { nodePreparation, preparationCalls } from './public/preparation-kind.ts';
 import { versionOf } from './public/versions.ts';
 import { conflict } from './deployment/registry.ts';
@@ -23,7 +24,7 @@ interface Observed {
   readonly current: { readonly revision: number; readonly version: string } | null;
 }
 
-const change: OperationSteps<AppChange, Observed, 'deploy', Deployment> = {
+const change: OperationSteps<ChangeOrder, Observed, 'deploy', Deployment> = {
   kind: changeOfApp,
   checkpoint: deployment,
   async observe({ input, platform, checkpoint }) {
@@ -46,10 +47,10 @@ const change: OperationSteps<AppChange, Observed, 'deploy', Deployment> = {
 };
 
 /** A deployment is lost with the agent until its commit, and has changed nothing by then, so this starts anew. */
-async function deploy(context: StepContext<AppChange, Deployment>): Promise<void> {
+async function deploy(context: StepContext<ChangeOrder, Deployment>): Promise<void> {
   const { input, platform, privateData, signal, save, emit, approved } = context;
   const { name } = input;
-  const request = { ...(privateData as DeployRequest), name, ifRevision: input.revision };
+  const request = { ...(privateData as Salted<DeployRequest>).value, name, ifRevision: input.revision };
   let view = await platform.api.call('services.deploy', request, { signal });
   const { id } = view;
   await save({ id, isCommitted: false });

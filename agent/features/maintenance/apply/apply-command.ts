@@ -17,6 +17,7 @@ import { remarksOf } from '#agent/features/deploy/services/public/plan-texts.ts'
 import { reportRollout } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { digestOf, salted } from '#agent/platform/operations/signature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -188,11 +189,12 @@ async function uploadTasks(
   client: AgentClient,
   tasks: readonly Task[],
   { signal }: VerbContext,
-): Promise<Pick<Application, 'node' | 'tasks' | 'taskCount'>> {
+): Promise<Pick<Application, 'node' | 'tasks' | 'privateDigest'>> {
   const node = (await client.call('status', {}, { signal })).self.aid;
   const readers = await client.call('secrets.readers', { name: TASKS_LABEL, nodes: [node] }, { signal });
-  const sealed = seal(TASKS_LABEL, JSON.stringify(tasks), readers);
-  return { node, tasks: await upload(client, node, sealed, signal), taskCount: tasks.length };
+  const privateData = salted(tasks);
+  const sealed = seal(TASKS_LABEL, JSON.stringify(privateData), readers);
+  return { node, tasks: await upload(client, node, sealed, signal), privateDigest: digestOf(privateData) };
 }
 
 async function load(path: string, features: readonly Feature[]): Promise<MeshFile> {

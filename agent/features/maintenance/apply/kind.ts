@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { makesChange } from '#agent/features/cluster/config/public/signed-change.ts';
-import { appChange, changeOfApp, plansOrDeploys } from '#agent/features/deploy/services/public/operations.ts';
+import { appChange, makesAppChange, plansOrDeploys } from '#agent/features/deploy/services/public/operations.ts';
 import { appLock, type Call, nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 
@@ -22,7 +22,8 @@ const input = z.object({
   node: z.string(),
   /** The digest of the upload with the tasks. It is sealed for that node, because the apps' sources hold passwords. */
   tasks: z.string().regex(/^[\da-f]{64}$/),
-  taskCount: z.int(),
+  /** Of the tasks themselves, which become its private data. */
+  privateDigest: z.string().length(64),
   /** The digest of the change of settings. */
   settings: z.string().nullable(),
   machines: z.array(machineWork),
@@ -49,13 +50,14 @@ export const application: OperationKind<Application> = {
   title: ({ file }) => `applying ${file}`,
   locks: ({ names, machines }) => ['apply', ...names.map(appLock), ...machines.map(({ node }) => nodeLock(node))],
   runsOn: ({ node }) => node,
+  privateDigest: ({ privateDigest }) => privateDigest,
   permits: ({ names, machines }, call) =>
     OWN_METHODS.includes(call.method) ||
     machines.some((machine) => provides(machine, call)) ||
     names.some((name) => plansOrDeploys(name, call) || readsLog(name, call)),
   approves: ({ settings, changes }, request) =>
     (settings !== null && makesChange(settings, request)) ||
-    changes.some((change) => changeOfApp.approves?.(change, request) === true),
+    changes.some((change) => makesAppChange(change, request)),
 };
 
 function readsLog(name: string, { method, input: call }: Call): boolean {

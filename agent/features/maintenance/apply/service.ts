@@ -1,5 +1,6 @@
 /** Compares this node's packages and files with an apply file's, and provides them after approval. */
 import { hash, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import * as z from 'zod';
@@ -146,7 +147,10 @@ export function start(platform: Platform): Service<'apply'> {
     operations: {
       'apply.provide': async ({ what, manifest }, { from }) => {
         const { staging } = await platform.use('files');
-        const path = staging.pathOf(manifest, from);
+        // After a failover of the operation, another node asks than the one that has uploaded it.
+        const senders = [from, ...platform.members.list().map(({ aid }) => aid)];
+        const sender = senders.find((each) => existsSync(staging.pathOf(manifest, each))) ?? from;
+        const path = staging.pathOf(manifest, sender);
         try {
           const bytes = (await stat(path)).size > 2 * LIMITS.contentBytesMax ? undefined : await readFile(path);
           if (bytes === undefined || hash('sha256', bytes) !== manifest)
@@ -157,7 +161,7 @@ export function start(platform: Platform): Service<'apply'> {
           await provide(wanted);
           return `installed ${String(wanted.packages.length)} packages and wrote ${String(wanted.files.length)} files`;
         } finally {
-          staging.remove(manifest, from);
+          staging.remove(manifest, sender);
         }
       },
     },

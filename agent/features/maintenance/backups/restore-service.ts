@@ -175,7 +175,7 @@ export function restoreProblems({ platform, restores }: Parts): Problem[] {
       };
     return {
       ...common,
-      text: `${what} resumes when ${name} is back`,
+      text: `${what} resumes when ${name} is back${operation?.canMove === true ? ', or on another node' : ''}`,
       ...advise`Start that node, or end the restore with ${end}.`,
     };
   });

@@ -106,8 +106,8 @@ export class Authorizations {
       const author = decisions.get(`${run}/${gate}`)?.author;
       if (author === undefined || (author.node !== members.self().aid && author.at < permitted.at - SESSION_MS))
         return false;
-      const { role, isVerified } = authority.rightsOf(author, approvalSubject(run, gate));
-      return role === 'admin' && isVerified;
+      const { role, isVerified, isDelegated } = authority.rightsOf(author, approvalSubject(run, gate));
+      return role === 'admin' && isVerified && isDelegated !== true;
     });
   }
 

@@ -35,7 +35,8 @@ export async function startOperation<Input>(
   const request = { kind: kind.name, input, acceptLosses: [...acceptLosses] };
   const isSigned = signer !== undefined && kind.isLocal !== true;
   const ticket = isSigned ? await client.call('operations.prepare', {}) : undefined;
-  const signature = signer && ticket && (await signOperation(signer, ticket, request));
+  const nodes = [...new Set([...(ticket?.nodes ?? []), kind.runsOn?.(input)])].filter((node) => node !== undefined);
+  const signature = signer && ticket && (await signOperation(signer, { ...ticket, nodes }, request));
   return client.call('operations.start', { ...request, signature, privateData }, { timeoutMs: 0 });
 }
 

@@ -2,7 +2,8 @@
 import * as z from 'zod';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import { appLock, type Call, type OperationKind, type RequestedWrites } from '#agent/platform/contract/operation.ts';
-import type { DeploymentPlan } from './deployment.ts';
+import { digestOf, type Salted, salted } from '#agent/platform/operations/signature.ts';
+import type { DeploymentPlan, DeployRequest } from './deployment.ts';
 import { serviceName } from './spec.ts';
 
 export const appChange = z.object({
@@ -31,15 +32,32 @@ const PLANNING_METHODS = ['services.plan', 'services.deploy', 'services.private-
 export const plansOrDeploys = (name: string, { method, input }: Call): boolean =>
   method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name);
 
+const changeOrder = appChange.extend({
+  /** The node that has planned it. */
+  node: z.string(),
+  privateDigest: z.string().length(64),
+});
+export type ChangeOrder = z.output<typeof changeOrder>;
+
+export function changeOrderOf(plan: DeploymentPlan, request: DeployRequest, node: string): { input: ChangeOrder; privateData: Salted<DeployRequest> } {
+  const privateData = salted(request);
+  return { input: { ...appChangeOf(plan), node, privateDigest: digestOf(privateData) }, privateData };
+}
+
+export const makesAppChange = (change: AppChange, { writes }: RequestedWrites): boolean =>
+  writes.every((write) => isPartOf(change, write));
+
 /** Its private data is the `DeployRequest`, which may hold passwords. Its result is the id of the deployment. */
-export const changeOfApp: OperationKind<AppChange> = {
+export const changeOfApp: OperationKind<ChangeOrder> = {
   name: 'services.change',
-  input: appChange,
+  input: changeOrder,
   needsAdmin: true,
   title: ({ name, revision }) => `${revision === 0 ? 'installing' : 'changing'} ${name}`,
   locks: ({ name }) => [appLock(name)],
   permits: ({ name }, call) => plansOrDeploys(name, call),
-  approves: (change, { writes }) => writes.every((write) => isPartOf(change, write)),
+  approves: makesAppChange,
+  runsOn: ({ node }) => node,
+  privateDigest: ({ privateDigest }) => privateDigest,
 };
 
 function isPartOf({ name, version, replicas, secrets }: AppChange, write: RequestedWrites['writes'][number]): boolean {

@@ -17,7 +17,7 @@ import type {
 import { stripVTControlCharacters } from 'node:util';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { appChangeOf, changeOfApp } from './operations.ts';
+import { changeOfApp, changeOrderOf } from './operations.ts';
 import type { DeploymentPlan, DeploymentView, DeployRequest, FieldDiff } from './deployment.ts';
 import { stateWord } from './state-words.ts';
 import type { ServiceView } from './schemas.ts';
@@ -93,7 +93,8 @@ async function begin({ api, signer, operate }: ActionContext, request: DeployReq
   const { name } = request;
   const plan = (await signer()) === undefined ? undefined : await api.call('services.plan', request, { timeoutMs: 0 });
   if (plan?.needsApproval !== true) return api.call('services.deploy', request, { timeoutMs: 0 });
-  const id = String(await operate(changeOfApp, appChangeOf(plan), { privateData: request }));
+  const { input, privateData } = changeOrderOf(plan, request, (await api.call('status', {})).self.aid);
+  const id = String(await operate(changeOfApp, input, { privateData }));
   return api.call('services.deployment', { name, id });
 }
 

@@ -14,6 +14,7 @@ import {
   type RestoreRequest,
   subjectOf,
 } from '../public/restore.ts';
+import { progressOf, type RestoreProgress } from './restore-failover.ts';
 import type { Plan } from './restore-plans.ts';
 import { runWorker } from '../worker/start-worker.ts';
 import { errors } from '../storage/errors.ts';
@@ -45,7 +46,7 @@ export function faultIn(result: readonly RestoreEvent[]): Fault | undefined {
 export async function attempt(
   { platform, plans }: Parts,
   plan: Plan,
-  context: StepContext<RestoreOrder>,
+  context: StepContext<RestoreOrder, RestoreProgress>,
 ): Promise<void> {
   const { members, clock, store } = platform;
   const { signal, principal, emit } = context;
@@ -61,6 +62,11 @@ export async function attempt(
   // Undefined if the volumes were removed meanwhile.
   const isImported = lastImport !== undefined && lastImport !== stored.before?.lastImport;
   const save = await plans.saver();
+  const tellStandbys = async (): Promise<void> => {
+    if (context.input.planDigest !== undefined) await context.save(progressOf(stored));
+  };
+  // Otherwise a standby would import the volumes again, and discard what the app has written since.
+  await tellStandbys();
   stored.attempts += 1;
   save();
 
@@ -76,6 +82,8 @@ export async function attempt(
     if (event.kind === 'applied') {
       applied.push(event.item);
       save();
+      // If this fails, a standby repeats the item, as this node would after a power cut before `save`.
+      tellStandbys().catch(() => undefined);
     } else if (event.kind === 'request') approvals.add(event.request, event.origin);
     else if (event.kind === 'report' || event.kind === 'end') result.push(event);
     else if ('text' in event) emit(event);
@@ -104,12 +112,12 @@ export async function attempt(
 
 /** Shows the worker's requests to the voters and to a client, one at a time. The worker reports their failures. */
 class Approvals {
-  readonly #context: StepContext<RestoreOrder>;
+  readonly #context: StepContext<RestoreOrder, RestoreProgress>;
   #last: Promise<unknown> = Promise.resolve();
   /** A request has expired. The restore then goes on with what needs no signature. */
   #isUnattended = false;
 
-  constructor(context: StepContext<RestoreOrder>) {
+  constructor(context: StepContext<RestoreOrder, RestoreProgress>) {
     this.#context = context;
   }
 

@@ -4,6 +4,7 @@ import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Envelope } from '#agent/lib/secrets/schemas.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { digestOf } from '#agent/platform/operations/signature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
@@ -22,6 +23,8 @@ export interface StoredPlan {
   /** A recovery file without the secrets key. */
   readonly key: string;
   readonly plan: PinnedPlan;
+  /** Of the plan's digest. Only a restore that another node could continue has one. */
+  readonly salt?: string | undefined;
   /** The identities of the nodes that were online. */
   readonly nodes: readonly string[];
   readonly applied: string[];
@@ -35,6 +38,13 @@ export interface StoredPlan {
   startedAt?: Millis;
   /** Why it had stopped before the upgrade from release 0.4. */
   failure?: string | undefined;
+}
+
+/** The private data of the operation. */
+export type FixedPlan = Pick<StoredPlan, 'salt' | 'key' | 'plan' | 'nodes'>;
+
+export function fixedPlanOf({ salt, key, plan, nodes }: StoredPlan): FixedPlan | undefined {
+  return salt === undefined ? undefined : { salt, key, plan, nodes };
 }
 
 export interface Plan {
@@ -88,9 +98,15 @@ export class RestorePlans {
     });
   }
 
-  orderOf({ stored: { id, request, plan } }: Plan): RestoreOrder {
+  has(id: string): boolean {
+    return this.#all.has(id);
+  }
+
+  orderOf({ stored }: Plan): RestoreOrder {
+    const { id, request, plan } = stored;
+    const fixed = fixedPlanOf(stored);
     const { aid } = this.#platform.members.self();
-    return { node: aid, plan: id, request, operators: plan.summary.operators, writes: plan.writes };
+    return { node: aid, plan: id, ...(fixed && { planDigest: digestOf(fixed) }), request, operators: plan.summary.operators, writes: plan.writes };
   }
 
   async confirm(plan: Plan): Promise<void> {

@@ -15,6 +15,7 @@ import { describeRestore, type RestoreEvent, type RestoreRequest } from '../publ
 import { restoreKind } from '../public/restore-kind.ts';
 import type { Plan } from './restore-plans.ts';
 import { runWorker } from '../worker/start-worker.ts';
+import { isRemoteAddress } from '../storage/address.ts';
 import { errors } from '../storage/errors.ts';
 import type { WorkerEvent } from '../worker/worker-protocol.ts';
 
@@ -51,7 +52,8 @@ export async function* planRestoreHere(
       .online()
       .filter(({ capabilities }) => capabilities?.sleeps !== true)
       .map(({ aid }) => aid);
-    const plan = plans.add({ id, request, key, plan: event.plan, nodes, applied: [], attempts: 0 });
+    const salt = isRemoteAddress(request.from, true) ? randomUUID() : undefined;
+    const plan = plans.add({ id, salt, request, key, plan: event.plan, nodes, applied: [], attempts: 0 });
     events.write({ kind: 'plan', id, summary: { ...event.plan.summary, order: plans.orderOf(plan) } });
   };
   const task = { kind: 'restore', request, key: recoveryLines(keys).join('\n'), verifies } as const;
@@ -90,8 +92,10 @@ export async function* followRestoreHere(
   by: Principal,
   signal: AbortSignal,
 ): AsyncGenerator<RestoreEvent> {
-  const plan = plans.find(id);
   const open = restores.find(id);
+  // This node has just taken it over.
+  if (open?.operation?.state === 'running' && !plans.has(id)) return platform.clock.sleep(SECOND, { signal });
+  const plan = plans.find(id);
   const operation = open?.operation?.id ?? plan.operation;
   const isUnconfirmed = open === undefined && operation === undefined && plan.hasEnded !== true;
   const summary = { ...plan.stored.plan.summary, ...(isUnconfirmed && { order: plans.orderOf(plan) }) };

@@ -9,6 +9,9 @@ import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { describeRestore, type RestoreOrder, subjectOf } from '../public/restore.ts';
 import { restoreKind, restoreLock } from '../public/restore-kind.ts';
 import { attempt, faultIn, lastImportOf } from './restore-attempt.ts';
+import { inheritedPlan, mergeProgress, type RestoreProgress, restoreProgress } from './restore-failover.ts';
+import { type FixedPlan, fixedPlanOf } from './restore-plans.ts';
+import { secretOf } from '../model/keys.ts';
 import { errors } from '../storage/errors.ts';
 
 export interface Observed {
@@ -25,6 +28,7 @@ export interface Observed {
 }
 
 type Step = 'begin' | 'attempt';
+type Context = StepContext<RestoreOrder, RestoreProgress>;
 
 export function nextStep({ request }: RestoreOrder, observed: Observed): Next<Step> {
   const { isComplete, hasBegun, failure, attempts, ageMs, absent, waitedMs } = observed;
@@ -64,11 +68,13 @@ async function check(order: RestoreOrder, acting: Platform): Promise<void> {
   await plans.confirm(plan);
 }
 
-async function observe({ id, input, platform, startedAt }: StepContext<RestoreOrder>): Promise<Observed> {
+async function observe({ id, input, platform, startedAt, privateData, checkpoint }: Context): Promise<Observed> {
   const { members, clock } = platform;
   const { plans } = await platform.use('backups');
-  const plan = plans.find(input.plan);
+  const isInherited = privateData !== undefined && !plans.has(input.plan);
+  const plan = isInherited ? plans.add(inheritedPlan(input, privateData as FixedPlan)) : plans.find(input.plan);
   const { stored } = plan;
+  if (checkpoint !== undefined && input.planDigest !== undefined) mergeProgress(stored, checkpoint);
   const isNew = stored.startedAt !== startedAt;
   const isResumed = isNew && stored.startedAt !== undefined;
   if (isResumed) Object.assign(stored, { attempts: 0, confirmedAt: startedAt, failure: undefined });
@@ -91,7 +97,7 @@ async function observe({ id, input, platform, startedAt }: StepContext<RestoreOr
   };
 }
 
-async function perform(step: Step, context: StepContext<RestoreOrder>): Promise<void> {
+async function perform(step: Step, context: Context): Promise<void> {
   const parts = await context.platform.use('backups');
   const plan = parts.plans.find(context.input.plan);
   if (step === 'attempt') return attempt(parts, plan, context);
@@ -99,8 +105,11 @@ async function perform(step: Step, context: StepContext<RestoreOrder>): Promise<
   await parts.plans.confirm(plan);
 }
 
-export const restoreSteps: OperationSteps<RestoreOrder, Observed, Step> = {
+export const restoreSteps: OperationSteps<RestoreOrder, Observed, Step, RestoreProgress> = {
   kind: restoreKind,
+  checkpoint: restoreProgress,
+  privateDataOf: async ({ plan }, acting) => fixedPlanOf((await acting.use('backups')).plans.find(plan).stored),
+  ableNodes: async ({ request }, acting) => (await acting.use('secrets')).readers(secretOf(request.from)),
   check,
   observe,
   nextStep,

@@ -6,7 +6,7 @@ import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
+import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import { restoreKind } from './restore-kind.ts';
@@ -92,11 +92,12 @@ export async function runRestore(
   if (!isSigned) await api.call('backups.start-restore', { ...job, session: await session(isSigned) });
   let failedSince: number | undefined;
   let found: Collected | undefined;
+  let { node } = job;
   while (found?.end === undefined) {
     const startedAt = systemClock.mono();
     try {
       found = await collect(
-        api.stream('backups.follow-restore', { ...job, session: await session(isSigned) }, { signal }),
+        api.stream('backups.follow-restore', { ...job, node, session: await session(isSigned) }, { signal }),
         show,
         onRequest,
       );
@@ -111,6 +112,9 @@ export async function runRestore(
         throw new Fault(signal.aborted ? 'RN-CLI-003' : errors['RN-BACKUP-011'], message, GOES_ON);
       show('progress', `waiting: ${message}`);
       await systemClock.sleep(SECOND / 2);
+      // Another node may have taken it over.
+      const open = await api.call('backups.restores', {}).catch(ignoreFault);
+      node = open?.find(({ id }) => id === job.id)?.node ?? node;
     }
   }
   // The person sees the failure now. The record stays if the backup is damaged, or for --resume if it is unreachable.

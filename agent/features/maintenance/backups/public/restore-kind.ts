@@ -65,6 +65,7 @@ export const restoreKind: OperationKind<RestoreOrder> = {
   title: ({ request }) => describeRestore(request).replace(/^the restore of/, 'restoring'),
   locks: ({ request }) => [restoreLock(request)],
   runsOn: ({ node }) => node,
+  privateDigest: ({ planDigest }) => planDigest,
   permits: permitsRestore,
   approves: ({ writes }, request) => coversRequest(writes, request),
   needsSignature: ({ writes }, call) => call.method === 'approvals.request' && !coversCall(writes, call),

@@ -33,6 +33,7 @@ const operators = z
 export const restoreOrder = z.object({
   node: z.string().describe('the identity of the node that has the plan'),
   plan: z.string().max(40),
+  planDigest: z.string().length(64).optional().describe('for a remote target, which other nodes can read too'),
   request: restoreRequest,
   operators,
   writes: z.array(signedWrite).describe('what the voters approve without another signature'),
@@ -104,6 +105,9 @@ export interface PinnedPlan {
   readonly opened: Readonly<Record<string, string>>;
   readonly recoveryKey: string | null;
 }
+
+/** Among the applied items. */
+export const STORED_FILES = 'stored files';
 
 export interface Attempt extends PinnedPlan {
   /** The items that earlier attempts have applied. */

@@ -19,6 +19,7 @@ import {
   type PinnedPlan,
   type RestoreReport,
   type RestoreRequest,
+  STORED_FILES,
 } from '../public/restore.ts';
 import { signedWritesOf } from '../public/signed-writes.ts';
 import { type Approve, applySteps, describeStep, emptyPlan, planRestore, type RestorePlan } from './restore-plan.ts';
@@ -27,9 +28,6 @@ import type { SavedState } from '../format/saved-state.ts';
 import { keyOf, type SavedItem, titleOf } from '../state/manifest.ts';
 import { VolumeRestore } from './volume-restore.ts';
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
-
-/** Among the applied items. */
-const STORED_FILES = 'stored files';
 
 /** A restore of stored files alone, which only a command runs. */
 export interface FileSelection {
