@@ -6,6 +6,7 @@ import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { approvalSubject } from '#agent/features/work/workflows/gates.ts';
+import { delegationOf, signOperation } from '#agent/platform/operations/signature.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
 import { addOperator } from '#test/kit/operators.ts';
 import { startWebhook } from '#test/kit/webhook.ts';
@@ -123,6 +124,19 @@ describe('authority', { timeout: 120_000 }, () => {
       state: 'failed',
       note: expect.stringContaining('no admin has signed'),
     });
+
+    const delegated = await waiting('forged');
+    const name = 'noor';
+    const { signer } = await addOperator(mesh, name, 'admin');
+    const ticket = await keyless(1).call('operations.prepare', {});
+    const order = { kind: 'apply.file', input: null, acceptLosses: [] };
+    const signature = await signOperation(signer, ticket, order);
+    const operation = { id: ticket.id, delegation: delegationOf(signature, ticket, order) };
+    const subject = approvalSubject(delegated.id, 'ask');
+    const byOperation = authority.sign({ kind: 'operator', name, key: signature.key, operation }, subject);
+    expect(attic().authority.rightsOf(byOperation, subject).role).toBe('admin');
+    await store.put(`trusted/decisions/${delegated.id}/ask`, { approved: true, by: name, author: byOperation });
+    expect((await ended(delegated.id)).steps[1].note).toContain('no admin has signed');
 
     const signed = await waiting('signed');
     expect(await mesh.agents[1].robonet(['workflow', 'approve', signed.id])).toMatchObject({ code: 0 });

@@ -8,6 +8,7 @@ import { Mandates } from './mandates.ts';
 import { Records } from './records.ts';
 import { Runner } from './runner.ts';
 import { signOperation } from './signature.ts';
+import { possibleStandbys } from './standbys.ts';
 
 const KIND = { name: 'test.run', input: z.string(), title: () => 'the test', locks: () => ['disk'], needsAdmin: false };
 const KIM = { kind: 'operator', name: 'kim', node: 'a', role: 'admin', key: 'key' };
@@ -133,4 +134,25 @@ describe('the records', () => {
     await new Runner({ records, platform: { members: { self: () => ({ access: { rights: { work } } }) } } }).review();
     expect(calls).toEqual(work ? ['prune'] : []);
   });
+});
+
+test.each([
+  ['a voter', 'admission', true, { work: true }, ['b']],
+  ['no other member', 'admission', false, { work: true }, []],
+  ['no quarantined voter', 'admission', true, { work: false }, []],
+  ['no voter that the strict policy keeps from secrets', 'strict', true, { work: true }, []],
+])('private data is copied to %s', (_, policy, voter, rights, expected) => {
+  const online = () => [{ aid: 'b', voter, access: { rights } }];
+  expect(possibleStandbys({ members: { online }, node: { policy: () => ({ rights: policy }) } })).toEqual(expected);
+});
+
+test.each([
+  [true, 'admin'],
+  [false, 'user'],
+])('a member that the progress names calls for an operation with standbys only as a voter: %s', async (voter, role) => {
+  const kind = { runsOn: () => 'a', privateDigest: () => 'aa', permits: () => true };
+  const platform = { members: { get: () => ({ voter }) }, authority: { ofPeer: () => ({ role: 'user' }) } };
+  const mandates = new Mandates(platform, { get: () => ({ progress: { state: 'running', node: 'b' } }) });
+  mandates.signed = async () => ({ steps: { kind }, principal: KIM });
+  expect((await mandates.admit({ node: 'b', operation: { id: '1' } }, { input: {} }, false)).role).toBe(role);
 });

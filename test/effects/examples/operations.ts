@@ -38,6 +38,16 @@ export const peer: Examples = {
     from: 'c',
     to: 'b',
   }),
+  'operations.stand-by': example(
+    {},
+    {
+      body: async (scene) => {
+        const signature = { id: '0'.repeat(12), key: '0'.repeat(64), value: 'A'.repeat(86) };
+        return [Buffer.from(JSON.stringify({ ...(await unsigned(scene)), signature, privateData: '' }))];
+      },
+      fails: /is not what was signed/,
+    },
+  ),
   'operations.list-here': {},
   'operations.poll': example(async (scene) => ({ id: (await stopped(scene)).id, cursor: null, revision: 0 }), {
     to: 'b',

@@ -1,10 +1,13 @@
 /** The runner on three voters, with a kind whose steps the test decides. */
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { features } from '#agent/features.ts';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
-import { signOperation } from '#agent/platform/operations/signature.ts';
+import { isOperatorsChange } from '#agent/platform/definitions/definition-history.ts';
+import { privateFile } from '#agent/platform/operations/private-data.ts';
+import { digestOf, signOperation } from '#agent/platform/operations/signature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { addOperator, growVoters } from '#test/kit/operators.ts';
@@ -33,9 +36,11 @@ const kind = {
 const open = { ...kind, name: 'trial.open', needsAdmin: false };
 const local = { ...kind, name: 'trial.local', isLocal: true };
 const strict = { ...kind, name: 'trial.strict', runsOn: () => aidOf(a), needsSignature: () => true };
+const sealed = { ...kind, name: 'trial.sealed', runsOn: () => aidOf(c), privateDigest: () => digestOf('Quince') };
 const stepsOf = (each) => ({
   kind: each,
   checkpoint: z.int(),
+  ableNodes: async () => [aidOf(b)],
   observe: ({ checkpoint = 0 }) => checkpoint,
   nextStep: ({ name }, done) =>
     done < scripts.get(name).length
@@ -63,7 +68,7 @@ const trial = {
   service: async () => ({
     start: () => ({ rpc: { 'trial.whoami': (_, { principal }) => `${principal.name} ${principal.role}` } }),
   }),
-  operationKinds: async () => ({ operations: [kind, open, local, strict].map(stepsOf) }),
+  operationKinds: async () => ({ operations: [kind, open, local, strict, sealed].map(stepsOf) }),
 };
 
 let mesh;
@@ -103,9 +108,9 @@ function gate() {
     reached: () => eventually(() => expect(step.entered).toBeGreaterThan(0)),
   });
 }
-function begin(name, steps, { by = kim, on = 0, of = kind, acceptLosses, ...rest } = {}) {
+function begin(name, steps, { by = kim, on = 0, of = kind, acceptLosses, privateData, ...rest } = {}) {
   scripts.set(name, steps);
-  return startOperation(apiOf(by, on), of, { name, ...rest }, { acceptLosses }, by.signer);
+  return startOperation(apiOf(by, on), of, { name, ...rest }, { acceptLosses, privateData }, by.signer);
 }
 const asOperation = (agent, id) =>
   agent
@@ -404,6 +409,59 @@ test('another node continues a signed operation whose node has stopped', async (
     expect.stringMatching(/1 on [ab]$/),
   ]);
   expect(wait.entered).toBe(2);
+});
+
+describe('private data with a signed digest', () => {
+  const fileOn = (agent, id) => privateFile(agent.platform('operations'), id).path;
+
+  test('lets only its standby continue, stays sealed, and is deleted at the end', async () => {
+    const wait = gate();
+    let seen;
+    const read = ({ privateData }) => void (seen = privateData);
+    const { id } = await begin('sealed', [wait, read], { of: sealed, on: 2, privateData: 'Quince' });
+    const ask = (agent) => asOperation(agent, id).rpc.call('a', 'trial.whoami', { permitted: true });
+    const holders = () => mesh.agents.filter((agent) => existsSync(fileOn(agent, id))).map(({ name }) => name);
+    await wait.reached();
+    expect(holders()).toEqual(['b', 'c']);
+    expect(readFileSync(fileOn(b, id), 'utf8')).not.toContain('Quince');
+    expect([await ask(b), await ask(c)]).toEqual(['b user', 'kim admin']);
+    await c.stop();
+    await eventually(() => expect(wait.entered).toBe(2));
+    await c.start();
+    await eventually(async () => expect([await ask(b), await ask(c)]).toEqual(['kim admin', 'c user']));
+    wait.pass();
+    expect([(await reaches(id, 'done')).nodeName, seen]).toEqual(['b', 'Quince']);
+    await eventually(() => expect(holders()).toEqual([]));
+  });
+
+  test('is refused if it differs, by its node and by a standby', async () => {
+    const refusal = 'its private data is not what was signed';
+    await expect(begin('other', [], { of: sealed, on: 2, privateData: 'Medlar' })).rejects.toThrow(refusal);
+    const request = { kind: sealed.name, input: { name: 'other' }, acceptLosses: [] };
+    const signature = await signOperation(kim.signer, await c.client.call('operations.prepare', {}), request);
+    const send = (copy) => {
+      const upload = [Buffer.from(JSON.stringify({ ...request, signature, ...copy }))];
+      return Array.fromAsync(c.platform('operations').streams.open('b', 'operations.stand-by', {}, { upload }));
+    };
+    await expect(send({ privateData: 'Medlar'.repeat(100_000) })).rejects.toThrow(refusal);
+    await expect(send({ privateData: 'Quince', input: { name: 'third' } })).rejects.toThrow('its record is not');
+    expect(existsSync(fileOn(b, signature.id))).toBe(false);
+  });
+});
+
+test("a definition that an operation writes without a session token is its admin's on every node", async () => {
+  const wait = gate();
+  let author;
+  scripts.set('author', [({ platform, principal }) => void (author = platform.authority.sign(principal, 'one')), wait]);
+  const { id } = await startOperation(b.client, kind, { name: 'author' }, {}, kim.signer);
+  await wait.reached();
+  await c.node.store.get('');
+  const judge = c.platform('trial');
+  expect([author.session, isOperatorsChange(judge, author, 'one')]).toEqual([undefined, true]);
+  wait.pass();
+  await reaches(id, 'done', c);
+  expect(judge.authority.rightsOf(author, 'one')).toMatchObject({ role: 'admin', isVerified: true });
+  expect(isOperatorsChange(judge, author, 'one')).toBe(false);
 });
 
 test("an operation stops in mid-step when its author is revoked, and a revocation's client may leave at once", async () => {

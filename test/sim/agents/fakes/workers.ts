@@ -6,6 +6,7 @@ import { features } from '#agent/features.ts';
 import { work } from '#agent/features/maintenance/backups/worker/main.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
 import { currentProcess } from '../os/processes.ts';
+import { simulateRemoteTargets } from './remote-targets.ts';
 
 /** The latest ones. */
 export const workerTasks = [];
@@ -36,5 +37,6 @@ function launch({ command, environment }) {
 }
 
 export function simulateWorkers(): void {
+  simulateRemoteTargets();
   WorkloadRegistry.prototype.launcher = () => Promise.resolve(launch);
 }

@@ -1,17 +1,16 @@
 /** Changes of apps that outlast the page, and their node. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { startOperation } from '#agent/features/cluster/operations/public/client.ts';
 import { services } from '#agent/features/deploy/services/feature.ts';
-import { changeOfApp } from '#agent/features/deploy/services/public/operations.ts';
+import { changeOfApp, changeOrderOf } from '#agent/features/deploy/services/public/operations.ts';
 import { operatorSigner } from '#mesh/driver/operator-key.ts';
-import { interrupted } from '../interruption.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
 
-async function editPassword(world: World, nodes: number): Promise<void> {
+async function editPassword(world: World, nodes: number, losesFirstNode = false): Promise<void> {
   await Owner.setUp(world, nodes, 1);
   if (nodes === 2) await world.must('voters add b');
   const [app] = world.apps;
@@ -27,16 +26,15 @@ async function editPassword(world: World, nodes: number): Promise<void> {
       const platform = host.platformFor(services);
       const admin = platform.authority.ofClient({ name: 'owner', role: 'admin', key: signer.publicKey }, undefined);
       const { api } = platform.as(admin);
-      const { revision, spec, ...plan } = await api.call('services.plan', request);
+      const plan = await api.call('services.plan', request);
       version = plan.version;
-      const input = { name: app.name, revision, version, replicas: 1, secrets: Object.values(spec.secrets) };
-      await startOperation(api, changeOfApp, input, { privateData: request }, signer);
-      assert.doesNotMatch(readFileSync('/var/lib/robonet/features/operations/own.json', 'utf8'), /Quince/);
+      const { input, privateData } = changeOrderOf(plan, request, platform.members.self().aid);
+      await startOperation(api, changeOfApp, input, { privateData }, signer);
     });
 
-  const { operation, cuts } = await interrupted(world, confirm);
+  const { operation, cuts } = await interrupted(world, confirm, { losesFirstNode });
 
-  assert.deepEqual([operation.state, cuts], ['done', ['preparing app1']]);
+  assert.deepEqual([operation.state, cuts], ['done', ['preparing app1']], operation.error?.message);
   assert.equal(await requests(), before + 1);
   const isUpdated = async () => {
     const [view] = await world.machines[0].api('services.list', {});
@@ -45,11 +43,12 @@ async function editPassword(world: World, nodes: number): Promise<void> {
   assert(await world.until(isUpdated, 180_000, 1_000));
 }
 
-async function spread(world: World, failsOver: boolean): Promise<void> {
-  const owner = await Owner.setUp(world, 3, 0);
-  for (const name of ['b', 'c']) await world.must(`node drain ${name}`);
+async function spread(world: World, nodes: number, failsOver = false): Promise<void> {
+  const owner = await Owner.setUp(world, nodes, 0);
+  const others = world.machines.slice(1);
+  for (const { name } of others) await world.must(`node drain ${name}`);
   for (let count = 0; count < 3; count += 1) assert(await owner.deploy(world.addApp()));
-  for (const name of ['b', 'c']) await world.must(`node drain ${name} --undo`);
+  for (const { name } of others) await world.must(`node drain ${name} --undo`);
   await sleep(20_000);
 
   const { operation, cuts } = await interrupted(world, 'app spread', {
@@ -57,16 +56,15 @@ async function spread(world: World, failsOver: boolean): Promise<void> {
     on: world.machines[failsOver ? 1 : 0],
   });
 
-  assert.deepEqual([operation.state, operation.error, cuts.length], ['done', null, 2]);
+  assert.deepEqual([operation.state, operation.error, cuts.length], ['done', null, nodes - 1]);
   const hasSkipped = Object.values(operation.result).includes(false);
   assert.equal(operation.activity.includes('did not move'), hasSkipped);
   assert(await world.until(() => world.apps.every((app) => world.serves(app))));
 }
 
 export const scenarios: Record<string, Scenario> = {
-  'an edited password needs one signature on one node (long)': (world) => editPassword(world, 1),
-  'an edited password needs one signature on two nodes (long)': (world) => editPassword(world, 2),
-  'an edited password needs one signature on three nodes': (world) => editPassword(world, 3),
-  'spreading protected apps outlasts power cuts (long)': (world) => spread(world, false),
-  'spreading protected apps moves to another node': (world) => spread(world, true),
+  ...onEachSize('services.change', editPassword),
+  'an edited password is deployed although its node dies': (world) => editPassword(world, 3, true),
+  ...onEachSize('services.spread', spread, { alone: ['app spread', /No move/] }),
+  'spreading protected apps moves to another node': (world) => spread(world, 3, true),
 };

@@ -1,7 +1,7 @@
 /** An apply file whose command is killed after its signature. */
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { interrupted } from '../interruption.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -14,7 +14,7 @@ apps:
   app1: {file: [app1]}
 `;
 
-async function apply(world: World, nodes: number): Promise<void> {
+async function apply(world: World, nodes: number, options?: object): Promise<void> {
   await Owner.setUp(world, nodes, 0);
   if (nodes === 2) await world.must('voters add b');
   await world.must('service run old -- serve');
@@ -25,16 +25,29 @@ async function apply(world: World, nodes: number): Promise<void> {
   writeFileSync(`${SHARED_FOLDER}/mesh.yaml`, FILE);
   const line = `apply ${SHARED_FOLDER}/mesh.yaml --prune --yes`;
 
-  const { operation, cuts } = await interrupted(world, line);
+  const { operation, cuts } = await interrupted(world, line, options);
 
   assert.deepEqual([operation.state, operation.error], ['done', null]);
   assert.deepEqual(cuts, ['changing the settings', 'deploying clock', 'deploying app1', 'removing old']);
   assert(await world.until(() => world.serves(app)));
-  assert.match(await world.must(`${line} --dry-run`), /would change nothing/);
+  // As in any deployment, a node that was off and has no secret yet has not got the password.
+  const remaining = options === undefined ? /would change nothing/ : /^(?:would change nothing.*\n|.*private values.*\n)+$/;
+  assert.match(await world.must(`${line} --dry-run`), remaining);
 }
 
 export const scenarios: Record<string, Scenario> = {
-  'an apply file is applied unattended on one node (long)': (world) => apply(world, 1),
-  'an apply file is applied unattended on two nodes (long)': (world) => apply(world, 2),
-  'an apply file is applied unattended on three nodes': (world) => apply(world, 3),
+  ...onEachSize('apply.file', apply),
+  'an apply file moves to another node after each step': (world) => apply(world, 3, { failsOver: true }),
+  'an apply file is applied although its node dies (long)': (world) => apply(world, 3, { losesFirstNode: true }),
+
+  async 'a failed apply names what it has skipped'(world) {
+    await Owner.setUp(world, 1, 0);
+    await world.must('service run old -- serve');
+    const services = 'services:\n  first: {command: serve, needs: [room=attic]}\n  second: {command: serve}\n';
+    writeFileSync(`${SHARED_FOLDER}/mesh.yaml`, `settings:\n  tasks_per_user: 8\n${services}`);
+    for (const line of [`apply ${SHARED_FOLDER}/mesh.yaml --prune --yes`, 'status']) {
+      const { out, err } = await world.robonet(line);
+      assert.match((out + err).replaceAll(/\s+/g, ' '), /skipped: deploying second, removing old/);
+    }
+  },
 };

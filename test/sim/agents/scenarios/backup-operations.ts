@@ -1,8 +1,11 @@
 /** Backups and restores as operations: their client is killed, and their node loses power after each step. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { backups } from '#agent/features/maintenance/backups/feature.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
-import { interrupted } from '../interruption.ts';
+import { REMOTE_SECRET } from '../fakes/remote-targets.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
 import { now, sleep } from '../os/time.ts';
 import { BACKUP } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -19,7 +22,39 @@ function expectRewind(app) {
   return rewind;
 }
 
-async function backUpAndRestore(world: World, nodes: number): Promise<void> {
+const REMOTE = 's3://backups/mesh';
+const RESTORE_REMOTE = `backup restore app1 --from ${REMOTE} --yes`;
+
+function remoteRun(): string {
+  writeFileSync(`${SHARED_FOLDER}/s3.env`, `AWS_ACCESS_KEY_ID=owner\nAWS_SECRET_ACCESS_KEY=${REMOTE_SECRET}\n`);
+  return `backup run ${REMOTE} --credentials ${SHARED_FOLDER}/s3.env`;
+}
+
+async function withRemoteSchedule(world: World) {
+  const { app } = await backedUp(world, 3);
+  await world.must(`${remoteRun()} --every 1d`);
+  await sleep(20_000);
+  expectRewind(app);
+  return app;
+}
+
+async function cutDuringRestore(world: World, machine): Promise<void> {
+  assert(await world.until(async () => (await machine.api('backups.restores')).length > 0, 60_000, 10));
+  world.faults.begin([machine]);
+  machine.powerCut();
+}
+
+async function backUpOnce(world: World, nodes: number): Promise<void> {
+  const { app } = await backedUp(world, nodes);
+  const { operation } = await interrupted(world, remoteRun());
+  assert.equal(operation.state, 'done', operation.error?.message);
+  await sleep(45_000);
+  expectRewind(app);
+  assert.match(await world.must(`${RESTORE_REMOTE} --credentials ${SHARED_FOLDER}/s3.env`), /restored/);
+  assert(await world.until(() => world.serves(app)));
+}
+
+async function backUpOnSchedule(world: World, nodes: number) {
   const { owner, app } = await backedUp(world, nodes);
   const runner = world.machines.at(-1);
   const lastGood = async () => (await runner.api('backups.list')).find(({ schedule }) => schedule !== null).lastGood.at;
@@ -29,7 +64,11 @@ async function backUpAndRestore(world: World, nodes: number): Promise<void> {
   const backup = await interrupted(world, 'backup run');
   assert.deepEqual([backup.operation.state, backup.cuts], ['done', ['copying to /srv/backup']]);
   assert((await lastGood()) > first);
+  return { owner, app };
+}
 
+async function backUpAndRestore(world: World, nodes: number): Promise<void> {
+  const { owner, app } = await backUpOnSchedule(world, nodes);
   // The app has a secret, so the voters must approve its definition.
   await sleep(45_000);
   await owner.stop(app, 'down');
@@ -64,9 +103,48 @@ async function beginAsRelease4(machine, request, failure: string | null): Promis
 }
 
 export const scenarios: Record<string, Scenario> = {
-  'a backup and a restore on one node finish without their client': (world) => backUpAndRestore(world, 1),
-  'a backup and a restore on two nodes finish without their client': (world) => backUpAndRestore(world, 2),
-  'a backup and a restore on three voters finish without their client': (world) => backUpAndRestore(world, 3),
+  ...onEachSize('backups.scheduled-run', backUpOnSchedule),
+  ...onEachSize('backups.restore', backUpAndRestore, { quick: 3 }),
+  ...onEachSize('backups.single-run', backUpOnce, { quick: 1 }),
+
+  async 'a restore from a remote target moves after each step, and imports the volumes once'(world) {
+    const app = await withRemoteSchedule(world);
+    const imports = new Set();
+    let isOver = false;
+    const noteImport = async () => {
+      const inventory = await world.terminal()?.api('volumes.inventory').catch(() => undefined);
+      if (inventory?.volumes[0]?.lastImport) imports.add(inventory.volumes[0].lastImport);
+      return isOver;
+    };
+    const watching = world.until(noteImport, 900_000, 2_000);
+    const { operation } = await interrupted(world, RESTORE_REMOTE, { failsOver: true });
+    isOver = true;
+    await watching;
+    assert.deepEqual([operation.state, operation.canMove, imports.size], ['done', true, 1], operation.error?.message);
+    assert(await world.until(() => world.serves(app)));
+  },
+
+  async 'a command follows its restore to another node (long)'(world) {
+    const app = await withRemoteSchedule(world);
+    const { node } = await world.terminal().api('backups.locate', { from: REMOTE });
+    const [runner, other] = world.machines.toSorted((a, b) => (b.name === node.name) - (a.name === node.name));
+    const restoring = world.must(RESTORE_REMOTE, other);
+    await cutDuringRestore(world, runner);
+    assert.match(await restoring, /restored/);
+    assert(await world.until(() => world.serves(app)));
+  },
+
+  async "a restore from a dead node's disk is ended with the step that status offers (long)"(world) {
+    await backedUp(world, 3);
+    await world.must('backup run /srv/backup --on c --every 1d --system-disk');
+    await sleep(20_000);
+    void world.robonet('backup restore app1 --from /srv/backup --yes');
+    await cutDuringRestore(world, world.machines[2]);
+    await sleep(60_000);
+    const [, step] = /robonet (backup restore app1 --cancel)/.exec((await world.robonet('status')).out);
+    await world.must(step);
+    assert.doesNotMatch((await codesOf(world)).join(), /RESTORE_|OPERATION_/);
+  },
 
   async 'a whole restore on three voters needs one signature'(world) {
     const { owner, app } = await backedUp(world, 1);

@@ -1,10 +1,11 @@
 /** Moves to another disk, and disks that go missing. The checks of data notice any lost write. */
 import assert from 'node:assert/strict';
 import { disks as feature } from '#agent/features/maintenance/disks/feature.ts';
+import { diskMove } from '#agent/features/maintenance/disks/move-steps.ts';
 import { objects } from '#agent/features/storage/objects/feature.ts';
 import { Control } from '#agent/platform/operations/control.ts';
 import { inject } from '../faults.ts';
-import { interrupted } from '../interruption.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { checkRecovery } from '../recovery-check.ts';
@@ -107,6 +108,13 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('store disk --system');
     assert.equal(await assertSettled(world, machine), null);
   },
+
+  ...onEachSize(diskMove.name, async (world, nodes) => {
+    await Owner.setUp(world, nodes, 1);
+    const machine = world.apps[0].holder;
+    await interrupted(world, `store disk ${machine.drives.plugIn()} --erase --on ${machine.name} --yes`);
+    assert.notEqual(await assertSettled(world, machine), null);
+  }),
 
   async 'a move is an operation, which needs no client, and which can be cancelled there'(world) {
     const owner = await Owner.setUp(world, 2, 1);

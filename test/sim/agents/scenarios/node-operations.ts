@@ -1,8 +1,11 @@
 /** Retiring, leaving, removing, replacing and taking over, each without its client and with a power cut after every step. */
 import assert from 'node:assert/strict';
+import { departure } from '#agent/features/cluster/members/public/departure.ts';
+import { removal } from '#agent/features/cluster/members/public/removal.ts';
+import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
 import { GlobalApp } from '../global-app.ts';
-import { interrupted } from '../interruption.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { now, sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import { press } from '../page.ts';
@@ -44,7 +47,26 @@ async function leaves(world, nodes) {
   assert.equal((await machine.api('status')).state, 'unjoined');
   owner.discard(machine);
   await assertMovedWhole(world, machine);
-  return cuts;
+  if (nodes === 2)
+    assert.deepEqual(
+      cuts.filter((text) => text !== 'catching up with b'),
+      ['moving app1', 'giving b a vote', 'removing its vote', 'ending its membership'],
+    );
+}
+
+async function leavesAlone(world) {
+  await Owner.setUp(world, 1, 0);
+  await finishes(world, 'leave --yes', {});
+  assert.equal((await world.machines[0].api('status')).state, 'unjoined');
+}
+
+async function removesDeadNode(world, nodes) {
+  const owner = await Owner.setUp(world, nodes, 0);
+  const dead = world.machines.at(-1);
+  owner.discard(dead);
+  await sleep(20_000);
+  assert.equal((await finishes(world, `node forget ${dead.name} --yes`, {})).length, nodes - 1);
+  assert.deepEqual(await namesOn(world.machines[0]), ['a', 'b'].slice(0, nodes - 1));
 }
 
 /** The node has a pinned app with a password, a global app's volumes, a name and a schedule. */
@@ -112,9 +134,33 @@ async function assertRejoined(world, a, b) {
   assert.equal(world.apps[0].holder, b);
 }
 
+async function takesOverVote(world) {
+    const { a, b } = await withDeadVoter(world);
+    const cuts = await finishes(world, 'node take-over a --yes', { on: b });
+    assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
+    await returns(world, a, b);
+    await rejoinsFromPage(world, b);
+    await assertRejoined(world, a, b);
+}
+
+async function takesOverVolumes(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const [a, , c] = world.machines;
+    const app = world.addApp();
+    app.extras = 'x-robonet: {failover: manual}\n';
+    assert(await owner.deploy(app));
+    await world.must('volume move app1 --to c');
+    await sleep(8_000);
+    world.faults.begin(world.members);
+    world.faults.hasDestroyed = true;
+    owner.discard(c);
+    await sleep(30_000);
+    await finishes(world, 'node take-over c --yes', { on: a });
+    assert(await world.until(() => world.serves(app), 90_000));
+}
+
 export const scenarios: Record<string, Scenario> = {
-  'a retirement finishes with two nodes': (world) => retires(world, 2),
-  'a retirement finishes with three nodes (long)': (world) => retires(world, 3),
+  ...onEachSize('tasks.retire', retires, { quick: 2, alone: ['node retire a --yes', /cannot retire itself/] }),
   'a retirement finishes on another node (long)': (world) => retires(world, 4, true),
 
   async 'a retirement ends when its node is returned to service (long)'(world) {
@@ -127,24 +173,13 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(await namesOn(a), ['a', 'b']);
   },
 
-  async 'the only voter finishes leaving'(world) {
-    assert.deepEqual(
-      (await leaves(world, 2)).filter((text) => text !== 'catching up with b'),
-      ['moving app1', 'giving b a vote', 'removing its vote', 'ending its membership'],
-    );
-  },
-  'one of three voters finishes leaving (long)': (world) => leaves(world, 3),
-
-  async 'the removal of a dead voter finishes (long)'(world) {
-    const owner = await Owner.setUp(world, 3, 0);
-    owner.discard(world.machines[2]);
-    await sleep(20_000);
-    assert.equal((await finishes(world, 'node forget c', {})).length, 2);
-    assert.deepEqual(await namesOn(world.machines[0]), ['a', 'b']);
-  },
-
-  'a replacement finishes with two nodes (long)': (world) => replaces(world, 2),
-  'a replacement finishes with three nodes (long)': (world) => replaces(world, 3),
+  ...onEachSize(departure.name, (world, nodes) => (nodes === 1 ? leavesAlone(world) : leaves(world, nodes)), { quick: 2 }),
+  ...onEachSize(removal.name, removesDeadNode, { alone: ['node forget a --yes', /robonet leave/] }),
+  ...onEachSize('backups.replace-node', replaces, { alone: ['node restore a --yes', /replaced no|not replace|no former/i] }),
+  ...onEachSize(takeover.name, (world, nodes) => (nodes === 2 ? takesOverVote(world) : takesOverVolumes(world)), {
+    quick: 2,
+    alone: ['node take-over a --yes', /itself|online|this node/],
+  }),
 
   async 'a replacement finishes on another node (long)'(world) {
     await Owner.setUp(world, 4, 0);
@@ -157,14 +192,6 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual((await machine.api('ingress.list'))[0].target.on, [self.aid]);
   },
 
-  async "a takeover without a quorum finishes, and the board rejoins from the survivor's page"(world) {
-    const { a, b } = await withDeadVoter(world);
-    const cuts = await finishes(world, 'node take-over a --yes', { on: b });
-    assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
-    await returns(world, a, b);
-    await rejoinsFromPage(world, b);
-    await assertRejoined(world, a, b);
-  },
 
   async 'a board rejoins from its own page (long)'(world) {
     const { a, b } = await withDeadVoter(world);
@@ -184,19 +211,4 @@ export const scenarios: Record<string, Scenario> = {
     await assertRejoined(world, a, b);
   },
 
-  async 'a takeover with a quorum finishes (long)'(world) {
-    const owner = await Owner.setUp(world, 3, 0);
-    const [a, , c] = world.machines;
-    const app = world.addApp();
-    app.extras = 'x-robonet: {failover: manual}\n';
-    assert(await owner.deploy(app));
-    await world.must('volume move app1 --to c');
-    await sleep(8_000);
-    world.faults.begin(world.members);
-    world.faults.hasDestroyed = true;
-    owner.discard(c);
-    await sleep(30_000);
-    await finishes(world, 'node take-over c --yes', { on: a });
-    assert(await world.until(() => world.serves(app), 90_000));
-  },
 };

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { interrupted } from '../interruption.ts';
+import { revocation } from '#agent/features/cluster/operations/public/revocation.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -50,8 +51,6 @@ async function revoke(world: World, nodes: number, failsOver = false): Promise<v
 }
 
 export const scenarios: Record<string, Scenario> = {
-  'a revocation finishes unattended on one node': (world) => revoke(world, 1),
-  'a revocation finishes unattended on two nodes (long)': (world) => revoke(world, 2),
-  'a revocation finishes unattended on three nodes (long)': (world) => revoke(world, 3),
+  ...onEachSize(revocation.name, revoke, { quick: 1 }),
   'a revocation moves to another node after each step': (world) => revoke(world, 3, true),
 };

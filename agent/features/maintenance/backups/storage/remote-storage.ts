@@ -5,6 +5,7 @@ import { buffer, text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
+import { installRclone } from './programs.ts';
 import { type Connection, Rclone } from './rclone.ts';
 import type { Content, Storage } from './storage.ts';
 
@@ -37,6 +38,11 @@ export class RemoteStorage implements Storage {
     this.name = address.text;
     this.hasAtomicUploads = ATOMIC_TYPES.has(type ?? '');
     this.#rclone = rclone;
+  }
+
+  /** Installs what `open` needs on a node. */
+  static install(): Promise<void> {
+    return installRclone();
   }
 
   static async open(connection: Connection): Promise<RemoteStorage> {

@@ -11,7 +11,6 @@ import { badCredentials, type Credentials, credentialsSchema } from '../storage/
 import { credentialsInEnvironment, credentialsInFile, personalSshKey } from '../storage/find-credentials.ts';
 import { LocalStorage } from '../storage/local-storage.ts';
 import { nodeStorage } from '../storage/node-storage.ts';
-import { installRclone } from '../storage/programs.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
 import type { Place } from '../model/schemas.ts';
@@ -51,7 +50,7 @@ export async function openTarget(
   limited: 'uploads' | 'both' = 'both',
 ): Promise<Target> {
   const address = addressOf(typed);
-  if (address !== undefined && access.isWorker) await installRclone();
+  if (address !== undefined && access.isWorker) await (await import('../storage/remote-storage.ts')).RemoteStorage.install();
   const own = address && (await credentialsOf(address, keys, access));
   const toKeep = address === undefined || own === undefined ? {} : { [address.text]: JSON.stringify(own) };
   return identify(keys, toKeep, async (subfolder) => {
