@@ -1,7 +1,10 @@
 /** The author of a stored definition, as `authority.sign` makes it. Read from the store it is untrusted, so ask `authority.rightsOf`. */
 import * as z from 'zod';
 
-export const delegatedNodes = z.array(z.string().regex(/^\S{1,64}$/)).max(16).readonly();
+export const delegatedNodes = z
+  .array(z.string().regex(/^\S{1,64}$/))
+  .max(16)
+  .readonly();
 
 const delegation = z.object({
   id: z.string().max(12),

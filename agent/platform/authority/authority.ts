@@ -178,7 +178,9 @@ export class Authority {
     if (delegation === undefined || key === undefined) return false;
     if (!delegation.nodes.includes(node) && this.#members.get(node)?.voter !== true) return false;
     const mesh = this.#node.credentials.meshId();
-    return cached(this.#signatures, JSON.stringify([key, mesh, delegation]), () => isDelegationBy(key, mesh, delegation));
+    return cached(this.#signatures, JSON.stringify([key, mesh, delegation]), () =>
+      isDelegationBy(key, mesh, delegation),
+    );
   }
 
   /** Why the operator may no longer act, or undefined. `index` is the commit index of their request, which a restarted node may not have reached. */

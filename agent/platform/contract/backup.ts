@@ -44,6 +44,8 @@ export interface Restore {
   nodeFor(this: void, name: string): string;
   /** Adds a line to the result. */
   report(this: void, text: string): void;
+  /** For a host path that holds files, and so was not filled. The restore is incomplete if it lacks some of the backup's. */
+  checkKeptPath(this: void, path: string, node: string): Promise<void>;
   /** Signs the request, and waits until it is done. */
   approve(this: void, response: { readonly request?: string | null | undefined }): Promise<void>;
   /** A blob of the item. Both throw at once if the backup lacks it, or the key does not open it. */

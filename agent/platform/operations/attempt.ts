@@ -123,7 +123,8 @@ export class Attempt {
     });
     try {
       if (operation.progress.request !== null) await this.#settled(operation.progress.request);
-      const needsPrivateData = operation.own?.hasPrivateData === true || steps.kind.privateDigest?.(input) !== undefined;
+      const needsPrivateData =
+        operation.own?.hasPrivateData === true || steps.kind.privateDigest?.(input) !== undefined;
       if (needsPrivateData) this.#privateData ??= await openPrivate(platform, this.#id);
       const context = this.#contextOf(mandate);
       const next = steps.nextStep(input, await steps.observe(context));

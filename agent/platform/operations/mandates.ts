@@ -109,7 +109,11 @@ export class Mandates {
     // A member's call can arrive before the start or the resumption does.
     if (this.#records.get(id)?.progress.state !== 'running') await this.#records.sync();
     const mandate = await this.signed(id);
-    if (mandate !== undefined && follows(mandate.steps.kind, mandate, call) && (await this.#mayCall(caller.node, id, mandate))) {
+    if (
+      mandate !== undefined &&
+      follows(mandate.steps.kind, mandate, call) &&
+      (await this.#mayCall(caller.node, id, mandate))
+    ) {
       const delegation = mandate.principal.operation?.delegation;
       return { ...mandate.principal, node: caller.node, operation: { ...operation, id, delegation, isAdmitted: true } };
     }

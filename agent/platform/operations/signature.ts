@@ -28,7 +28,11 @@ export function isSignatureOf(signature: Signature, ticket: Ticket, request: Ope
   return isDelegationBy(signature.key, ticket.mesh, delegationOf(signature, ticket, request));
 }
 
-export function delegationOf({ nodes = [], value }: Signature, { id, created }: Ticket, request: OperationRequest): Delegation {
+export function delegationOf(
+  { nodes = [], value }: Signature,
+  { id, created }: Ticket,
+  request: OperationRequest,
+): Delegation {
   return { id, created, digest: digestOfRequest(request), nodes, value };
 }
 

@@ -44,7 +44,10 @@ export function requireSignedData(privateData: unknown, digest: string | undefin
 }
 
 /** The other end of `copyToStandbys`. */
-export async function standBy({ platform, records, mandates }: RunnerParts, upload: AsyncIterable<Uint8Array>): Promise<void> {
+export async function standBy(
+  { platform, records, mandates }: RunnerParts,
+  upload: AsyncIterable<Uint8Array>,
+): Promise<void> {
   const copy = await readCopy(upload);
   const { id } = copy.signature;
   const intent = { ...intentOf(copy), signature: copy.signature };

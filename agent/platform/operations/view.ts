@@ -15,6 +15,10 @@ export const failure = z.object({
   next: z.string(),
   retry: z.string(),
   exit: z.int(),
+  losses: z
+    .array(z.object({ id: z.string(), text: z.string() }))
+    .readonly()
+    .optional(),
 });
 
 export const operationView = z.object({

@@ -25,7 +25,9 @@ describe.concurrent.each(SHARDS)('shard %i', (shard) => {
 });
 
 test('every kind of operation has its scenarios from `onEachSize`', async () => {
-  const declared = await Promise.all(features.map(async (feature) => (await feature.operationKinds?.())?.operations ?? []));
+  const declared = await Promise.all(
+    features.map(async (feature) => (await feature.operationKinds?.())?.operations ?? []),
+  );
   const wanted = declared.flat().flatMap(({ kind }) => MESH_SIZES.map((nodes) => powerCutScenario(kind.name, nodes)));
   const names = await simulator.scenarios();
   expect(wanted).not.toEqual([]);

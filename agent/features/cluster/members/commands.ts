@@ -54,7 +54,12 @@ export const commands: readonly CommandGroup[] = [
             arguments: [nodeArgument],
             options: [...onlyCopyOptions, dryRunOption],
             examples: [['robonet node forget attic-pi --dry-run', 'show what would be removed']],
-            exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
+            exits: [
+              [EXIT.failed, 'the loss of its data was not accepted'],
+              agentSilent,
+              refused,
+              [EXIT.badInput, 'no such node'],
+            ],
             run: async (invocation, context) => (await import('./node-command.ts')).forgetNode(invocation, context),
           },
           {

@@ -139,7 +139,7 @@ export const contract = {
     PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',
     CLOCK_WRONG: "a node's clock is not set, or is more than two minutes from the clocks of the other nodes",
     DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',
-    DRAINED: 'a node is drained and safe to unplug',
+    DRAINED: 'a node is drained',
     UNPLUGGED_EARLY: 'a node went offline before it was drained; the event lists the affected tasks',
     JOINING: 'this node is looking for a member of the mesh it is joining',
     RIGHTS_SUSPENDED:

@@ -56,8 +56,7 @@ export const application: OperationKind<Application> = {
     machines.some((machine) => provides(machine, call)) ||
     names.some((name) => plansOrDeploys(name, call) || readsLog(name, call)),
   approves: ({ settings, changes }, request) =>
-    (settings !== null && makesChange(settings, request)) ||
-    changes.some((change) => makesAppChange(change, request)),
+    (settings !== null && makesChange(settings, request)) || changes.some((change) => makesAppChange(change, request)),
 };
 
 function readsLog(name: string, { method, input: call }: Call): boolean {

@@ -4,6 +4,7 @@ import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import { dependsOn } from '#agent/platform/authority/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { authorOf } from '#agent/features/storage/objects/public/author.ts';
+import { isAway } from '#agent/platform/operations/runner.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -117,9 +118,12 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     });
   };
   let subjects: readonly string[] = [];
+  let holderOf: ((app: string) => string | undefined) | undefined;
   let lostFiles: Destination | undefined;
   const findData = async (): Promise<void> => {
     const names = (await apps()).filter(({ hasData }) => hasData).map(({ name }) => name);
+    const volumes = names.length === 0 ? undefined : await platform.use('volumes');
+    holderOf = (app) => volumes?.holderOf(app)?.node;
     // If the listing fails, the apps still count, and so do files that were seen before.
     subjects = subjects.includes(FILES) ? [...names, FILES] : names;
     subjects = (await hasFiles(platform)) ? [...names, FILES] : names;
@@ -129,6 +133,10 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
     subjects,
     backups: registry.list(),
     accepted: acceptedRisks(platform, BACKUP_MISSING),
+    offline: members
+      .list()
+      .filter(({ aid }) => isAway(members, aid))
+      .map(({ aid, name }) => ({ name, apps: subjects.filter((app) => holderOf?.(app) === aid) })),
   });
   let unsubscribe: (() => void) | undefined;
 

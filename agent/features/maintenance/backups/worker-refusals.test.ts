@@ -262,3 +262,13 @@ describe('a restore', () => {
     ).rejects.toThrow(message);
   });
 });
+
+test.each([
+  ['its disk', ['attic'], [], /^Bring attic back online/],
+  ['the app', ['shed'], ['wiki'], /^Bring attic back online/],
+  ['one of two disks', ['attic', 'shed'], [], /^Run .*--on shed/],
+])('no backup is advised that needs the offline node with %s', (_, hosts, apps, advice) => {
+  const backups = hosts.map((host) => ({ host, path: '/backup', schedule: {}, lastGood: null, lastFailure: null }));
+  const holdings = { subjects: ['wiki'], backups, accepted: [], offline: [{ name: 'attic', apps }] };
+  expect(missingProblem(holdings, 0)[0].next).toMatch(advice);
+});

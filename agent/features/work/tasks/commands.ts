@@ -299,7 +299,7 @@ export const commands: readonly CommandGroup[] = [
         exits: [
           [EXIT.badInput, 'no such node'],
           [EXIT.unavailable, 'the node is unreachable, or the agent is not running'],
-          refused,
+          [EXIT.notPermitted, 'the node has data that cannot move, or the mesh or an operator refused it'],
         ],
         run: async (invocation, context) => (await import('./drain-command.ts')).retireNode(invocation, context),
       },

@@ -18,6 +18,7 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { DrainView } from './contract.ts';
+import { describeDrained } from './public/drained.ts';
 import { refusalForData, retirement, retirementResult } from './public/retirement.ts';
 import { storedWords } from './drain-account.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
@@ -66,7 +67,7 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
     const leaving = held.filter(({ blocks }) => blocks);
     const staying = held.filter(({ blocks }) => !blocks);
     output.line(
-      `${name} is safe to unplug.`,
+      describeDrained(name, held),
       ...leaving.map(holdingLine),
       ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]),
     );
@@ -95,7 +96,7 @@ export async function retireNode(invocation: Invocation, context: VerbContext): 
   if (node.self) throw new Fault('RN-CLI-001', 'a node cannot retire itself', { next: 'Run this on another node.' });
   checkReachable(node);
   const staying = (await holdingsOn(client, node, signal)).filter(({ folder }) => folder !== undefined);
-  const refusal = refusalForData(name, staying);
+  const refusal = refusalForData({ node: node.aid, name }, staying);
   if (refusal !== undefined) throw refusal;
   const what = `move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`;
   if (invocation.flag('dryRun'))

@@ -83,8 +83,7 @@ export class Drain {
     const wasSafe = this.#stage === 'done';
     this.#stage = stage;
     onStage(stage);
-    if (stage === 'done')
-      node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node is drained and safe to unplug' });
+    if (stage === 'done') node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node is drained' });
     else if (wasSafe)
       node.record({
         code: 'DRAIN_AGAIN',

@@ -47,7 +47,7 @@ export function nextStep(input: Retirement, observed: Observed): Next<Step> {
   if (stage !== 'done') return { kind: 'wait', text: `the services, data and vote of ${name} to move` };
   // The drain has confirmed the copies of stored files exactly.
   const fault = refusalForData(
-    name,
+    input,
     holdings.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'objects'),
   );
   return fault === undefined ? removal : { kind: 'stop', fault };

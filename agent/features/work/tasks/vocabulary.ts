@@ -2,6 +2,7 @@
 import { isWithin, listOf } from '#agent/platform/contract/answers.ts';
 import { ABOUT_STATE, type AnyFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import type { DrainView } from './contract.ts';
+import { describeDrained } from './public/drained.ts';
 
 const node = { type: 'node', isRequired: true } as const;
 
@@ -11,7 +12,7 @@ function drainWords({ name, stage, account }: DrainView): string {
     return `${name} went offline before it was safe to unplug. Power it on again to resume the drain.`;
   if (stage !== 'done') return `${name} is draining: do not unplug it yet.`;
   const staying = (account?.held ?? []).map((held) => `${held.kind} ${held.name}`);
-  return `${name} is safe to unplug.${staying.length === 0 ? '' : ` This has not moved to another node: ${listOf(staying)}.`}`;
+  return `${describeDrained(name, account?.held ?? [])}${staying.length === 0 ? '' : ` This has not moved to another node: ${listOf(staying)}.`}`;
 }
 
 const drain = (

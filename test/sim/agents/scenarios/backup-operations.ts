@@ -1,7 +1,8 @@
 /** Backups and restores as operations: their client is killed, and their node loses power after each step. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { backups } from '#agent/features/maintenance/backups/feature.ts';
+import { Registry } from '#agent/features/maintenance/backups/records/registry.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { REMOTE_SECRET } from '../fakes/remote-targets.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
@@ -112,7 +113,10 @@ export const scenarios: Record<string, Scenario> = {
     const imports = new Set();
     let isOver = false;
     const noteImport = async () => {
-      const inventory = await world.terminal()?.api('volumes.inventory').catch(() => undefined);
+      const inventory = await world
+        .terminal()
+        ?.api('volumes.inventory')
+        .catch(() => undefined);
       if (inventory?.volumes[0]?.lastImport) imports.add(inventory.volumes[0].lastImport);
       return isOver;
     };
@@ -122,6 +126,30 @@ export const scenarios: Record<string, Scenario> = {
     await watching;
     assert.deepEqual([operation.state, operation.canMove, imports.size], ['done', true, 1], operation.error?.message);
     assert(await world.until(() => world.serves(app)));
+  },
+
+  async 'a run that is the last good one does not fail after a power cut'(world) {
+    await backedUp(world, 1);
+    const [machine] = world.machines;
+    await world.must(`backup run ${BACKUP} --on a --every 1d --system-disk`);
+    await sleep(15_000);
+    const { record } = Registry.prototype;
+    const recorded = Promise.withResolvers();
+    Registry.prototype.record = async function (...all) {
+      Registry.prototype.record = record;
+      recorded.resolve(await record.apply(this, all));
+      await new Promise(() => undefined);
+    };
+    const { operation } = await machine.api('backups.run', { node: 'a', path: BACKUP });
+    await recorded.promise;
+    world.faults.begin([machine]);
+    machine.powerCut();
+    // A repeated run would fail.
+    rmSync(BACKUP, { recursive: true });
+    writeFileSync(BACKUP, '');
+    machine.powerOn();
+    await sleep(30_000);
+    assert.equal((await machine.api('operations.list')).find(({ id }) => id === operation.id).state, 'done');
   },
 
   async 'a command follows its restore to another node (long)'(world) {

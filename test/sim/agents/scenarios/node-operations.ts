@@ -54,12 +54,6 @@ async function leaves(world, nodes) {
     );
 }
 
-async function leavesAlone(world) {
-  await Owner.setUp(world, 1, 0);
-  await finishes(world, 'leave --yes', {});
-  assert.equal((await world.machines[0].api('status')).state, 'unjoined');
-}
-
 async function removesDeadNode(world, nodes) {
   const owner = await Owner.setUp(world, nodes, 0);
   const dead = world.machines.at(-1);
@@ -135,28 +129,28 @@ async function assertRejoined(world, a, b) {
 }
 
 async function takesOverVote(world) {
-    const { a, b } = await withDeadVoter(world);
-    const cuts = await finishes(world, 'node take-over a --yes', { on: b });
-    assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
-    await returns(world, a, b);
-    await rejoinsFromPage(world, b);
-    await assertRejoined(world, a, b);
+  const { a, b } = await withDeadVoter(world);
+  const cuts = await finishes(world, 'node take-over a --yes', { on: b });
+  assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
+  await returns(world, a, b);
+  await rejoinsFromPage(world, b);
+  await assertRejoined(world, a, b);
 }
 
 async function takesOverVolumes(world) {
-    const owner = await Owner.setUp(world, 3, 0);
-    const [a, , c] = world.machines;
-    const app = world.addApp();
-    app.extras = 'x-robonet: {failover: manual}\n';
-    assert(await owner.deploy(app));
-    await world.must('volume move app1 --to c');
-    await sleep(8_000);
-    world.faults.begin(world.members);
-    world.faults.hasDestroyed = true;
-    owner.discard(c);
-    await sleep(30_000);
-    await finishes(world, 'node take-over c --yes', { on: a });
-    assert(await world.until(() => world.serves(app), 90_000));
+  const owner = await Owner.setUp(world, 3, 0);
+  const [a, , c] = world.machines;
+  const app = world.addApp();
+  app.extras = 'x-robonet: {failover: manual}\n';
+  assert(await owner.deploy(app));
+  await world.must('volume move app1 --to c');
+  await sleep(8_000);
+  world.faults.begin(world.members);
+  world.faults.hasDestroyed = true;
+  owner.discard(c);
+  await sleep(30_000);
+  await finishes(world, 'node take-over c --yes', { on: a });
+  assert(await world.until(() => world.serves(app), 90_000));
 }
 
 export const scenarios: Record<string, Scenario> = {
@@ -173,12 +167,12 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual(await namesOn(a), ['a', 'b']);
   },
 
-  ...onEachSize(departure.name, (world, nodes) => (nodes === 1 ? leavesAlone(world) : leaves(world, nodes)), { quick: 2 }),
+  ...onEachSize(departure.name, leaves, { quick: 2, alone: ['leave', /may exist nowhere else/] }),
   ...onEachSize(removal.name, removesDeadNode, { alone: ['node forget a --yes', /robonet leave/] }),
-  ...onEachSize('backups.replace-node', replaces, { alone: ['node restore a --yes', /replaced no|not replace|no former/i] }),
+  ...onEachSize('backups.replace-node', replaces, { alone: ['node restore a --yes', /not known as the board/] }),
   ...onEachSize(takeover.name, (world, nodes) => (nodes === 2 ? takesOverVote(world) : takesOverVolumes(world)), {
     quick: 2,
-    alone: ['node take-over a --yes', /itself|online|this node/],
+    alone: ['node take-over a --yes', /not known to be offline/],
   }),
 
   async 'a replacement finishes on another node (long)'(world) {
@@ -191,7 +185,6 @@ export const scenarios: Record<string, Scenario> = {
     assert.deepEqual([self.name, self.capabilities.labels], ['d', { room: 'attic' }]);
     assert.deepEqual((await machine.api('ingress.list'))[0].target.on, [self.aid]);
   },
-
 
   async 'a board rejoins from its own page (long)'(world) {
     const { a, b } = await withDeadVoter(world);
@@ -210,5 +203,4 @@ export const scenarios: Record<string, Scenario> = {
     await world.must(`voters follow b --confirm ${id}`, b);
     await assertRejoined(world, a, b);
   },
-
 };

@@ -113,7 +113,8 @@ export const scenarios: Record<string, Scenario> = {
     await world.must(`backup run ${BACKUP} --system-disk --include host-paths`);
     for (const present of ['later', '']) {
       hostFolders.set('/srv/media', Buffer.from(present));
-      await world.must('backup restore app1 --yes');
+      const { code, out, err } = await world.robonet('backup restore app1 --yes');
+      assert.deepEqual([code, (out + err).includes('such as /srv/media/film')], present ? [2, true] : [0, false]);
       assert(String(hostFolders.get('/srv/media')).includes(present || 'earlier'));
     }
     hostFolders.delete('/srv/media');
@@ -121,6 +122,8 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(failed.out + failed.err, /Check that the disk with \/srv\/media is connected/);
     hostFolders.set('/srv/media', Buffer.from('later'));
     await world.must('app down app1 --yes');
+    assert.equal((await world.robonet('backup restore app1 --yes')).code, 2);
+    hostFolders.set('/srv/media/film', Buffer.from('later'));
     assert.match(await world.must('backup restore app1 --yes'), /\/srv\/media holds files and was NOT restored/);
   },
 

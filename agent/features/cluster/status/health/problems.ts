@@ -407,8 +407,8 @@ function drainProblem(node: NodeView, stage: DrainStage): Problem {
     return problem(
       'DRAINED',
       'notice',
-      isGone(node) ? `${name} is drained and offline` : `${name} is drained and safe to unplug`,
-      next,
+      isGone(node) ? `${name} is drained and offline` : `${name} is drained`,
+      advise`\`robonet node drain ${name}\` lists any data that stays on it. ${next}`,
     );
   const look = `\`robonet node drain ${name}\` lists`;
   return isGone(node)

@@ -127,7 +127,7 @@ async function fillHostPaths(
   spec: ServiceSpec,
   node: string,
   archives: ReadonlyMap<string, AsyncIterable<Uint8Array>>,
-  { api, approve, report }: Restore,
+  { api, approve, report, checkKeptPath }: Restore,
 ): Promise<void> {
   const ifRevision = (await api.call('services.list', {})).find((each) => each.name === name)?.revision ?? 0;
   await approve(await api.call('services.apply', { name, spec: { ...spec, replicas: 0 }, ifRevision }));
@@ -135,6 +135,7 @@ async function fillHostPaths(
     for (const [path, body] of archives) {
       const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
       report(describeFill(path, node, isFilled));
+      if (!isFilled) await checkKeptPath(path, node);
     }
   } catch (error) {
     // Otherwise the next restore would take it for complete. This also runs after Ctrl-C.

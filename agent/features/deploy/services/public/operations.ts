@@ -39,7 +39,11 @@ const changeOrder = appChange.extend({
 });
 export type ChangeOrder = z.output<typeof changeOrder>;
 
-export function changeOrderOf(plan: DeploymentPlan, request: DeployRequest, node: string): { input: ChangeOrder; privateData: Salted<DeployRequest> } {
+export function changeOrderOf(
+  plan: DeploymentPlan,
+  request: DeployRequest,
+  node: string,
+): { input: ChangeOrder; privateData: Salted<DeployRequest> } {
   const privateData = salted(request);
   return { input: { ...appChangeOf(plan), node, privateDigest: digestOf(privateData) }, privateData };
 }

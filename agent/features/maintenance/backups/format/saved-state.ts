@@ -10,7 +10,15 @@ import { errors } from '../storage/errors.ts';
 import type { Entry, Generation } from '../model/generations.ts';
 import { chooseGeneration } from './choose-generation.ts';
 import { privateKeyOf } from './recovery-key.ts';
-import { blobName, hostPathOf, MANIFEST, type Manifest, manifestSchema, type SavedItem } from '../state/manifest.ts';
+import {
+  blobName,
+  hostPathOf,
+  MANIFEST,
+  type Manifest,
+  manifestSchema,
+  type SavedItem,
+  SERVICE,
+} from '../state/manifest.ts';
 import { VolumeReader } from './volume-reader.ts';
 
 export async function readManifest(folder: BackupFolder, entries: readonly Entry[] = []): Promise<Manifest> {
@@ -85,6 +93,11 @@ export class SavedState {
     const name = hostPathOf(blobName(kind, id)) ?? id;
     yield* this.#reader.content(name, this.#entriesOf(kind, id));
     failed.push(...this.#reader.losses(name));
+  }
+
+  /** The regular files in a service's host path, relative to it. */
+  filesOf(id: string): AsyncIterable<string> {
+    return this.#reader.files(this.#entriesOf(SERVICE, id));
   }
 
   isEmpty(kind: string, id: string): boolean {

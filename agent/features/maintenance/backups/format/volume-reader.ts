@@ -6,6 +6,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { contentOf } from './chunk-series.ts';
 import { type Entry, snapshotOf } from '../model/generations.ts';
+import { childOf, type Item } from '../restic/archive.ts';
 import { idOf } from '../restic/format.ts';
 import { unusable } from '../restic/repository.ts';
 import { type Damage, Salvage } from '../restic/salvage.ts';
@@ -59,6 +60,22 @@ export class VolumeReader {
     for (const damage of reading.damage.slice(0, NAMED_FILES_MAX)) await this.#recover(damage, present);
     const lost = this.#damageOf(volume).filter(({ replacedFrom }) => replacedFrom === undefined).length;
     if (2 * lost > reading.intactFiles + reading.damage.length) throw unusable(DAMAGED);
+  }
+
+  /** The paths of the regular files in a folder. With restic, it reads no content. */
+  async *files(entries: readonly Entry[]): AsyncGenerator<string> {
+    const { repository } = this.#folder;
+    const snapshot = entries[0] && snapshotOf(entries[0]);
+    if (snapshot === undefined) return yield* fileNamesOf(contentOf(this.#folder, entries));
+    async function* below(folder: Item): AsyncGenerator<string> {
+      if (folder.node.subtree === undefined) return;
+      for (const node of await repository.nodes(folder.node.subtree)) {
+        const child = childOf(folder, node);
+        if (node.type === 'file') yield child.path.toString();
+        else yield* below(child);
+      }
+    }
+    yield* below({ node: await repository.root(snapshot.tree), path: Buffer.from('.') });
   }
 
   /** What the last reading of the volume lacked. */
@@ -117,12 +134,24 @@ function describeOutcome({ node, blobs, replacedFrom }: Damage): string {
 }
 
 async function* firstFileOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const { content } of filesIn(archive)) return yield* content;
+}
+
+async function* fileNamesOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  // The archive of a path that is a file has one member, whose name does not begin like this.
+  for await (const { name } of filesIn(archive)) if (name.startsWith('./')) yield name;
+}
+
+async function* filesIn(
+  archive: AsyncIterable<Uint8Array>,
+): AsyncGenerator<{ name: string; content: AsyncIterable<Uint8Array, void> }> {
   const members = extract();
   const source = Readable.from(archive).map((piece: Uint8Array) => Buffer.from(piece));
   source.on('error', (error) => members.destroy(error)).pipe(members);
   try {
     for await (const member of members) {
-      if (member.header.type === 'file') return yield* member as AsyncIterable<Uint8Array, void>;
+      if (member.header.type === 'file')
+        yield { name: member.header.name, content: member as AsyncIterable<Uint8Array, void> };
       member.resume();
     }
   } finally {

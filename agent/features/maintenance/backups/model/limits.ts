@@ -66,6 +66,8 @@ export const BACKUP_LIMITS = {
   resumeMsMax: DAY,
   /** How long an interrupted restore waits for the nodes that were online when it began. */
   resumeWaitMs: 3 * MINUTE,
+  /** Files of the backup that a restore looks for in a host path that is not empty; of more, it takes a sample. */
+  comparedFilesMax: 2_000,
   /** A scheduled run is stopped after this time, and the next one resumes it. */
   runMsMax: 7 * DAY,
   /** Schedules of a mesh; more are refused. Also the backups made by hand that it remembers; the oldest is forgotten. */

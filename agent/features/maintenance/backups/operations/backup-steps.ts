@@ -8,6 +8,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { BackupReport } from '../worker/backup-job.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
+import type { Destination } from '../model/schemas.ts';
 import {
   scheduledRun,
   type ScheduledRunInput,
@@ -74,7 +75,10 @@ async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Conte
   }
 }
 
-async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledRunResult>): Promise<void> {
+/** Until there is a result, the time of the last good run before this one. */
+type ScheduledCheckpoint = number | ScheduledRunResult;
+
+async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledCheckpoint>): Promise<void> {
   const { path, isDue, drill } = context.input;
   const { platform, registry, scheduler, restores } = await context.platform.use('backups');
   const schedule = scheduler.ownSchedule(path);
@@ -84,7 +88,15 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledRunR
   const input = { ...settings, target: path, isScheduled: true, isDue, drill };
   const owner = { kind: author.kind, name: author.name, via: 'scheduled backup' };
   const principal = platform.authority.ofAgent('backups');
+  const { checkpoint: previousAt } = context;
+  const isRepeated = typeof previousAt === 'number';
+  // After a restart, this node's copy may lack the record.
+  if (isRepeated) await platform.store.get('').catch(ignoreFault);
   const before = registry.find(schedule);
+  const good = before?.lastFailure === null ? before.lastGood : null;
+  // It was interrupted after `status` had learnt of its success, so it must not fail any more.
+  if (isRepeated && !drill && good !== null && good.at > previousAt) return context.save(resultOf(good, undefined));
+  if (!isRepeated) await context.save(before?.lastGood?.at ?? 0);
   const hasRecorded = (field: 'lastGood' | 'lastFailure'): boolean => {
     const at = registry.find(schedule)?.[field]?.at;
     return at !== undefined && at !== before?.[field]?.at;
@@ -103,21 +115,25 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledRunR
   if (lastFailure != null && hasRecorded('lastFailure')) throw failed(lastFailure.cause, lastFailure.next);
   // The schedule then repeats the run, so that `status` learns of it.
   if (lastGood == null || !hasRecorded('lastGood')) throw failed('its result could not be recorded');
+  await context.save(resultOf(lastGood, drills));
+}
+
+function resultOf(lastGood: NonNullable<Destination['lastGood']>, drills: BackupReport['drills']): ScheduledRunResult {
   const shorten = (text: string): string => text.slice(0, RESULT_TEXT_MAX);
-  await context.save({
+  return {
     omitted: (lastGood.omitted ?? []).slice(0, RESULT_ROWS_MAX).map(shorten),
     lacksData: lastGood.lacksSecrets === true || (lastGood.partialApps ?? []).length > 0,
     drills: drills
       ?.toSorted((a, b) => Number(a.ok) - Number(b.ok))
       .slice(0, RESULT_ROWS_MAX)
       .map((each) => ({ ...each, text: shorten(each.text) })),
-  });
+  };
 }
 
-export const scheduledRunSteps: OperationSteps<ScheduledRunInput, unknown, 'copy', ScheduledRunResult> = {
+export const scheduledRunSteps: OperationSteps<ScheduledRunInput, unknown, 'copy', ScheduledCheckpoint> = {
   kind: scheduledRun,
-  checkpoint: scheduledRunResult,
-  observe: ({ checkpoint }) => checkpoint,
+  checkpoint: z.union([z.number(), scheduledRunResult]),
+  observe: ({ checkpoint }) => (typeof checkpoint === 'number' ? undefined : checkpoint),
   nextStep: ({ path }, result) => nextStep(path, result),
   perform: (_, context) => runSchedule(context),
 };

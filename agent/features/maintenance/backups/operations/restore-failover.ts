@@ -28,7 +28,10 @@ export function mergeProgress(stored: StoredPlan, { lastImport, applied }: Resto
 }
 
 /** rclone runs as root, and its options can name programs. So this node uses the approved credentials, and none from the plan. */
-export function inheritedPlan({ plan: id, request, node }: RestoreOrder, { salt, key, plan, nodes }: FixedPlan): StoredPlan {
+export function inheritedPlan(
+  { plan: id, request, node }: RestoreOrder,
+  { salt, key, plan, nodes }: FixedPlan,
+): StoredPlan {
   const withoutCredentials = recoveryLines({ ...parseRecoveryFile(key, 'the key'), targets: {} }).join('\n');
   const remaining = nodes.filter((each) => each !== node);
   return { id, request, salt, key: withoutCredentials, plan, nodes: remaining, applied: [], attempts: 1 };

@@ -106,7 +106,14 @@ export class RestorePlans {
     const { id, request, plan } = stored;
     const fixed = fixedPlanOf(stored);
     const { aid } = this.#platform.members.self();
-    return { node: aid, plan: id, ...(fixed && { planDigest: digestOf(fixed) }), request, operators: plan.summary.operators, writes: plan.writes };
+    return {
+      node: aid,
+      plan: id,
+      ...(fixed && { planDigest: digestOf(fixed) }),
+      request,
+      operators: plan.summary.operators,
+      writes: plan.writes,
+    };
   }
 
   async confirm(plan: Plan): Promise<void> {

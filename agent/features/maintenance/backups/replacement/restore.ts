@@ -2,7 +2,7 @@
 import { Fault } from '#core/errors/fault.ts';
 import { planOnNode, runRestore, summaryOf } from '../public/follow-restore.ts';
 import type { RestorePart } from '../public/replacement.ts';
-import { errors } from '../storage/errors.ts';
+import { errors, NOT_FILLED } from '../storage/errors.ts';
 import type { Context } from './parts.ts';
 
 type Job = Parameters<typeof summaryOf>[1];
@@ -19,7 +19,8 @@ export async function restoreFromBackup(context: Context, wanted: Omit<RestorePa
     session: () => Promise.resolve(undefined),
     signal,
   });
-  const [failure] = failed;
+  // A disk that has outlived the card is newer than the backup.
+  const failure = failed.find(({ error }) => !error.startsWith(NOT_FILLED));
   if (failure !== undefined) throw new Fault(errors['RN-BACKUP-010'], failure.error);
 }
 

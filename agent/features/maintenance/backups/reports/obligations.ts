@@ -18,6 +18,8 @@ export interface Holdings {
   readonly subjects: readonly string[];
   readonly backups: readonly Destination[];
   readonly accepted: readonly unknown[];
+  /** The members that are offline, with the apps whose volumes they hold. */
+  readonly offline?: readonly { readonly name: string; readonly apps: readonly string[] }[];
 }
 
 interface Coverage {
@@ -73,9 +75,15 @@ export function missingProblem(holdings: Holdings, now: Millis): readonly Proble
   ];
 }
 
-function firstStep({ backups }: Holdings, uncovered: readonly Coverage[]): Advice | string {
+function firstStep({ backups, offline = [] }: Holdings, uncovered: readonly Coverage[]): Advice | string {
   if (uncovered.every(({ subject, gap }) => gap !== subject))
     return 'Include what `robonet status --verbose` lists as not in any backup';
-  const known = backups.find(({ schedule }) => schedule !== null) ?? backups[0];
-  return known === undefined ? 'Set one up (`robonet backup run --help`)' : advise`Run ${runOf(known)}`;
+  const reachable = backups.filter(({ host }) => !offline.some(({ name }) => name === host));
+  const candidates = reachable.length > 0 ? reachable : backups;
+  const known = candidates.find(({ schedule }) => schedule !== null) ?? candidates[0];
+  if (known === undefined) return 'Set one up (`robonet backup run --help`)';
+  const needed = offline
+    .filter(({ name, apps }) => name === known.host || uncovered.some(({ subject }) => apps.includes(subject)))
+    .map(({ name }) => name);
+  return needed.length === 0 ? advise`Run ${runOf(known)}` : `Bring ${namesOf(needed)} back online for a backup`;
 }

@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { dataPathsOf, describeFill, hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
+import { failuresOfKeptPath } from './kept-paths.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { renamedSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
@@ -155,6 +156,10 @@ export async function planRestore(sources: Sources, context: WorkContext): Promi
         { ...item, value: validate(state.schema, item.value) },
         {
           ...restore,
+          checkKeptPath: async (path, node) => {
+            const blob = blobOfPath(item.blobs, path) ?? '';
+            plan.failed.push(...(await failuresOfKeptPath(restore.api, saved, { blob, path, node })));
+          },
           read: (id) => saved.salvage(kind, id, plan.failed),
           readPrivate: (id) => readPrivate(sources, plan, kind, id),
         },
@@ -193,7 +198,7 @@ async function planHostPaths(
   const notes: string[] = [];
   const held = new Map<string, string>();
   for (const path of dataPathsOf(app.spec)) {
-    const id = blobs.find((blob) => hostPathOf(blobName(SERVICE, blob.id)) === path.replace(/\/$/, ''))?.id;
+    const id = blobOfPath(blobs, path);
     if (id === undefined) notes.push(`${path} stays as it is`);
     else if (saved.isEmpty(SERVICE, id))
       notes.push(`${path} is EMPTY in this generation; for earlier files, add --as-of`);
@@ -206,9 +211,14 @@ async function planHostPaths(
         const body = saved.salvage(SERVICE, id, failed);
         const { isFilled } = await api.call('services.fill-host-path', { name, node, path }, { body });
         output.line(printable(describeFill(path, node, isFilled)));
+        if (!isFilled) failed.push(...(await failuresOfKeptPath(api, saved, { blob: id, path, node })));
       }
     },
   };
+}
+
+function blobOfPath(blobs: SavedItem['blobs'], path: string): string | undefined {
+  return blobs.find(({ id }) => hostPathOf(blobName(SERVICE, id)) === path.replace(/\/$/, ''))?.id;
 }
 
 async function readPrivate(
@@ -304,7 +314,7 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
 async function lossOf(
   app: string,
   { volumes, attempt, request: { replace: replaces, secret } }: Sources,
-  { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate'>,
+  { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate' | 'checkKeptPath'>,
 ): Promise<'all' | 'volumes' | undefined> {
   if (secret !== undefined) return 'all';
   if (attempt !== undefined) {
@@ -343,7 +353,7 @@ async function awaitHealthy(name: string, api: ApiCaller): Promise<void> {
 async function restoreContext(
   { client, request, saved, volumes, approve, attempt }: Sources,
   context: WorkContext,
-): Promise<Omit<Restore, 'read' | 'readPrivate'>> {
+): Promise<Omit<Restore, 'read' | 'readPrivate' | 'checkKeptPath'>> {
   const status = await client.call('status', {});
   const nodes = status.nodes
     .filter(({ self, liveness, access }) => self || (liveness === 'up' && access?.rights.host !== false))

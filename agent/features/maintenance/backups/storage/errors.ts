@@ -141,3 +141,6 @@ export const backupGone = (path: string): Fault =>
 export function isTargetFault(error: unknown): boolean {
   return isFault(error) && ['RN-BACKUP-005', 'RN-BACKUP-007', 'RN-BACKUP-008'].includes(error.code);
 }
+
+/** Begins the failure of a host path that a restore has left as it is. */
+export const NOT_FILLED = 'it was not filled, because it holds files';

@@ -50,7 +50,8 @@ export async function openTarget(
   limited: 'uploads' | 'both' = 'both',
 ): Promise<Target> {
   const address = addressOf(typed);
-  if (address !== undefined && access.isWorker) await (await import('../storage/remote-storage.ts')).RemoteStorage.install();
+  if (address !== undefined && access.isWorker)
+    await (await import('../storage/remote-storage.ts')).RemoteStorage.install();
   const own = address && (await credentialsOf(address, keys, access));
   const toKeep = address === undefined || own === undefined ? {} : { [address.text]: JSON.stringify(own) };
   return identify(keys, toKeep, async (subfolder) => {

@@ -143,14 +143,20 @@ async function write(job: Job, context: BackupContext): Promise<BackupReport> {
     const result = await copyAll(job, context);
     const report = await reportRun({ ...job, ...result, record: (outcome) => record(place, outcome, context) }, input);
     // A failed drill is reported by itself, and must not make the schedule repeat the run.
-    if (input.drill && report.isGood) {
-      const { drillApps, planDrill } = await import('../drill/drill.ts');
-      const plan = await planDrill(folder, undefined, context);
-      return { ...report, drills: await drillApps(client, plan, place.path, undefined, context) };
-    }
-    return report;
+    return input.drill && report.isGood ? { ...report, drills: await drill(job, context) } : report;
   } finally {
     unlock?.();
+  }
+}
+
+/** The copy is the last good one by now, which a failure must not seem to contradict. */
+async function drill({ folder, place }: Job, context: BackupContext): Promise<readonly DrillResult[]> {
+  const { drillApps, planDrill } = await import('../drill/drill.ts');
+  try {
+    return await drillApps(context.client, await planDrill(folder, undefined, context), place.path, undefined, context);
+  } catch (cause) {
+    if (!isFault(cause)) throw cause;
+    throw new Fault(cause, `the copy is complete, but its drill did not finish: ${cause.message}`, { cause });
   }
 }
 

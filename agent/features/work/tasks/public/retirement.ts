@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { identity, permitsRemoval } from '#agent/features/cluster/members/public/removal.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
+import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -30,8 +31,8 @@ export const retirement: OperationKind<Retirement> = {
       : permitsRemoval(signed, call),
 };
 
-/** Undefined if nothing would stay on the node. */
-export function refusalForData(name: string, staying: readonly Holding[]): Fault | undefined {
+/** Undefined if nothing would stay on the node. Its code and exit status are released, so only `losses` is as in `node forget`. */
+export function refusalForData({ node, name }: Retirement, staying: readonly Holding[]): Fault | undefined {
   if (staying.length === 0) return undefined;
   const step = staying.every(({ kind }) => kind === 'snapshot')
     ? `Copy the files that you miss with \`robonet volume get\`, then run \`robonet volume dismiss ${staying.map((each) => each.name).join(' ')}\``
@@ -39,6 +40,8 @@ export function refusalForData(name: string, staying: readonly Holding[]): Fault
   const texts = staying.map(({ text }) => text).join('; ');
   return new Fault('RN-MESH-072', printable(`${name} has data that cannot move: ${texts}`), {
     effect: 'It is still a member.',
+    retry: 'never',
+    losses: staying.map((holding) => lossOf(holding, node)),
     next: printable(`${step}. \`robonet node forget ${name}\` leaves it behind.`),
   });
 }
