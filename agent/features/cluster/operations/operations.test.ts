@@ -411,13 +411,25 @@ test('another node continues a signed operation whose node has stopped', async (
   expect(wait.entered).toBe(2);
 });
 
+test('status offers the end of an operation that cannot leave its stopped node', async () => {
+  const { id } = await begin('tied', [gate()], { on: 2, privateData: 'key' });
+  await c.stop();
+  await eventually(async () => expect((await a.robonet(['status'])).out).toContain(`operations cancel ${id}`));
+  await cancel(id);
+  expect(problemsOn(a)).toEqual([]);
+  await c.start();
+  await reaches(id, 'cancelled', c);
+});
+
 describe('private data with a signed digest', () => {
   const fileOn = (agent, id) => privateFile(agent.platform('operations'), id).path;
 
   test('lets only its standby continue, stays sealed, and is deleted at the end', async () => {
     const wait = gate();
     let seen;
-    const read = ({ privateData }) => void (seen = privateData);
+    const read = ({ privateData }) => {
+      seen = privateData;
+    };
     const { id } = await begin('sealed', [wait, read], { of: sealed, on: 2, privateData: 'Quince' });
     const ask = (agent) => asOperation(agent, id).rpc.call('a', 'trial.whoami', { permitted: true });
     const holders = () => mesh.agents.filter((agent) => existsSync(fileOn(agent, id))).map(({ name }) => name);
@@ -452,7 +464,10 @@ describe('private data with a signed digest', () => {
 test("a definition that an operation writes without a session token is its admin's on every node", async () => {
   const wait = gate();
   let author;
-  scripts.set('author', [({ platform, principal }) => void (author = platform.authority.sign(principal, 'one')), wait]);
+  const write = ({ platform, principal }) => {
+    author = platform.authority.sign(principal, 'one');
+  };
+  scripts.set('author', [write, wait]);
   const { id } = await startOperation(b.client, kind, { name: 'author' }, {}, kim.signer);
   await wait.reached();
   await c.node.store.get('');

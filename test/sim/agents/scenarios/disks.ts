@@ -61,7 +61,9 @@ export const scenarios: Record<string, Scenario> = {
     assert(await world.until(async () => (await disks())[1]?.contents[0].mountedAt != null, 60_000, 2_000));
     const drive = machine.drives.contents.get('/dev/sdb');
     const { mountPoint } = drive;
-    await whileOff(world, machine, () => void (drive.mountPoint = '/media/pi/robonet'));
+    await whileOff(world, machine, () => {
+      drive.mountPoint = '/media/pi/robonet';
+    });
     assert(await world.until(() => drive.mountPoint === mountPoint, 60_000, 2_000), 'also beside a desktop');
   },
 
