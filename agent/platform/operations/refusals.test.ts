@@ -26,7 +26,7 @@ describe('an operation', () => {
       update: write('update'),
     });
     const mandates = stub({ declared: async () => ({ steps: { kind: { ...KIND, ...kind } } }) });
-    const platform = stub({ members, authority: { actsAsAdmin: () => isAdmin } });
+    const platform = stub({ members, platformOf: () => stub(), authority: { actsAsAdmin: () => isAdmin } });
     return { control: new Control({ platform, records, mandates }, stub()), calls };
   }
 
