@@ -54,12 +54,14 @@ async function leaves(world, nodes) {
     );
 }
 
-async function removesDeadNode(world, nodes) {
+/** Removing another member is a single request. Of two voters, both are needed for it. */
+async function removesVoter(world, nodes) {
   const owner = await Owner.setUp(world, nodes, 0);
-  const dead = world.machines.at(-1);
-  owner.discard(dead);
+  const voter = world.machines.at(-1);
+  if (nodes === 2) await world.must('voters add b');
+  else owner.discard(voter);
   await sleep(20_000);
-  assert.equal((await finishes(world, `node forget ${dead.name} --yes`, {})).length, nodes - 1);
+  assert.equal((await finishes(world, `node forget ${voter.name} --yes`, {})).length, 2);
   assert.deepEqual(await namesOn(world.machines[0]), ['a', 'b'].slice(0, nodes - 1));
 }
 
@@ -168,7 +170,7 @@ export const scenarios: Record<string, Scenario> = {
   },
 
   ...onEachSize(departure.name, leaves, { quick: 2, alone: ['leave', /may exist nowhere else/] }),
-  ...onEachSize(removal.name, removesDeadNode, { alone: ['node forget a --yes', /robonet leave/] }),
+  ...onEachSize(removal.name, removesVoter, { alone: ['node forget a --yes', /robonet leave/] }),
   ...onEachSize('backups.replace-node', replaces, { alone: ['node restore a --yes', /not known as the board/] }),
   ...onEachSize(takeover.name, (world, nodes) => (nodes === 2 ? takesOverVote(world) : takesOverVolumes(world)), {
     quick: 2,
