@@ -1,6 +1,7 @@
 /** Address changes and their reverts with the real systemd-networkd and NetworkManager. */
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
+import { networkManager } from '#agent/features/maintenance/network/linux/network-manager.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
@@ -96,4 +97,18 @@ describe.each([
     expect(await set('dhcp')).toMatch(/eth0 has 10\.77\.0\.[12]\d\d\/24 \(DHCP\)/);
     await sh('laptop', `robonet node forget ${name} --yes`);
   });
+});
+
+test('NetworkManager reads the name and the password of a Wi-Fi profile as they were given', async () => {
+  const wifi = { kind: 'add-wifi', network: 'Küche; "2" #', password: ' back\\slash; #ü ' };
+  const { files, profile } = networkManager(new Map()).edit(wifi);
+  const [[path, text]] = Object.entries(files);
+  await lan.host('pi').writeFile(path, text);
+  const printed = await sh(
+    'pi',
+    `chmod 600 ${path}; nmcli connection reload; export LC_ALL=C.UTF-8
+    nmcli --show-secrets --escape no -g 802-11-wireless.ssid,802-11-wireless-security.psk connection show ${profile}
+    nmcli --terse --fields SSID-HEX device wifi list --rescan no`,
+  );
+  expect(printed).toBe(`${wifi.network}\n${wifi.password}\n`);
 });
