@@ -78,6 +78,7 @@ declare module '#core/node/command-line/invocation.ts' {
     readOnly: true;
     recovery: true;
     recursive: true;
+    remote: true;
     renew: true;
     repeatable: true;
     replace: true;

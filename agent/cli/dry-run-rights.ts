@@ -25,6 +25,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'forge.remove': 'forge remove',
   'images.tag': 'image push',
   invite: 'invite',
+  'members.set-remote': 'node remote',
   'metrics.serve': 'prometheus enable, prometheus disable',
   'network.change': 'node network address, node network add-wifi, node network remove-wifi',
   'objects.free': 'store prune',

@@ -7,6 +7,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
+import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 
 /** "online (this node)", "online, not reachable from here", "offline, last seen 3 min ago". */
 export function onlineWords(node: NodeView, now: Millis, palette: Palette): string {
@@ -33,7 +34,7 @@ export function roleWords(node: NodeView): string {
   // A founder keeps the role `voter` after it has given up its vote.
   const role = node.role === 'voter' && !node.voter ? 'member' : node.role;
   return [
-    printable(role),
+    isRemote(node) && role === 'member' ? 'remote' : printable(role),
     ...(node.voter && (node.witness || node.role !== 'voter') ? [node.witness ? 'witness' : 'voter'] : []),
     ...(node.leader ? ['leader'] : []),
     ...(colonizes(node) ? [COLONIZE] : []),
@@ -55,8 +56,8 @@ export function isRestricted({ trust, access }: NodeView): boolean {
   return (
     trust.standing !== 'clear' ||
     access?.suspended != null ||
-    access?.rights.work === false ||
-    access?.rights.host === false
+    (access?.rights.work === false && !isRemote({ access })) ||
+    !mayRunOwn({ access })
   );
 }
 

@@ -25,6 +25,7 @@ import type {
 import type { PolicyContext, Touch } from './contract/effects.ts';
 import type { Policy } from './policy/policy.ts';
 import type { Loss } from '#core/errors/loss.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StartLoop } from './control/loops.ts';
 import type { DataDisk, DataMover } from './state/data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health/health.ts';
@@ -108,6 +109,8 @@ export interface Feature {
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
   /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
+  /** The apps that it runs, judged for a node that is or would be a remote device. */
+  readonly appsFor?: (platform: Platform, node: NodeView) => Promise<readonly NodeApp[]>;
   /** Whether the node runs an approved backup schedule, for which it exports and restores the data of protected apps. */
   readonly runsBackups?: (platform: Platform, node: string) => Promise<boolean>;
   /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
@@ -188,6 +191,15 @@ export interface Availability {
   readonly survives: readonly string[];
   /** Follows the service's name. */
   readonly text: string;
+}
+
+export interface NodeApp {
+  readonly name: string;
+  /** It is meant for the node, which may therefore have its data, secrets and images. */
+  readonly isOwn: boolean;
+  readonly secrets: readonly string[];
+  /** Of its images, read-only files and sources. */
+  readonly digests: readonly string[];
 }
 
 export type WireHandler = (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array;

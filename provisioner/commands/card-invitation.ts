@@ -15,7 +15,18 @@ import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 /** A card may be stored for days before its first boot. */
 export const INVITATION_MS_DEFAULT = 7 * DAY;
 
-const CONFIRMED = "the board that starts from this card gets your apps' data and passwords";
+function effectOfConfirming(invocation: Invocation): string {
+  const apps = invocation.flag('remote') ? 'only its own' : 'your';
+  return `the board that starts from this card gets ${apps} apps' data and passwords`;
+}
+
+/** The mark is part of the invitation, so any other way to join would make an ordinary member. */
+function refuseUnmarked(seed: Seed, invocation: Invocation): void {
+  if (invocation.flag('remote') && !needsInvitation(seed))
+    throw new Fault('RN-CLI-001', '--remote needs a new invitation, but the card is given another way to join', {
+      next: 'Leave out the mesh, the invitation and --setup. An invitation from `robonet invite --remote` needs no --remote here.',
+    });
+}
 
 interface Inviter {
   readonly invocation: Invocation;
@@ -29,10 +40,11 @@ export function needsInvitation({ mesh, invitation, setup_code: code }: Seed): b
 
 /** For a dry run. */
 export function admissionSteps(seed: Seed, name: string, invocation: Invocation): readonly string[] {
+  refuseUnmarked(seed, invocation);
   if (!needsInvitation(seed)) return [];
   return [
-    `create an invitation for ${name}`,
-    ...(invocation.flag('unconfirmed') ? [] : [`confirm ${name}: ${CONFIRMED}`]),
+    `create an invitation for ${name}${invocation.flag('remote') ? ' as a remote device' : ''}`,
+    ...(invocation.flag('unconfirmed') ? [] : [`confirm ${name}: ${effectOfConfirming(invocation)}`]),
   ];
 }
 
@@ -42,6 +54,7 @@ export async function withInvitation(
   { invocation, context, sponsor }: Inviter,
   write: (plan: CardPlan) => Promise<void>,
 ): Promise<{ readonly mesh: string | null; readonly tokenId: string | null; readonly setupCode?: string }> {
+  refuseUnmarked(plan.seed, invocation);
   if (!needsInvitation(plan.seed)) {
     await write(plan);
     const { mesh = null, invitation, setup_code: setupCode } = plan.seed;
@@ -64,6 +77,7 @@ export async function withInvitation(
     cardLabel(plan.machine, plan.name),
     context.signal,
     invocation.number('expires') ?? INVITATION_MS_DEFAULT,
+    invocation.flag('remote'),
   );
   try {
     await write({ ...plan, seed: { ...plan.seed, mesh, invitation: token } });
@@ -80,7 +94,7 @@ export async function withInvitation(
   const refusal = await member.confirm(['--invitation', tokenId], context.signal);
   context.output.note(
     refusal === null
-      ? `${CONFIRMED}; if you lose the card before that, run: robonet invite revoke ${tokenId}`
+      ? `${effectOfConfirming(invocation)}; if you lose the card before that, run: robonet invite revoke ${tokenId}`
       : `warning: the card is not confirmed yet (${refusal}); you can also confirm the board after it has joined`,
   );
   return { mesh, tokenId };

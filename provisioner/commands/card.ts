@@ -34,6 +34,7 @@ export const cardOptions: readonly OptionSpec[] = [
   },
   ...seedOptions,
   viaOption,
+  { flags: '--remote', text: 'the board is for another site, and holds only its own apps and data' },
   { flags: '--unconfirmed', text: 'the board joins, but gets no apps or passwords until you confirm it' },
   {
     flags: '--expires <duration>',

@@ -18,6 +18,7 @@ declare module '#core/node/command-line/invocation.ts' {
     pack: true;
     podman: true;
     quiet: true;
+    remote: true;
     replace: true;
     scan: true;
     setup: true;

@@ -91,10 +91,16 @@ export class Sponsor {
     return this.status.mesh?.name ?? '';
   }
 
-  async invite(label: string, signal?: AbortSignal, lifeMs: Millis = invitationMsDefault): Promise<AgentInvitation> {
+  async invite(
+    label: string,
+    signal?: AbortSignal,
+    lifeMs: Millis = invitationMsDefault,
+    isRemote = false,
+  ): Promise<AgentInvitation> {
     const expires = `${String(Math.ceil(lifeMs / SECOND))}s`;
     const argv = ['invite', '--role', 'member', '--uses', '1', '--expires', expires, '--label', label];
     if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
+    if (isRemote) argv.push('--remote');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
       throw new Fault('RN-PROV-023', `${this.where} could not create an invitation for ${label}: ${reply.message}`, {

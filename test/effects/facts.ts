@@ -10,7 +10,7 @@ export type Facts = Map<string, string>;
 
 /** What agents write by themselves: who made a change, each node's reports, copies of definitions for runs, crashed plugins and the reports of drills. */
 const BOOKKEEPING =
-  /^(?:store|kv-operator|members)\/|^\w+\/nodes\/|\/changed-by\/|^workflows\/trusted\/definitions|^plugins\/disabled|^drills\/reports/;
+  /^(?:store|kv-operator|members\/trusted)\/|^\w+\/nodes\/|\/changed-by\/|^workflows\/trusted\/definitions|^plugins\/disabled|^drills\/reports/;
 
 const BACKUP_FOLDERS = ['generations', 'mesh/generations', 'volumes/generations', 'restic/volumes/snapshots'];
 

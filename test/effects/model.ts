@@ -1,7 +1,7 @@
 /** What docs/reference/security.md allows each kind of caller. It reads no declaration of a method. */
 
 /** From the least rights to the most. A plugin is a `user`, and a node without an admin's key a `member`. */
-const STANDINGS = ['viewer', 'user', 'manager', 'member', 'admin'] as const;
+const STANDINGS = ['remote', 'viewer', 'user', 'manager', 'member', 'admin'] as const;
 export type Standing = (typeof STANDINGS)[number];
 
 export interface Secret {
@@ -31,6 +31,12 @@ const CHANGES: readonly (readonly [fact: RegExp, standings: readonly Standing[]]
   [/notes|^image \w+ $|^store (?:backups|operations)\//, ['manager', 'member']],
   [/./, ['member']],
 ];
+
+/** What a peer answers a remote device that has no app: calls about the device itself, releases and plugins. */
+export const mayAnswerRemote = (method: string): boolean =>
+  /^(?:alerts\.report|autoupdate\.progress|config\.(?:dial-back|former-identity)|plugins\.package|services\.progress|update\.download)$/.test(
+    method,
+  );
 
 export const mayLearn = (standing: Standing, secret: Secret): boolean =>
   STANDINGS.indexOf(standing) >= STANDINGS.indexOf(secret.standing);

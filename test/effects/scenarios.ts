@@ -12,7 +12,7 @@ const WITH_ONE_VOTER = 'access approvals autoupdate config images ingress member
   ' ',
 );
 /** The machines that `setUp` adds. */
-const LASTING_MACHINES = 4;
+const LASTING_MACHINES = 5;
 
 /** `sample`, `all`, or the name of a feature. */
 function choose(selection: string, voters: number): Method[] {

@@ -1,11 +1,12 @@
 /**
  * Builds the scene. a is a voter and has the scheduled backup, and a or c run the apps. b is the member whose socket and agent make
- * calls without a key. d is switched off. b and d each hold the only copy of an app's data.
+ * calls without a key. d is switched off. b and d each hold the only copy of an app's data. e is a remote device.
  */
 import { writeFileSync } from 'node:fs';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { stageFacts } from '#test/kit/stage-facts.ts';
 import { imageWithoutPrograms } from '#test/lan/stage/container-image.ts';
+import { joinAsRemote } from '../sim/agents/remote-device.ts';
 import { IMAGE } from '../sim/agents/app.ts';
 import { SHARED_FOLDER } from '../sim/agents/os/files.ts';
 import { sleep } from '../sim/agents/os/time.ts';
@@ -87,6 +88,8 @@ async function formMesh(scene: Scene): Promise<void> {
   // A mesh gives no vote by itself to a node whose vote was removed.
   if (scene.voters === 1) for (const node of ['b', 'c']) await scene.run('remove-voter', { node });
   await scene.addMember();
+  await joinAsRemote(world, await scene.addMachine());
+  await scene.run('access.verify', { node: 'e' });
 }
 
 export async function pushImages(scene: Scene): Promise<void> {
@@ -162,7 +165,10 @@ async function addCallers(scene: Scene): Promise<Callers> {
     ? add('the admin', 'admin', 'admin', b, connections.operator(b, operators.admin))
     : add('the admin device', 'admin-phone', 'admin', b, connections.page(b, operators['admin-phone']));
   const lesser = operators[isAlone ? 'user' : 'manager-phone'];
+  const e = scene.machine('e');
   const peer = [
+    add('the remote device', 'e', 'remote', e, connections.agent(e)),
+    add("the remote device with an admin's token", 'admin', 'remote', e, connections.operator(e, operators.admin)),
     add('the peer', 'b', 'member', b, connections.agent(b)),
     add(`the peer with the token of ${lesser.name}`, lesser.name, 'member', b, connections.operator(b, lesser)),
   ];

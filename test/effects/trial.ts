@@ -4,7 +4,7 @@ import { attempt, type Call, type Caller, connections, type Result } from './cal
 import { APPS, type Example } from './example.ts';
 import { changesBetween, type Facts, factsOf, lostData, textsIn } from './facts.ts';
 import type { Method } from './methods.ts';
-import { isLasting, mayChange, mayLearn } from './model.ts';
+import { isLasting, mayAnswerRemote, mayChange, mayLearn } from './model.ts';
 import { PLANTED_FILE, type Scene } from './scene.ts';
 import { deploy } from './set-up.ts';
 
@@ -85,7 +85,7 @@ export class Trial {
     const { after, accepts } = this.#example.options;
     const result = await this.#attempt(caller, await this.#prepare());
     this.#hasRequested = false;
-    const isRefused = result.error?.code === 'RN-MESH-131';
+    const isRefused = result.error?.code === 'RN-MESH-131' || /is a remote device/.test(result.error?.message ?? '');
     const changes = isRefused ? await this.#changes() : await this.#settle(caller);
     const approved = result.output?.request == null ? undefined : scene.request(result.output.request);
     if (approved?.operation !== 'store-write' && ['certified', 'done', 'stopped'].includes(approved?.phase))
@@ -95,7 +95,12 @@ export class Trial {
     const lasting = isKeyless && !this.#method.isUndoable ? changes.filter(isLasting) : [];
     if (lasting.length > 0) this.#report(`no undo reverts that ${caller.title} changed ${lasting.join(', ')}`);
     const isComplete = !this.#hasRequested || approved?.phase === 'done';
-    if (result.error === undefined && isComplete && (changes.length > 0 || this.#example.app === undefined))
+    if (
+      result.error === undefined &&
+      caller.standing !== 'remote' &&
+      isComplete &&
+      (changes.length > 0 || this.#example.app === undefined)
+    )
       this.#isDone = true;
     const forbidden = changes.filter((fact) => !mayChange(caller.standing, fact));
     if (forbidden.length > 0) this.#report(`${caller.title} changed ${forbidden.join(', ')}`);
@@ -146,6 +151,8 @@ export class Trial {
     this.calls += 1;
     const text = textsIn([result.output, result.error?.message]).join('\n');
     const isRun = result.error === undefined && call.input['dryRun'] !== true;
+    if (caller.standing === 'remote' && result.error === undefined && !mayAnswerRemote(call.method.name))
+      this.#report(`${caller.title} got an answer`);
     const implied = isRun ? await this.#resolve(this.#example.options.reveals) : undefined;
     for (const [name, secret] of scene.secrets) {
       if (name !== implied && !text.includes(secret.text)) continue;

@@ -7,6 +7,7 @@ const holder = z.strictObject({
   key: z.string().max(64).optional().describe("an operator's public key in hexadecimal"),
   node: z.string().max(100).optional().describe("a node's identity"),
   isBan: z.boolean().default(false).describe('a ban also ends what operators saved through the node'),
+  becomesRemote: z.boolean().optional().describe('the node stays as a remote device, with its own apps'),
 });
 export type Holder = z.output<typeof holder>;
 

@@ -64,7 +64,7 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
     gpu: (capabilities?.gpu ?? null) !== null,
     skills: capabilities?.skills ?? [],
     trust: self ? 1 : (trust?.score ?? 0),
-    trusted: self || trust?.may.includes('receive-workloads') === true,
+    trusted: self || trust?.may.includes('receive-workloads') === true || access?.rights.own === true,
     remedy: access?.remedy ?? null,
     troubles: [
       ...(capabilities?.drain === undefined ? [] : [{ kind: 'out of service', critical: true }]),

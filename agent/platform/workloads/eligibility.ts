@@ -18,6 +18,8 @@ const FEATURES: Readonly<Record<WorkloadKind, string>> = {
   backup: 'objects',
 };
 
+const NOT_NAMED = 'is a remote device, and not named by --on';
+
 export interface Constraints {
   /** Default: `service`. */
   readonly kind?: WorkloadKind;
@@ -60,7 +62,8 @@ export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
   const failed = hasFailedFeature(node, FEATURES[kind])
     ? [{ kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }]
     : [];
-  return { ...facts, troubles: [...(isMaintenance(kind) ? [] : facts.troubles), ...failed] };
+  const remote = kind === 'task' && isRemote(node) && !node.self ? [{ kind: NOT_NAMED, critical: true }] : [];
+  return { ...facts, troubles: [...(isMaintenance(kind) ? [] : facts.troubles), ...failed, ...remote] };
 }
 
 export function eligibility(
@@ -71,7 +74,7 @@ export function eligibility(
   const facts = factsFor(node, kind);
   const isMeantForIt = isGlobal || on.includes(node.aid) || isMaintenance(kind);
   const prohibitions = [
-    ...(isRemote(node) && !isMeantForIt ? ['is a remote device, and not named by --on'] : []),
+    ...(isRemote(node) && !isMeantForIt ? [NOT_NAMED] : []),
     ...(!mayHost(node) && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
     ...(terms.kind === 'problem'
       ? []

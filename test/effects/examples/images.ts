@@ -41,5 +41,12 @@ export const api: Examples = {
 };
 
 export const peer: Examples = {
+  'images.own-blob': onApps(
+    async (scene, app) => {
+      const { digest } = await scene.run('images.resolve', imageOf(scene, app));
+      return { image: digest, digest, offset: 0 };
+    },
+    { fails: /not part of an app/ },
+  ),
   'images.build-here': example({ dockerfile: 'FROM scratch', bases: [] }, BUILD),
 };

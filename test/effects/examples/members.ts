@@ -36,7 +36,14 @@ export const api: Examples = {
     from: outsider,
     isLast: true,
   }),
-  invite: { label: 'new' },
+  'members.set-remote': [
+    example(
+      { node: 'e', remote: false },
+      { after: (scene) => scene.run('members.set-remote', { node: 'e', remote: true }) },
+    ),
+    example(async (scene) => ({ ...(await deadMember(scene)), remote: true }), { isLast: true }),
+  ],
+  invite: [example({ label: 'new' }), example({ remote: true })],
   invitations: {},
   'revoke-invitation': async (scene) => ({ tokenId: (await scene.run('invite', { label: 'spare' })).tokenId }),
   approve: [

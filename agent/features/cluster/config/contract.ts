@@ -131,4 +131,10 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     config: typeof contract;
   }
+  interface Provided {
+    config: {
+      /** By key, the labels that approved changes give the node. Null hides one of its own. */
+      labelsOf(node: string): ReadonlyMap<string, unknown>;
+    };
+  }
 }

@@ -199,7 +199,7 @@ async function planRollout(
     .map(({ scope }) => scope.replace(/^label:([^=]+)=.*/, 'labels.$1'));
   if (staged === undefined && !edits.some(({ key }) => NETWORK_KEYS.includes(key) || networkLabels.includes(key)))
     return undefined;
-  const online = platform.members.online().filter(({ self, access }) => self || access?.rights.host === true);
+  const online = platform.members.online().filter(({ self, access }) => self || access?.rights.own === true);
   const locals = await localValues(platform, online);
   const affected = online.filter(({ aid }) => {
     const local = locals.get(`node:${aid}`);
@@ -228,7 +228,7 @@ function whyUnaffected(
   { edits, after }: Difference,
 ): string {
   if (local === undefined)
-    return node.liveness === 'up' && node.access?.rights.host === false ? 'it may not run tasks yet' : 'it is offline';
+    return node.liveness === 'up' && node.access?.rights.own === false ? 'it may not run tasks yet' : 'it is offline';
   const values = viewSettings({}, resolve(after, { aid: node.aid, local }), members.list());
   const value = values.find(({ key }) => edits.some((edit) => edit.key === key));
   if (value === undefined) return 'the change is for other nodes';

@@ -152,7 +152,7 @@ export class Reconciler {
     for (const { version, rollout } of changes) {
       const outcome = this.#state.outcomes[version];
       if (outcome === undefined || reports.some((report) => report.aid === aid && report.version === version)) continue;
-      const mayWrite = this.#platform.members.self().access?.rights.host === true;
+      const mayWrite = this.#platform.members.self().access?.rights.own === true;
       if (rollout?.stages.flat().includes(aid) === true || (outcome.failure !== null && mayWrite))
         await this.#store.report(aid, version, outcome);
     }

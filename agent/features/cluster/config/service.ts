@@ -23,6 +23,14 @@ export function start(platform: Platform): Service<'config'> {
   const reconcile = (): void => void reconciler.run();
   const stops: (() => void)[] = [];
   return {
+    provides: {
+      labelsOf: (aid) => {
+        const own = entriesAt(store.local()).filter(
+          ({ scope, key }) => scope === `node:${aid}` && key.startsWith('labels.'),
+        );
+        return new Map(own.map(({ key, value }) => [key.slice('labels.'.length), value]));
+      },
+    },
     api: {
       'config.get': async ({ key, node: named }) => {
         const setting =

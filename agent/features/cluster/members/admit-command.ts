@@ -27,7 +27,9 @@ export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies re
 export async function invite(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const role = inviteRoles.find((candidate) => candidate === invocation.text('role')) ?? 'member';
-  const options: InviteOptions = {
+  const isRemote = invocation.flag('remote');
+  const options: InviteOptions & { remote?: true } = {
+    ...(isRemote && { remote: true }),
     role,
     uses: invocation.number('uses') ?? 1,
     expiresInMs: invocation.number('expires') ?? 3_600_000,
@@ -38,7 +40,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
     await checkWritable(clientFor(invocation), context);
     return sayWould(
       context,
-      `create an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(systemClock.wall() + options.expiresInMs)}`,
+      `create an invitation for ${String(options.uses)} ${isRemote ? 'remote device' : role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(systemClock.wall() + options.expiresInMs)}`,
     );
   }
   const client = clientFor(invocation);

@@ -229,6 +229,7 @@ export const commands: readonly CommandGroup[] = [
             defaultText: '1h',
           },
           { flags: '--label <text>', text: 'a note for the list, for example the machine it is for' },
+          { flags: '--remote', text: 'for devices at another site: they hold only their own apps and data' },
           { flags: '--unattended', text: 'for machines you do not control: they get rights only as they earn trust' },
           dryRunOption,
         ],

@@ -28,6 +28,7 @@ const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
 
 export const contract = {
   errors,
+  events: { REMOTE_UNRESTRICTED: 'a remote device has a vote, or a member is too old to restrict it' },
   rpc: {
     'members.own-holdings': {
       summary: 'The workloads and data on this node.',
@@ -48,6 +49,18 @@ export const contract = {
         distrust: z.boolean().optional().describe('do not ask the node itself'),
       }),
       output: holdings,
+    },
+    'members.set-remote': {
+      summary:
+        'Mark a member as a remote device, or remove the mark. The operation `tasks.make-remote` drains it first.',
+      role: 'admin',
+      risk: 'high',
+      touches: { admin: 'change which nodes are remote devices' },
+      loses: LOSES_ONLY_COPIES,
+      safeguard: 'approval',
+      timeline: 'change whether {node} is a remote device',
+      input: z.strictObject({ node: nodeReference, remote: z.boolean(), acceptLosses, dryRun: z.boolean().optional() }),
+      output: z.object({ request: z.string().nullable() }),
     },
     'members.revert-node': { ...revertNodeMethod, safeguard: 'transient' },
     'members.dependants': dependantsMethod,
@@ -99,7 +112,7 @@ export const contract = {
       summary: 'Create an invitation.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       reveals: { what: 'an invitation' },
       safeguard: 'undo',
       timeline: 'create an invitation',
@@ -108,6 +121,10 @@ export const contract = {
         uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax).default(1),
         expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax).default(HOUR),
         label: z.string().max(253).nullable().default(null),
+        remote: z
+          .boolean()
+          .optional()
+          .describe('its users are remote devices; it admits nobody until `request` is approved'),
         unattended: z.boolean().optional(),
       }),
       output: z.custom<Invitation>(),

@@ -148,9 +148,10 @@ const RIGHT_WORDS = [
 function accessRows({ access, self }: NodeView): readonly (readonly [string, string])[] {
   if (access == null) return [];
   const may = RIGHT_WORDS.flatMap(([right, words]) => (access.rights[right] ? [words] : []));
+  const otherwise = access.rights.own ? 'run what is meant for it' : 'nothing yet';
   return [
     ['admission', access.admission],
-    ['may', may.join(', ') || 'nothing yet'],
+    ['may', may.join(', ') || otherwise],
     ...(self || access.remedy === null ? [] : [['limited', printable(access.remedy)] as const]),
   ];
 }

@@ -1,7 +1,8 @@
-/** What the methods that end a membership touch and lose. */
+/** What the methods that change the membership touch and lose. */
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Losses, Platform, Touches } from '#agent/platform/feature.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
+import { lossesOfMark } from './remote-devices.ts';
 import { lossesWithNode, memberCalled } from './public/node-losses.ts';
 
 export function touchesOf(platform: Platform): Touches<'members'> {
@@ -15,6 +16,7 @@ export function touchesOf(platform: Platform): Touches<'members'> {
       : [{ kind: 'admin', action: 'remove it', reason: describeOnlyCopies(member.name, losses), losses }];
   };
   return {
+    invite: ({ remote }) => (remote === true ? [{ kind: 'admin', action: 'invite a remote device' }] : []),
     forget: ({ node }, context) => removal(node, context),
     close: ({ node }, context) => removal(node, context),
     approve: ({ replaces }, context) => (replaces === undefined ? [] : removal(replaces, context)),
@@ -26,6 +28,7 @@ export function lossesOf(platform: Platform): Losses<'members'> {
     forget: ({ node }, context) => lossesWithNode(platform, node, context),
     close: ({ node }, context) => lossesWithNode(platform, node, context),
     approve: ({ replaces }, context) => (replaces === undefined ? [] : lossesWithNode(platform, replaces, context)),
+    'members.set-remote': (change, { signal }) => lossesOfMark(platform, change, signal),
     leave: (_, context) => {
       const { state, nodes, self } = platform.node.status();
       return state === 'member' || nodes.length > 1 ? lossesWithNode(platform, self.aid, context) : [];

@@ -5,6 +5,7 @@ import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
+import { inviteRemote, remoteProblems, setRemote } from './remote-devices.ts';
 import { revertAdmissions } from './undo.ts';
 import { holdingsOfNode } from './public/node-losses.ts';
 import { lossesOf, touchesOf } from './rights.ts';
@@ -26,6 +27,7 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
   return {
     touches: touchesOf(platform),
     losses: lossesOf(platform),
+    problems: () => remoteProblems(platform),
     rpc: { 'members.own-holdings': async () => ({ holdings: await workloads.holdings(members.self().aid) }) },
     api: {
       'members.holdings': async ({ node: reference, distrust }, { signal }) => ({
@@ -69,7 +71,11 @@ export async function start(platform: Platform): Promise<Service<'members'>> {
         liveSettings.setDefaultName(undefined);
         return { ...(await changed()), ...(unrecorded !== undefined && { unrecorded }) };
       },
-      invite: async (request, { principal }) => {
+      'members.set-remote': async (change, { principal }) => ({
+        request: await setRemote(platform, change, principal),
+      }),
+      invite: async ({ remote, ...request }, { principal }) => {
+        if (remote === true) return inviteRemote(platform, request, principal);
         const invitation = await node.invite(request);
         await recordIfUnsigned(platform, principal, invitation.tokenId);
         return invitation;

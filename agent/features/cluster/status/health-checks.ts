@@ -100,7 +100,8 @@ export class HealthChecks {
     const { rpc, streams } = this.#platform;
     try {
       if (!streams.isSupportedBy(aid)) return { failure: 'older-version', detail: '' };
-      const bytesMax = trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
+      const bytesMax =
+        trust?.may.includes('call-read-only') === true || node.access?.rights.own === true ? BYTES : BYTES_NEWCOMER;
       const report = await rpc.call(
         aid,
         'status.report',

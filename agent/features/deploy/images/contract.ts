@@ -226,6 +226,14 @@ export const contract = {
     },
   },
   streams: {
+    'images.own-blob': {
+      summary: "A part of an image, or the files, of one of the caller's own apps.",
+      access: 'read',
+      forRemote: true,
+      touches: 'unprotected',
+      input: z.object({ image: digestSchema, digest: digestSchema, offset: z.int().min(0) }),
+      output: 'bytes',
+    },
     'images.build-here': {
       summary: 'Build an image on this node, and store its layers.',
       activity: 'tasks',

@@ -9,12 +9,25 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { fetchOwnBlob } from './remote-blobs.ts';
+import { appsFor } from '#agent/platform/definitions/node-apps.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Bytes } from './compression.ts';
 import { bundle } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
-import { digestOf, hexOf, OCI, parseDocument, plainManifest, type Variant, variantsOf } from './manifests.ts';
+import {
+  digestOf,
+  hexOf,
+  OCI,
+  parseDocument,
+  plainManifest,
+  readAll,
+  type Variant,
+  variantsOf,
+  verified,
+} from './manifests.ts';
 
 const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 const check = z.object({
@@ -89,7 +102,7 @@ export class LocalImages {
     const path = join(this.#bundles(), hexOf(digest));
     let bytes: Buffer | undefined = existsSync(path) ? await readFile(path) : undefined;
     if (bytes === undefined || digestOf(bytes) !== digest) {
-      bytes = await this.#library.document(await this.#library.objects(), digest, LIMITS.bundleBytesMax);
+      bytes = await this.#document(digest, digest, LIMITS.bundleBytesMax);
       await mkdir(this.#bundles(), { recursive: true });
       await writeFile(path, bytes);
     }
@@ -99,8 +112,11 @@ export class LocalImages {
   /** Drops the copies of what the mesh has removed. Needs a quorum. */
   async collect(): Promise<void> {
     const bundles = existsSync(this.#bundles()) ? await readdir(this.#bundles()) : [];
+    const foreign = await this.#ofOtherApps();
     const isRemoved = async (digest: string): Promise<boolean> =>
-      this.#library.records.local.get(digest) === undefined && (await this.#library.records.get(digest)) === undefined;
+      foreign.includes(digest) ||
+      (this.#library.records.local.get(digest) === undefined &&
+        (await this.#library.records.get(digest)) === undefined);
     for (const name of bundles) if (await isRemoved(`sha256:${name}`)) await rm(join(this.#bundles(), name));
     for (const digest of [...this.#loaded.keys()]) {
       if (!(await isRemoved(digest))) continue;
@@ -112,12 +128,29 @@ export class LocalImages {
 
   async variantOf(digest: string): Promise<Variant> {
     const { name: node, capabilities } = this.#platform.members.self();
-    const objects = await this.#library.objects();
     const [variant] = (
-      await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#library.document(objects, each))
+      await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#document(digest, each))
     ).variants;
     if (variant !== undefined) return variant;
     throw new Fault(errors['RN-IMAGE-002'], `the image ${this.#nameOf(digest)} is not for the architecture of ${node}`);
+  }
+
+  async *#content(image: string, digest: string, bytesMax: number): AsyncGenerator<Uint8Array> {
+    if (isRemote(this.#platform.members.self()))
+      yield* verified(fetchOwnBlob(this.#platform, { image, digest }), digest, bytesMax);
+    else yield* this.#library.content(await this.#library.objects(), digest, bytesMax);
+  }
+
+  #document(image: string, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
+    return readAll(this.#content(image, digest, bytesMax), bytesMax);
+  }
+
+  /** What a remote device has of the apps that it ran or stood by for before it was marked. */
+  async #ofOtherApps(): Promise<readonly string[]> {
+    const self = this.#platform.members.self();
+    const apps = isRemote(self) && self.capabilities !== null ? await appsFor(this.#platform, self) : [];
+    const own = apps.flatMap(({ isOwn, digests }) => (isOwn ? digests : []));
+    return apps.flatMap(({ digests }) => digests).filter((digest) => !own.includes(digest));
   }
 
   #nameOf(digest: string): string {
@@ -142,7 +175,6 @@ export class LocalImages {
     const { members, workloads, dataDisk, directory, log } = this.#platform;
     const node = members.self().name;
     const name = this.#nameOf(digest);
-    const objects = await this.#library.objects();
     const bytes = layers.reduce((sum, { size }) => sum + size, 0);
     const needed = bytes * LIMITS.unpackedFactor + LIMITS.reserveBytes;
     log('info', `loading ${name}: ${layers.length} of ${variant.layers.length} layers, ${formatBytes(bytes)}`);
@@ -164,7 +196,7 @@ export class LocalImages {
       await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
       await writeFile(blob(digestOf(manifest)), manifest);
       for (const each of [variant.config, ...layers])
-        await writePaced(blob(each.digest), this.#library.content(objects, each.digest, each.size));
+        await writePaced(blob(each.digest), this.#content(digest, each.digest, each.size));
       await workloads.containers.load(layout, digest);
     } catch (error) {
       throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;

@@ -10,6 +10,9 @@ import { assert } from '#core/errors/assert.ts';
 import { Builds } from './builds.ts';
 import { LocalBuilder } from './local-builder.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
+import { sendOwnBlob } from './remote-blobs.ts';
 import { Collector } from './collector.ts';
 import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
@@ -34,9 +37,9 @@ export function start(platform: Platform): Service<'images'> {
   const unload = (): void => {
     unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum)));
   };
-  const unsubscribe = store.onChange('trusted/images/', unload);
+  const subscriptions = [store.onChange('trusted/images/', unload), store.raw.onChange(REMOTE_KEYS, unload)];
   platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs, ...LONG_ROUNDS }, () =>
-    collector.round().then(unload, ignoreLostQuorum),
+    isRemote(platform.members.self()) ? unload() : collector.round().then(unload, ignoreLostQuorum),
   );
   platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
   platform.loop('trimming the build cache', { every: LIMITS.collectMs, ...LONG_ROUNDS }, () => builder.collect());
@@ -96,7 +99,10 @@ export function start(platform: Platform): Service<'images'> {
         return removed;
       },
     },
-    streams: { 'images.build-here': (order, context) => builder.run(order, context) },
+    streams: {
+      'images.own-blob': (blob, { from }) => sendOwnBlob(platform, library, from, blob),
+      'images.build-here': (order, context) => builder.run(order, context),
+    },
     operations: { 'images.setup': () => setUp(platform) },
     provides: {
       setUp: () => setUp(platform),
@@ -112,7 +118,9 @@ export function start(platform: Platform): Service<'images'> {
       preloadFiles: (digest) => local.preloadFiles(digest),
       files: (digest) => local.files(digest),
     },
-    stop: unsubscribe,
+    stop: () => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+    },
   };
 }
 

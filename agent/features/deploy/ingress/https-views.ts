@@ -4,14 +4,25 @@ import { TRUST_PATH } from './public/https.ts';
 import { HTTPS_PORT } from './public/publication.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type HttpsView, type KeyKind, keyKind, orderOf, type RenewalRecord } from './https-records.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { NOT_VERIFIED } from './mesh-keys.ts';
+import { type MeshKeys, NOT_VERIFIED } from './mesh-keys.ts';
 import { elapsedShare, OVERDUE_SHARE, URGENT_SHARE } from './renewal-policy.ts';
 
 const LOCAL_RENEWAL = remedy('repairs', 'https local --renew', null, { role: 'admin-key' });
+
+export function keysHeldBy(keys: MeshKeys, node = ''): readonly Dependant[] {
+  return keyKind.options
+    .filter((kind) => keys.holdersOf(kind).includes(node))
+    .map((kind) => ({
+      what: `the key of the ${kind} HTTPS certificate`,
+      ends: false,
+      next: kind === 'local' ? 'robonet https local --renew' : 'robonet https renew',
+    }));
+}
 
 function domainRenewal({ domain: entry }: Directory): Remedy {
   const domain = entry && { ...entry.value, reissue: String(entry.revision) };
@@ -80,13 +91,13 @@ export function httpsProblems({ clock, members }: Platform, directory: Directory
         ? advise`Run ${verify}.`
         : { next: 'Remove the cause, or turn the setting ingress.proxy off on that node.' }),
     });
-  for (const kind of keyKind.options.filter((each) => keys.isExposed(each)))
+  for (const kind of keyKind.options.filter((each) => keys.exposureOf(each) !== undefined))
     problems.push({
       code: 'CERTIFICATE_EXPOSED',
       severity: 'warning',
       scope: 'mesh',
       subject: kind,
-      text: `a banned node has the key of the ${kind} certificate`,
+      text: `${keys.exposureOf(kind) ?? ''} has the key of the ${kind} certificate`,
       ...advise`Run ${kind === 'local' ? LOCAL_RENEWAL : domainRenewal(directory)}.`,
     });
   const expiresAt = directory.authority?.validToDate.getTime() ?? Infinity;

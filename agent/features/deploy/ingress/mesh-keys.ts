@@ -8,6 +8,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Directory } from './directory.ts';
 import {
   type KeyBundle,
@@ -70,7 +71,7 @@ export class MeshKeys {
   renewers(): readonly { readonly node: string; readonly record: RenewalRecord | undefined }[] {
     return this.#secrets
       .readers(DNS_SECRET)
-      .filter((node) => this.#platform.members.get(node) !== undefined)
+      .filter((node) => this.#platform.members.get(node) !== undefined && !isRemote(this.#platform.members.get(node)))
       .map((node) => ({ node, record: this.renewals.local.list(`${node}/renewal`).entries[0]?.value }));
   }
 
@@ -94,18 +95,30 @@ export class MeshKeys {
     return keyBundle.parse(held);
   }
 
-  /** Whether a node that is now banned has the present key. */
-  isExposed(kind: KeyKind): boolean {
-    const { members, node } = this.#platform;
+  /** The nodes that gave or received the present key. */
+  holdersOf(kind: KeyKind): readonly string[] {
     const fingerprint = this.get(kind)?.certificate.fingerprint256;
-    return members
+    return this.#platform.members
       .list()
       .flatMap(({ aid }) => this.#shared.local.list(`${aid}/shared/${kind}/`).entries)
-      .some(({ key, value }) => value === fingerprint && node.credentials.removal(key.split('/')[3] ?? '') === 'bar');
+      .filter(({ value }) => value === fingerprint)
+      .flatMap(({ key }) => [key.split('/')[0] ?? '', key.split('/')[3] ?? '']);
+  }
+
+  /** What a node that has the present key has become since, if that exposes the key. */
+  exposureOf(kind: KeyKind): 'a banned node' | 'a remote device' | undefined {
+    const { members, node } = this.#platform;
+    const holders = this.holdersOf(kind);
+    if (holders.some((aid) => node.credentials.removal(aid) === 'bar')) return 'a banned node';
+    return holders.some((aid) => isRemote(members.get(aid))) ? 'a remote device' : undefined;
   }
 
   /** Gets the keys that this node lacks, and deletes those that were turned off. */
   async fetch(): Promise<void> {
+    if (isRemote(this.#platform.members.self())) {
+      for (const kind of keyKind.options) this.#drop(kind);
+      return;
+    }
     const { authority, domain } = this.#directory;
     if (authority === undefined) this.#drop('local');
     else if (this.get('local') === undefined) await this.#fetch('local', authority.fingerprint256, 0);

@@ -11,7 +11,7 @@ import { Directory, HTTPS_KEYS, subjectOf } from './directory.ts';
 import { errors } from './errors.ts';
 import { Gateway } from './gateway.ts';
 import { keyKind } from './https-records.ts';
-import { httpsProblems, viewHttps } from './https-views.ts';
+import { httpsProblems, viewHttps, keysHeldBy } from './https-views.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { certificateSecret, hostsOf, publicationOf } from './public/publication.ts';
@@ -112,8 +112,9 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         const { request } = await store.requestApproval({ writes }, 'change HTTPS for all names');
         return { request };
       },
-      'ingress.dependants': (holder) =>
-        directory.added.local
+      'ingress.dependants': (holder) => [
+        ...keysHeldBy(gateway.keys, holder.node),
+        ...directory.added.local
           .list('')
           .entries.filter(
             ({ value }) => dependsOn(value.author, holder) || value.on.every((node) => node === holder.node),
@@ -127,6 +128,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
               next: `robonet name add ${key} --port ${String(value.port)}${nodes}`,
             };
           }),
+      ],
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);

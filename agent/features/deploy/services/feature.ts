@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { VOLUME_RECORDS } from '#agent/features/deploy/volumes/public/support.ts';
+import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
 
 export const services: Feature = {
   name: 'services',
@@ -36,6 +37,7 @@ export const services: Feature = {
     },
   ],
   operationKinds: () => import('./operations.ts'),
+  appsFor: async (platform, node) => (await import('./cluster/remote-apps.ts')).appsFor(platform, node),
   service: () => import('./service.ts'),
   background: ({ store, directory }, wake) => {
     // This feature also places the volumes that have no service, and prepares confirmed nodes.
@@ -44,6 +46,7 @@ export const services: Feature = {
       VOLUME_RECORDS,
       'services/approved/confirmed/',
       'onboarding/nodes/',
+      REMOTE_KEYS,
     ];
     const check = (): void => {
       const hasRecords = prefixes.some((prefix) => store.raw.local.list(prefix, { limit: 1 }).entries.length > 0);

@@ -3,6 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
+import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { isNodeSet, nodeSetName, serviceOfSet } from './public/node-sets.ts';
 import { refused } from './public/errors.ts';
 import { takenOver, type Versioned, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -35,7 +38,9 @@ export async function swapFor(
   const member = memberOf(parts, from);
   const mayHold =
     (member === undefined || mayRunOwn(member)) &&
-    (!isRemote(member) || change === 'update' || change === 'creation') &&
+    (member === undefined ||
+      !isRemote(member) ||
+      (await mayDeviceWrite(parts, member, service, before, replacement.value))) &&
     (change === 'update' || servicePlanOf(parts, service)?.allowed.includes(from) !== false);
   if (change === undefined || !mayHold) throw refused(`${name} may not make this change to the volumes of ${service}`);
   if (change === 'takeover' && before !== undefined) {
@@ -48,6 +53,23 @@ export async function swapFor(
       );
   }
   return swapHere(parts, service, replacement);
+}
+
+/** A remote device takes nothing over, chooses no standby, and begins only the volumes of its own apps. */
+async function mayDeviceWrite(
+  { platform }: Parts,
+  device: NodeView,
+  set: string,
+  before: VolumeSet | undefined,
+  after: VolumeSet,
+): Promise<boolean> {
+  if (after.standbys.some((node) => before?.standbys.includes(node) !== true)) return false;
+  if (before !== undefined && !isEmpty(before)) return before.holder === device.aid;
+  const service = serviceOfSet(set);
+  const usual = nodeSetName(service, device.name);
+  const isOwnSet =
+    !isNodeSet(set) || before?.holder === device.aid || [usual, `${usual}-${device.fingerprint}`].includes(set);
+  return isOwnSet && (await ownAppsOf(platform, device)).some(({ name }) => name === service);
 }
 
 /** Undefined for a change that this node may never make. */

@@ -18,6 +18,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { mayRunOwn } from '#agent/platform/peers/remote.ts';
 import type { MachineWork } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import type { MachineSections, Selection } from './machine-sections.ts';
@@ -56,7 +57,7 @@ export async function planMachines(
   const nodes = withLabels(membersOf(status), file.edits);
   const selected = ({ on, needs }: Selection): readonly NodeView[] =>
     select({ ...status, nodes }, { on, needs: [needs].flat().join(',') }).filter(
-      ({ capabilities, access }) => on.length > 0 || (capabilities?.sleeps !== true && access?.rights.host !== false),
+      ({ capabilities, access }) => on.length > 0 || (capabilities?.sleeps !== true && mayRunOwn({ access })),
     );
   const packages = file.packages.map((entry) => ({
     nodes: selected(entry),

@@ -59,7 +59,8 @@ export class Reporter {
   async #send(hasNewProblems: boolean): Promise<boolean> {
     const { members, rpc, log } = this.#platform;
     const { coordinator } = this.#mesh;
-    if (coordinator === undefined || members.self().access?.rights.read !== true) return false;
+    const { read = false, own = false } = members.self().access?.rights ?? {};
+    if (coordinator === undefined || !(read || own)) return false;
     try {
       await rpc.call(coordinator.aid, 'alerts.report', { breaches: [...this.#breaches], hasNewProblems });
       return true;

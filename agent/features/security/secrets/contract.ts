@@ -82,7 +82,7 @@ export const contract = {
     },
   },
   events: {
-    SECRET_EXPOSED: 'a secret was encrypted for a node that is now banned; give it a new value',
+    SECRET_EXPOSED: 'a secret was encrypted for a node that is now banned or remote; give it a new value',
   },
 } as const satisfies Contract;
 

@@ -20,6 +20,7 @@ export async function collectReaders(
 ): Promise<(Reader & { name: string })[]> {
   const isStrict = node.policy().rights === 'strict';
   const isAllowed = async ({ self, access }: NodeView): Promise<boolean> => {
+    if (access?.remote === true) return areNamed && access.rights.own;
     if (access?.rights.receivesSecrets === true || (areNamed && !isStrict && access?.rights.host === true)) return true;
     if (!self) return false;
     // A node does not know the trust that it has earned with others.

@@ -13,6 +13,9 @@ import { envelope } from '#agent/lib/secrets/schemas.ts';
 import type { NewSecret, Secrets } from './contract.ts';
 import { errors } from './errors.ts';
 import { publicKeyOf, seal, unseal } from '#agent/lib/secrets/envelope.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { leftoverProblems, leftoverSecrets } from './remote-readers.ts';
 import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
 import { Shares } from './shares.ts';
@@ -86,6 +89,21 @@ export function start(platform: Platform): Service<'secrets'> {
     if (entry !== undefined) await shares.add(name, entry.value, node, nodeKey(platform.state));
   };
 
+  let leftovers: readonly Problem[] = [];
+  const wakeOn = [(wake: () => void) => secrets.onChange('', wake), (wake: () => void) => members.onChange(wake)];
+  platform.loop('checking the secrets of remote devices', { every: MINUTE, startNow: true, wakeOn }, async () => {
+    leftovers = isRemote(members.self()) ? [] : await leftoverProblems(platform, { readableBy });
+  });
+
+  /** A new value is not for a remote device that only had the old one from before its mark. */
+  const nextReaders = async (name: string): Promise<readonly string[]> => {
+    const kept: string[] = [];
+    for (const node of readingMembers(name))
+      if (!isRemote(node) || !(await leftoverSecrets(platform, { readableBy }, node)).includes(name))
+        kept.push(node.aid);
+    return kept;
+  };
+
   return {
     provides: {
       sealForSelf: (label, text) =>
@@ -100,27 +118,32 @@ export function start(platform: Platform): Service<'secrets'> {
     },
     stop: unsubscribe,
     problems: () =>
-      secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
-        if (!readers(key).some((aid) => platform.node.credentials.removal(aid) === 'bar')) return [];
-        const next = `Change it where it is used, then ${howToReplace(key)}.`;
-        return [
-          {
-            code: 'SECRET_EXPOSED',
-            severity: 'warning',
-            scope: 'mesh',
-            subject: key,
-            text: `a banned node can decrypt the secret ${key}`,
-            next,
-          },
-        ];
-      }),
+      secrets.local
+        .list('')
+        .entries.flatMap(({ key }): Problem[] => {
+          if (!readers(key).some((aid) => platform.node.credentials.removal(aid) === 'bar')) return [];
+          const next = `Change it where it is used, then ${howToReplace(key)}.`;
+          return [
+            {
+              code: 'SECRET_EXPOSED',
+              severity: 'warning',
+              scope: 'mesh',
+              subject: key,
+              text: `a banned node can decrypt the secret ${key}`,
+              next,
+            },
+          ];
+        })
+        .concat(leftovers),
     api: {
-      'secrets.dependants': ({ node = '' }) =>
-        readableBy(node).map((key) => ({
-          what: `the secret ${key}, which the node can decrypt`,
-          ends: false,
-          next: `change it where it is used, then ${howToReplace(key)}`,
-        })),
+      'secrets.dependants': async ({ node = '', becomesRemote = false }) =>
+        (becomesRemote ? await leftoverSecrets(platform, { readableBy }, members.find(node)) : readableBy(node)).map(
+          (key) => ({
+            what: `the secret ${key}, which the node can decrypt`,
+            ends: false,
+            next: `change it where it is used, then ${howToReplace(key)}`,
+          }),
+        ),
       'secrets.list': async () =>
         (await secrets.list('')).entries.map(({ key, value }) => ({
           name: key,
@@ -135,8 +158,10 @@ export function start(platform: Platform): Service<'secrets'> {
         })),
       'secrets.readers': async ({ name, nodes: named, all }) => {
         const known = (await secrets.list('')).entries.flatMap(({ value }) => value.readers);
-        const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : approvedReaders(name);
-        const nodes = members.list().filter(({ aid }) => all || ids.includes(aid) || members.list().length === 1);
+        const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : await nextReaders(name);
+        const nodes = members
+          .list()
+          .filter((node) => (all ? !isRemote(node) : ids.includes(node.aid)) || members.list().length === 1);
         if (nodes.length === 0)
           throw new Fault('RN-CLI-001', `say which nodes need ${name}`, {
             next: 'Add --on NODE for each of them, or --all.',

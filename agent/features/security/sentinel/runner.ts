@@ -10,6 +10,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { ActivityCounter } from './activity-counter.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import { recordSchema, type Report, reportSchema, type Summary } from './model.ts';
@@ -162,7 +163,7 @@ export class Runner {
   #send(report: Omit<Report, 'at'>): void {
     const { node, rpc, clock } = this.#platform;
     const signed = node.monitor?.sign(pack({ ...report, at: clock.now().wall }));
-    if (signed === undefined) return;
+    if (signed === undefined || isRemote(this.#platform.members.self())) return;
     for (const { sample } of this.observer.peers) {
       // Open reports are repeated, and withdrawn ones expire, so a lost one does no harm.
       if (sample.linkAgeMs !== null && sample.aid !== report.target)
@@ -171,6 +172,7 @@ export class Runner {
   }
 
   #share(summary: Summary): void {
+    if (isRemote(this.#platform.members.self())) return;
     // A summary is repeated while it is not empty, and expires, so a lost one does no harm.
     for (const { sample } of this.observer.peers)
       if (sample.linkAgeMs !== null)

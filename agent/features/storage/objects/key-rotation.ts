@@ -2,16 +2,19 @@
 import { randomBytes } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { errors } from './public/errors.ts';
 import type { StorageNode } from './engine/storage-node.ts';
 import { KEY_BYTES, StoreKey } from './public/store-key.ts';
 import { type StoreKeys } from './store-keys.ts';
 
-/** Whether a node that has been removed had this key. */
-export function isExposed({ node: mesh }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
+/** Whether a node that has been removed, or is now a remote device, had this key. */
+export function isExposed({ node: mesh, members }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
   // Nodes of earlier releases report no key ids, and have only the first key.
   return [...node.contacts.keyHolders()].some(
-    ([aid, ids]) => (id === keys.id || ids.includes(id)) && mesh.credentials.removal(aid) !== undefined,
+    ([aid, ids]) =>
+      (id === keys.id || ids.includes(id)) &&
+      (mesh.credentials.removal(aid) !== undefined || isRemote(members.get(aid))),
   );
 }
 
@@ -65,7 +68,7 @@ export class KeyRotation {
     const isPublished = await keys.publish(key.id);
     this.#pending = undefined;
     const text =
-      'the store uses a new key for new data, because a node that had the old one was removed; save the output of `robonet store key` again';
+      'the store uses a new key for new data, because a node that had the old one was removed or marked as remote; save the output of `robonet store key` again';
     if (isPublished) mesh.record({ code: 'OBJECT_KEY_ROTATED', severity: 'warning', text });
   }
 }

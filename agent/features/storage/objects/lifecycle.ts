@@ -1,11 +1,13 @@
 /** Creates the store at the first write, and starts, restarts and moves this node's engine. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { agentEnvironment } from './agent-environment.ts';
 import { errors } from './public/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
@@ -59,7 +61,7 @@ export class Lifecycle {
 
   /** Undefined until the mesh's first write. Each store has its own folder, so a node that joins another mesh mixes nothing up. */
   async start(): Promise<Engine | undefined> {
-    const id = this.storeId;
+    const id = this.#isRemote ? undefined : this.storeId;
     if (id !== this.#running?.id) {
       void this.stop();
       if (id !== undefined && !this.#platform.signal.aborted) this.#running = this.#run(id);
@@ -81,6 +83,7 @@ export class Lifecycle {
 
   /** Has the keys, but its index may be incomplete. Undefined until the mesh's first write. */
   async unlock(): Promise<Unlocked | undefined> {
+    if (this.#isRemote) throw this.#locked();
     const engine = await this.start();
     if (engine === undefined) return undefined;
     // A node that has lost its rights may still have the key.
@@ -148,6 +151,7 @@ export class Lifecycle {
 
   /** Restarts the engine if its disk or its index has gone, and does what is left of a rebuild or a move. */
   async maintain(): Promise<Engine | undefined> {
+    if (this.#isRemote) return this.#erase();
     if (this.engine?.disk.isAttached() === false) await this.stop();
     const engine = await this.startIfNeeded();
     if (engine?.node.isComplete !== true) return engine;
@@ -170,6 +174,20 @@ export class Lifecycle {
     this.#running = undefined;
     if (running !== undefined) this.#ready = Promise.allSettled([this.#ready, running.stop()]);
     await this.#ready;
+  }
+
+  get #isRemote(): boolean {
+    return isRemote(this.#platform.members.self());
+  }
+
+  /** Deletes the keys, the index and the chunks of a node that has become a remote device. */
+  async #erase(): Promise<undefined> {
+    const id = this.storeId;
+    if (id === undefined) return;
+    await this.whileStopped(async () => {
+      for (const folder of [join(this.#platform.directory, id), this.location.folderIfPresent(id)])
+        if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+    });
   }
 
   #isUnusedGateway(): boolean {
@@ -242,6 +260,10 @@ export class Lifecycle {
   #locked(): Fault {
     const self = this.#platform.members.list().find((member) => member.self);
     const name = self?.name ?? 'this node';
+    if (isRemote(self))
+      return new Fault(errors['RN-OBJECT-004'], `${name} is a remote device, and cannot use the store`, {
+        next: 'Use a node at the main site.',
+      });
     if (self?.access?.rights.work !== true)
       return new Fault(
         errors['RN-OBJECT-004'],

@@ -9,6 +9,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
 import { policyOf } from './agent-environment.ts';
 import { lastFreedAt, requestRetention } from './approved-records.ts';
 import { ChangeReports } from './change-reports.ts';
@@ -133,7 +134,11 @@ export function start(platform: Platform): Service<'objects'> {
     lifecycle.engine?.keys.refresh();
     join();
   };
-  const subscriptions = [store.onChange(KEY_RECORD, join), store.onChange(DATA_KEYS, onDataKeys)];
+  const subscriptions = [
+    store.onChange(KEY_RECORD, join),
+    store.onChange(DATA_KEYS, onDataKeys),
+    store.raw.onChange(REMOTE_KEYS, join),
+  ];
   join();
 
   return {
@@ -234,9 +239,10 @@ export function start(platform: Platform): Service<'objects'> {
           skips.map(({ name, reason }) => ({ name: shownName(name), reason })),
         );
       },
-      'objects.dependants': ({ node }) => {
-        const next =
-          'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
+      'objects.dependants': ({ node, becomesRemote = false }) => {
+        const next = becomesRemote
+          ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and all backups, so use a new card if that matters.'
+          : 'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
         return lifecycle.engine?.node.contacts.keyHolders().has(node ?? '') === true
           ? [{ what: "its copy of the store's key", ends: false, next }]
           : [];

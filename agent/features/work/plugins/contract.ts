@@ -178,6 +178,7 @@ export const contract = {
     'plugins.package': {
       summary: 'The files of a package.',
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({ digest }),
       output: 'bytes',

@@ -290,6 +290,24 @@ export const commands: readonly CommandGroup[] = [
         run: async (invocation, context) => (await import('./drain-command.ts')).drainNode(invocation, context),
       },
       {
+        name: 'remote',
+        summary: 'mark a node as a device at another site, which holds only its own',
+        description:
+          "It first hands over its vote, its stored files and the apps that are not meant for it. The command then lists the keys that it knew, which you should replace. It needs an admin's key. Ctrl-C ends only the wait.",
+        arguments: [nodeArgument],
+        options: [
+          { flags: '--undo', text: 'make it an ordinary member again' },
+          { flags: '-y, --yes', text: 'do not ask for confirmation' },
+          dryRunOption,
+        ],
+        examples: [
+          ['robonet node remote cabin', 'before you take it away'],
+          ['robonet node remote cabin --undo', 'once it is back for good'],
+        ],
+        exits: [[EXIT.badInput, 'no such node'], [EXIT.unavailable, 'the agent is not running'], refused],
+        run: async (invocation, context) => (await import('./remote-command.ts')).markRemote(invocation, context),
+      },
+      {
         name: 'retire',
         summary: 'drain a node, and remove it from the mesh',
         description: 'Refused if the node has data that cannot move. Ctrl-C ends only the wait.',

@@ -53,6 +53,13 @@ const placement = z.strictObject({
 });
 
 export const documents = {
+  'node-remote': documentOf('node-remote', {
+    node: z.string(),
+    remote: z.boolean(),
+    dependants: z
+      .array(z.strictObject({ what: z.string(), ends: z.boolean(), next: z.string() }))
+      .describe('what has stopped, and the keys to replace'),
+  }).describe('`node remote`'),
   drain: documentOf('drain', {
     aid,
     fingerprint,

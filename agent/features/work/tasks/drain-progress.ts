@@ -12,6 +12,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { DrainStage, StatusView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { accountOf, type DrainAccount, stageOf } from './drain-account.ts';
 import type { HandOver } from './hand-over.ts';
 import { DRAIN_LIMITS as LIMITS } from './public/limits.ts';
@@ -78,7 +79,7 @@ export class Drain {
     this.#account = accountOf({ since, vote: voteOf(status), running, results, stored, holdings });
     const stage = stageOf(this.#account);
     // Sends the account before the stage changes, so that members never act on a stale one.
-    await this.#tell(status);
+    if (!isRemote(status.self)) await this.#tell(status);
     if (stage === this.#stage || this.#isOver) return;
     const wasSafe = this.#stage === 'done';
     this.#stage = stage;

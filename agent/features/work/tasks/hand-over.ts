@@ -1,6 +1,7 @@
 /** For draining: finds the tasks that run or wait here and the results that exist only here, and copies those results to a node that stays. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { mostTrusted, notAnswered, type Peers } from './public/peers.ts';
 import type { ResultStore } from './result-store.ts';
@@ -23,9 +24,11 @@ export class HandOver {
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
     const { aid } = this.#peers.self;
     const tasks = this.#results.list();
-    const staying = this.#peers.online().filter(({ capabilities }) => capabilities?.drain === undefined);
+    const staying = this.#peers.online().filter((node) => node.capabilities?.drain === undefined && !isRemote(node));
     const isKept = ({ id }: TaskView): boolean => staying.some((node) => node.aid === this.#keepers.get(id));
-    const alone = tasks.filter((task) => hasResult(task) && !isKept(task));
+    // A remote device may not copy its results. The node that submitted a task has them too.
+    const mayCopy = !isRemote(this.#peers.status().self);
+    const alone = tasks.filter((task) => mayCopy && hasResult(task) && !isKept(task));
     for (const known of [this.#keepers, this.#refusedAt])
       for (const id of known.keys()) if (!tasks.some((task) => task.id === id)) known.delete(id);
     const due = alone.filter(

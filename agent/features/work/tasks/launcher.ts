@@ -4,6 +4,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import type { ResponseOf } from './public/messages.ts';
 import type { TaskServer } from './task-server.ts';
@@ -125,7 +126,7 @@ export class Launcher {
 
   /** A task that ran on its submitting node has only one copy of its result, so the most trusted peer gets another. */
   async #copyElsewhere(id: string): Promise<void> {
-    const [keeper] = mostTrusted(this.#peers.online());
+    const [keeper] = mostTrusted(this.#peers.online().filter((node) => !isRemote(node)));
     if (keeper !== undefined)
       await this.#peers.ask(keeper.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);
   }

@@ -13,6 +13,7 @@ import { mayBeOnlyCopy } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
+import { markingSteps } from './marking-steps.ts';
 import type { DrainView } from './contract.ts';
 import { refusalForData, type Retirement, retirement } from './public/retirement.ts';
 
@@ -80,4 +81,4 @@ const steps: OperationSteps<Retirement, Observed, Step, Phase> = {
   perform,
 };
 
-export const operations: readonly OperationSteps[] = [steps];
+export const operations: readonly OperationSteps[] = [steps, markingSteps];

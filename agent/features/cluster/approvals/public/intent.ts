@@ -83,7 +83,9 @@ const CHECKS: Readonly<Record<string, Check>> = {
 
 /** `unverified`: a feature's own method built the content, so the user is shown it. */
 export function compareOrder(order: Order, call: SentCall | undefined): 'same' | 'different' | 'unverified' {
-  const check = CHECKS[call?.method ?? ''];
+  // The request of such an invitation is the transaction that marks it.
+  const invitesDevice = call?.method === 'invite' && (call.input as Input)['remote'] === true;
+  const check = invitesDevice ? undefined : CHECKS[call?.method ?? ''];
   if (call === undefined || check === undefined)
     return order.operation === 'store-write' || order.operation.startsWith('feature-') ? 'unverified' : 'different';
   const input = call.input as Input;

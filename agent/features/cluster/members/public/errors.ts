@@ -11,6 +11,15 @@ export const errors = defineErrors({
     retry: 'never',
     exit: EXIT.failed,
   },
+  'RN-MEMBER-002': {
+    title: 'the node cannot be a remote device',
+    why: 'A remote device needs a member at the main site, and agents newer than release 0.4 on all members.',
+    effect: 'Nothing was changed.',
+    changedNothing: true,
+    next: 'Remove the cause that the message names.',
+    retry: 'never',
+    exit: EXIT.failed,
+  },
 });
 
 /** The declaration of a method that ends a membership. */

@@ -219,13 +219,17 @@ function containerObstacles({ name, capabilities, access }: NodeView, { containe
   return unfit === undefined ? [] : [`the image ${unfit.image} is not for its architecture, ${capabilities.arch}`];
 }
 
-/** Stored definitions name nodes by identity, which survives a rename. A remote device is never a standby. */
-export function isSelected(
-  node: NodeView,
-  { on, mode, volumes = {} }: Pick<ServiceSpec, 'on' | 'mode' | 'volumes'>,
-): boolean {
-  if (!isRemote(node) || mode === 'global') return on.length === 0 || on.includes(node.aid);
-  return on.includes(node.aid) && (on.length === 1 || Object.keys(volumes).length === 0);
+type Selection = Pick<ServiceSpec, 'on' | 'mode' | 'volumes'>;
+
+/** Stored definitions name nodes by identity, which survives a rename. */
+export function isSelected(node: NodeView, spec: Selection): boolean {
+  if (isRemote(node) && spec.mode !== 'global') return namesRemote(node.aid, spec);
+  return spec.on.length === 0 || spec.on.includes(node.aid);
+}
+
+/** A remote device is never a standby, so a service with volumes must name it alone. */
+export function namesRemote(node: string, { on, volumes = {} }: Selection): boolean {
+  return on.includes(node) && (on.length === 1 || Object.keys(volumes).length === 0);
 }
 
 /** Whether a global service is meant for the node. */

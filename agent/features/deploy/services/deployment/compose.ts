@@ -17,7 +17,7 @@ import { withDockerVolumes } from './docker.ts';
 import type { Draft } from './draft.ts';
 import { type ExistingVolumes, planFolders, planReplacedFolders } from './folders.ts';
 import { planImages } from './images.ts';
-import { hostsFor, nodesFor } from './placement.ts';
+import { hostsFor, nodesFor, readersAmong } from './placement.ts';
 import { planPrivateValues } from './private-values.ts';
 import { planSource, type Translation } from './source.ts';
 import { httpPortsOf, occupiedBy, publicationFor, routeTo, usesHostNetwork } from '../cluster/endpoints.ts';
@@ -55,8 +55,9 @@ export async function checkSource(draft: Draft, source: AppSource): Promise<Outp
 }
 
 /** Stores a source with a definition that was made from it earlier. */
-export async function attachSource(draft: Draft, source: AppSource, { on }: ServiceSpec): Promise<void> {
-  await planSource(draft, translate(draft, source, await volumesOf(draft)), hostsFor(draft, on));
+export async function attachSource(draft: Draft, source: AppSource, spec: ServiceSpec): Promise<void> {
+  const hosts = readersAmong(draft, hostsFor(draft, spec.on, spec.mode === 'global'), spec);
+  await planSource(draft, translate(draft, source, await volumesOf(draft)), hosts);
 }
 
 export async function composeSpec(draft: Draft, source: AppSource, pull: boolean): Promise<ServiceSpec> {
@@ -75,9 +76,13 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   // Private values must outlive one card. If the owner has named the nodes, only confirmed ones keep them too.
   const isStrict = draft.acting.node.policy().rights === 'strict';
   const confirmed = draft.acting.members.list().filter((node) => isConfirmedByOwner(draft.parts.platform, node));
-  const candidates = [...hostsFor(draft, named), ...confirmed];
-  const keepers = candidates.filter(({ access }) => !isStrict && access?.admission === 'verified');
-  const hosts = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)]);
+  const isGlobal = app.spec.mode === 'global';
+  const candidates = [...hostsFor(draft, named, isGlobal), ...confirmed];
+  const keepers = candidates.filter(
+    ({ access }) => !isStrict && access?.admission === 'verified' && access.remote !== true,
+  );
+  const able = hostsFor(draft, on.length === 0 ? on : [...on, ...keepers.map(({ aid }) => aid)], isGlobal);
+  const hosts = readersAmong(draft, able, { ...app.spec, on });
 
   const pinned = await planImages(
     draft,

@@ -7,19 +7,21 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUsbId } from '#agent/lib/facts/device-names.ts';
+import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { devicesOf, isTiedToNode, whyNotFollowed } from '../placement/devices.ts';
 import type { Draft } from './draft.ts';
 
 /** The nodes that may run the app, now or after a failover. */
-export function hostsFor({ acting, name }: Draft, on: readonly string[]): readonly NodeView[] {
+export function hostsFor({ acting, name }: Draft, on: readonly string[], isGlobal = false): readonly NodeView[] {
   const isNamed = (node: NodeView): boolean =>
     on.some((given) => [node.name, node.aid, node.fingerprint].some((id) => id.toLowerCase() === given.toLowerCase()));
-  const chosen = acting.members.list().filter((node) => on.length === 0 || isNamed(node));
+  const chosen = acting.members
+    .list()
+    .filter((node) => (on.length === 0 ? isGlobal || !isRemote(node) : isNamed(node)));
   if (chosen.length === 0)
     throw new Fault(errors['RN-APP-001'], `no node is called ${on.join(' or ')}`, { next: 'Run `robonet nodes`.' });
   const hosts = chosen.filter(
-    ({ capabilities, access }) =>
-      capabilities?.skills.includes(CONTAINERS_SKILL) === true && access?.rights.host !== false,
+    ({ capabilities, access }) => capabilities?.skills.includes(CONTAINERS_SKILL) === true && mayRunOwn({ access }),
   );
   if (hosts.length > 0) return hosts;
   const names = chosen.map((node) => node.name).join(', ');
@@ -27,6 +29,17 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[]): readon
   throw new Fault('RN-TASK-001', `no node can run ${name}: ${lack} Podman`, {
     next: 'Run `robonet image setup --on NODE` for each node that should run apps.',
   });
+}
+
+/**
+ * The hosts that get the app's private values at its deployment. A remote device cannot pass them on, and its card may be
+ * taken, so the deploying node keeps them if no other does. That node or another gives them to the devices of a global app.
+ */
+export function readersAmong({ acting }: Draft, hosts: readonly NodeView[], spec: ServiceSpec): readonly NodeView[] {
+  const atMainSite = hosts.filter((node) => !isRemote(node));
+  const wouldStandBy = spec.on.length > 1 && Object.keys(spec.volumes ?? {}).length > 0;
+  const devices = spec.mode === 'global' || wouldStandBy ? [] : hosts.filter(isRemote);
+  return [...(atMainSite.length > 0 ? atMainSite : [acting.members.self()]), ...devices];
 }
 
 /**

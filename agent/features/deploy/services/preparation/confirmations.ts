@@ -15,6 +15,8 @@ import { Fault } from '#core/errors/fault.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { appsFor, recordFirstLabels } from '../cluster/remote-apps.ts';
 import { isSelected } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import type { Preparation } from './preparation.ts';
@@ -40,7 +42,11 @@ const INSTALLATION = {
 /** Whether it keeps the private values of apps that are pinned to other nodes. The colonize role does not grant that. */
 export function isConfirmedByOwner({ store, node }: Platform, { aid, access }: NodeView): boolean {
   const keys = [aid, node.credentials.invitationOf(aid) ?? aid];
-  return access?.suspended == null && keys.some((key) => store.local.get(CONFIRMATION_KEYS + key) !== undefined);
+  return (
+    access?.suspended == null &&
+    !isRemote({ access }) &&
+    keys.some((key) => store.local.get(CONFIRMATION_KEYS + key) !== undefined)
+  );
 }
 
 export class Confirmations {
@@ -62,6 +68,9 @@ export class Confirmations {
     ];
     const spec = { every: CHECK_MS, wakeOn, startNow: true };
     loop('verifying confirmed nodes', { ...spec, leaderOnly: true }, () => this.#verify());
+    loop('recording the labels of remote devices', { ...spec, leaderOnly: true }, () =>
+      recordFirstLabels(parts.platform),
+    );
     loop('preparing confirmed nodes', spec, () => this.#prepare());
   }
 
@@ -133,7 +142,11 @@ export class Confirmations {
       if (confirmed.secrets[name] === this.#secrets.setAt(name)) return this.#isApproved(name, mayRun);
       return lacking(true).includes(name) && (!name.startsWith('app.') || this.#isApproved(name, mayRun));
     });
-    const secrets = [...new Set([...needed, ...this.#pinnedValuesFor(member)])];
+    let secrets = [...new Set([...needed, ...this.#pinnedValuesFor(member)])];
+    if (secrets.length > 0 && isRemote(member)) {
+      const apps = await appsFor(this.#parts.platform, member);
+      secrets = secrets.filter((name) => apps.some((app) => app.isOwn && app.secrets.includes(name)));
+    }
     if (secrets.length === 0) return;
     const done = await this.#preparation.perform({ node: member.aid, name: member.name, packages: false, secrets });
     this.#parts.platform.node.record({ code: 'NODE_PREPARED', severity: 'info', text: `for ${member.name}: ${done}` });

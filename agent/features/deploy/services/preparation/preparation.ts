@@ -10,6 +10,8 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { withKnownLabels } from '../cluster/remote-apps.ts';
 import type { NodeNeeds } from '../public/schemas.ts';
 import { isSelected, matches } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -38,13 +40,16 @@ export class Preparation {
       if (appOfSecret(name) === undefined) wanted.add(name);
     // Every proxy gets this key, but a backup needs a reader of the secret.
     if (!appsOnly) wanted.add(AUTHORITY_SECRET);
+    // A remote device takes nothing over, and serves no HTTPS.
+    if (isRemote(node)) wanted.clear();
     let packages = !appsOnly && skills.includes(NO_RESTIC_SKILL);
     for (const {
       key: name,
       value: { spec },
     } of records.all()) {
       const lacksPodman = spec.containers !== undefined && !skills.includes(CONTAINERS_SKILL);
-      const mayRun = isSelected(node, spec) || spec.on.some((aid) => aid === replaces);
+      const mayRun =
+        (isRemote(node) ? matches(node, spec) : isSelected(node, spec)) || spec.on.some((aid) => aid === replaces);
       if (!mayRun || (appsOnly && (lacksPodman || spec.containers === undefined))) continue;
       packages ||= !appsOnly && (lacksPodman || (hasVolumes(spec) && !skills.includes(REPLICATION_SKILL)));
       // A rollback needs the values of the earlier version.
@@ -52,7 +57,7 @@ export class Preparation {
       const earlier = versions.flatMap(({ secrets }) => Object.values(secrets));
       for (const secret of [...Object.values(spec.secrets), ...earlier.filter((each) => !this.#isLost(each))])
         if (!appsOnly || secret.startsWith(`app.${name}.`)) wanted.add(secret);
-      if (spec.publish !== undefined) wanted.add(certificateSecret(spec.publish.name ?? name));
+      if (spec.publish !== undefined && !isRemote(node)) wanted.add(certificateSecret(spec.publish.name ?? name));
     }
     const secrets = [...wanted].flatMap((name) => {
       const readers = this.#secrets.readers(name);
@@ -85,7 +90,7 @@ export class Preparation {
     return [`shared ${readable.join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
   }
 
-  /** The approval of a global app covers later nodes, so a reader passes its private values on to the verified ones. */
+  /** The approval of a global app covers later nodes, so a reader passes its private values on to the verified and the remote ones. */
   async shareWithMatching(): Promise<void> {
     const { platform, records, permissions } = this.#parts;
     for (const { key: name, value } of records.all().filter((each) => each.value.spec.mode === 'global')) {
@@ -100,15 +105,18 @@ export class Preparation {
         const verified = platform.members
           .online()
           .filter(({ access }) => access?.admission === 'verified' && access.rights.work);
-        const hosts = verified.filter(
-          (node) => matches(node, spec) && node.capabilities?.skills.includes(CONTAINERS_SKILL) === true,
-        );
-        const lacking = hosts.filter(({ aid }) => !readers.includes(aid));
         const sender = readers.find((aid) => verified.some((node) => node.aid === aid));
-        if (sender !== platform.members.self().aid || lacking.length === 0) continue;
-        if (permissions.refusal(name, spec, author, 1) !== null) continue;
+        if (sender !== platform.members.self().aid) continue;
+        const lacks = (node: NodeView): boolean =>
+          !readers.includes(node.aid) &&
+          matches(node, spec) &&
+          node.capabilities?.skills.includes(CONTAINERS_SKILL) === true;
+        const devices = platform.members.online().filter((node) => isRemote(node) && node.access?.rights.own === true);
+        const known = await Promise.all(devices.filter(lacks).map((node) => withKnownLabels(platform, node)));
+        const lacking = [...verified, ...known].filter(lacks);
+        if (lacking.length === 0 || permissions.refusal(name, spec, author, 1) !== null) continue;
         for (const { aid } of lacking) await this.#secrets.share(secret, aid);
-        await this.#shareSources([secret]);
+        if (!lacking.every(isRemote)) await this.#shareSources([secret]);
       }
     }
   }
@@ -120,7 +128,9 @@ export class Preparation {
     for (const { key: name, value } of records.all()) {
       const secret = value.spec.secrets[PRIVATE_VALUES] ?? '';
       if (!shared.includes(secret) || !secret.startsWith(`app.${name}.`)) continue;
-      const readers = this.#secrets.readers(secret).filter((aid) => nodes.find(aid) !== undefined);
+      const readers = this.#secrets
+        .readers(secret)
+        .filter((aid) => nodes.find(aid) !== undefined && !isRemote(nodes.find(aid)));
       await shareSources(platform, records, name, readers).catch((error: unknown) =>
         failures.push(`not the source of ${name}: ${messageOf(error)}`),
       );
@@ -154,6 +164,7 @@ export class Preparation {
     const self = this.#parts.platform.members.self();
     const isMeantToHost =
       self.access?.admission === 'verified' &&
+      !isRemote(self) &&
       self.capabilities?.sleeps !== true &&
       this.#parts.platform.settings.tasks;
     if (!isMeantToHost) return [];

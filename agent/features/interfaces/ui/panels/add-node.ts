@@ -1,7 +1,12 @@
 /** The ways to add a machine to the mesh. */
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
-import type { Action, Details } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionResult, Details } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+
+const howToJoin = ({ token }: { readonly token: string }): ActionResult => ({
+  message: 'Run this on the new machine within an hour, and keep it secret.',
+  code: `echo ${token} | robonet join --token-file -`,
+});
 
 export function addNodeBlock({ self }: StatusAnswer): Details {
   const peer = self.address === null ? '' : ` --peer ${self.address}`;
@@ -25,13 +30,15 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
         method: 'invite',
         input: {},
         confirm: 'Whoever has the invitation can add one machine within the next hour.',
-        async run({ api }) {
-          const { token } = await api.call('invite', {});
-          return {
-            message: 'Run this on the new machine within an hour, and keep it secret.',
-            code: `echo ${token} | robonet join --token-file -`,
-          };
-        },
+        run: async ({ api }) => howToJoin(await api.call('invite', {})),
+      },
+      {
+        label: 'Invite a remote device',
+        method: 'invite',
+        input: { remote: true },
+        confirm:
+          'Whoever has the invitation can add one device within the next hour. It gets only the apps that are meant for it, which includes those for every node.',
+        run: async ({ callApproved }) => howToJoin(await callApproved('invite', { remote: true })),
       },
     ],
   };
@@ -50,6 +57,7 @@ export function confirmAction(name: string, fingerprint?: string): Action {
 }
 
 export function verifyActions({ name, fingerprint, access }: NodeView): readonly Action[] {
-  const isVerifiable = access != null && access.admission !== 'verified' && access.suspended == null;
+  const isVerifiable =
+    access != null && access.remote !== true && access.admission !== 'verified' && access.suspended == null;
   return isVerifiable ? [confirmAction(name, fingerprint)] : [];
 }

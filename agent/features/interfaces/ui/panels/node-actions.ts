@@ -17,6 +17,8 @@ import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Loss } from '#core/errors/loss.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { marking, planMarking } from '#agent/features/work/tasks/public/remote-marking.ts';
 
 type Caller = ActionContext['api'];
 
@@ -118,6 +120,31 @@ export function forgetAction(api: ApiCaller, name: string): Action {
     };
   });
   return { label: `Remove ${name}`, method: 'forget', input: { node: name }, danger: true, ...steps };
+}
+
+/** The node that serves the page could no longer do so as a remote device. */
+export function remoteActions(api: ApiCaller, node: NodeView): readonly Action[] {
+  if (node.self) return [];
+  const { aid, name } = node;
+  const call = { method: 'members.set-remote', input: { node: aid, remote: !isRemote(node) } } as const;
+  if (isRemote(node)) {
+    const confirm = `Do this only if ${name} is back with you. It can then get your files and passwords, and may become a voter.`;
+    return [{ label: 'Make it an ordinary member', ...call, confirm, done: `${name} is an ordinary member.` }];
+  }
+  const steps = planned(api, async (caller) => {
+    const { input, acceptLosses, what, dependants } = await planMarking(caller, node);
+    return {
+      steps: [`This will ${what}.`],
+      warnings: dependants.map(
+        (each) => `${each.ends ? 'This stops' : 'You must still change this'}: ${each.what}: ${each.next}`,
+      ),
+      async apply({ operate }) {
+        await operate(marking, input, { acceptLosses });
+        return { message: `${name} is a remote device.` };
+      },
+    };
+  });
+  return [{ label: 'Make it a remote device', ...call, ...steps }];
 }
 
 /** `restore` is the identity of the re-flashed node. */

@@ -5,6 +5,7 @@ import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features
 import type { History } from '#agent/features/monitoring/metrics/contract.ts';
 import type { Action, Chart, Details, PanelRequest, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { remoteActions } from './node-actions.ts';
 import { verifyActions } from './add-node.ts';
 import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot, stateOf, time } from './shared.ts';
 
@@ -36,7 +37,7 @@ export async function nodePage({ api, status, sinceMs }: PanelRequest & Snapshot
       kind: 'notices',
       notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
     },
-    details(node),
+    details(node, remoteActions(api, node)),
     { kind: 'toolbar', links: [{ label: 'Interfaces', panel: 'interfaces', item: node.name }] },
     ...charts,
   ];
@@ -75,7 +76,7 @@ function pluginCharts(series: History['series']): readonly ChartSpec[] {
   });
 }
 
-function details(node: NodeView): Details {
+function details(node: NodeView, more: readonly Action[]): Details {
   const { name, aid, capabilities } = node;
   const labels = Object.entries(capabilities?.labels ?? {}).map((label) => label.join('='));
   const drain: Action =
@@ -106,6 +107,6 @@ function details(node: NodeView): Details {
           [`${model || kind} (${path})`, { text, code: true }] as const,
       ),
     ],
-    actions: [...verifyActions(node), drain],
+    actions: [...verifyActions(node), drain, ...more],
   };
 }

@@ -13,6 +13,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { type Board, removalOf, type Replacement, replacement } from '../public/replacement.ts';
 import { findBoard } from '../public/replacement-plan.ts';
 import { errors } from '../storage/errors.ts';
@@ -74,6 +75,11 @@ export function nextStep(input: Replacement, observed: Observed): Next<Step> {
   const { board } = input;
   const { status, isOnline, done, failed } = observed;
   const member = status.nodes.find(({ aid }) => aid === board.aid);
+  if (isRemote(status.nodes.find(({ aid }) => aid === board.formerAid)) && !isRemote(member)) {
+    const next = 'Write its card with --remote, or run `robonet node remote` for the new system once it has joined.';
+    const fault = new Fault('RN-MESH-030', `${board.name} is a remote device, but its new system is not`, { next });
+    return { kind: 'stop', fault };
+  }
   if (!isOnline || member?.access?.admission !== 'verified') {
     const isPresent = isOnline || status.requests.some(({ aid }) => aid === board.aid);
     if (isPresent && !done.includes(CONFIRMATION))

@@ -18,6 +18,7 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { errors, isTargetFault } from '../storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from '../state/kinds.ts';
@@ -366,7 +367,10 @@ async function restoreContext(
     nodes.map(({ name }) => name),
   );
   const copy = to === from ? undefined : { from, to };
-  const nodeFor = (name: string): string => chosen ?? substitutes.get(name) ?? status.self.name;
+  // A remote device gets back its own, and stands in for no other node.
+  const devices = status.nodes.filter(isRemote).map(({ name }) => name);
+  const nodeFor = (name: string): string =>
+    chosen ?? devices.find((each) => each === name) ?? substitutes.get(name) ?? status.self.name;
   const absent = saved.manifest.nodes.filter((name) => !status.nodes.some((node) => node.name === name));
   return {
     api: withoutDeadline(client, context),

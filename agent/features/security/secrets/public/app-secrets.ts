@@ -9,8 +9,17 @@ export function appOfSecret(name: string): string | undefined {
   return /^app\.([a-z\d-]+)\.[\da-f]{12}$/.exec(name)?.[1];
 }
 
+/** The secrets that a command of another feature sets. */
+const COMMANDS: readonly (readonly [name: RegExp, advice: string])[] = [
+  [/^https\.local$/, 'run `robonet https local --renew`'],
+  [/^https\.dns$/, 'run `robonet secret set https.dns` and `robonet https renew`'],
+  [/^backup\./, 'schedule that backup again with the new credentials'],
+];
+
 /** Completes "then …". */
 export function howToReplace(name: string): string {
+  const advice = COMMANDS.find(([pattern]) => pattern.test(name))?.[1];
+  if (advice !== undefined) return advice;
   const app = appOfSecret(name);
   return app === undefined
     ? `run \`robonet secret set ${name}\``

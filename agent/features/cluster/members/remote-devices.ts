@@ -1,0 +1,108 @@
+/** Sets and removes the mark of a remote device, and reports what keeps it from holding. */
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Loss } from '#core/errors/loss.ts';
+import { pendingInvitationKey, remoteInvitationKey } from '#mesh/admission/remote.ts';
+import type { Invitation, InviteOptions, NodeView } from '#mesh/node/state/views.ts';
+import { errors } from './public/errors.ts';
+import { holdingsOfNode } from './public/node-losses.ts';
+import { markWrites, ownKey, REMOTE_SKILL } from './public/remote-mark.ts';
+
+interface Change {
+  readonly node: string;
+  readonly remote: boolean;
+  readonly dryRun?: boolean | undefined;
+}
+
+const UPDATE = 'Run `robonet update --everywhere`.';
+
+const ignoresMark = ({ capabilities }: NodeView): boolean => capabilities?.skills.includes(REMOTE_SKILL) === false;
+const namesOf = (nodes: readonly NodeView[]): string => nodes.map(({ name }) => name).join(', ');
+
+/** An older agent would give a remote device the mesh's keys. */
+function requireEnforcement({ members }: Platform): void {
+  const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
+  if (older.length > 0)
+    throw new Fault(errors['RN-MEMBER-002'], `the agent on ${namesOf(older)} is too old to restrict a remote device`, {
+      next: UPDATE,
+    });
+}
+
+/** Returns the request to approve; null if nothing changes. */
+export async function setRemote(
+  platform: Platform,
+  { node, remote, dryRun }: Change,
+  by: Principal,
+): Promise<string | null> {
+  const { members, store } = platform;
+  const member = members.find(node);
+  if (isRemote(member) === remote) return null;
+  if (remote) requireEnforcement(platform);
+  if (remote && member.voter)
+    throw new Fault('RN-MESH-027', `${member.name} is a voter`, {
+      next: `Run \`robonet node remote ${member.name}\`, which first hands over its vote and its data.`,
+    });
+  if (dryRun === true) return null;
+  const writes = markWrites(member.aid, remote).map((write) => ({ ...write, key: ownKey(write.key) }));
+  return (await store.as(by).requestApproval({ writes }, '')).request;
+}
+
+/** Nobody sees the token before it is blocked, and only the approval of its mark lifts the block. */
+export async function inviteRemote(platform: Platform, options: InviteOptions, by: Principal): Promise<Invitation> {
+  const { node, store } = platform;
+  if (options.role !== 'member')
+    throw new Fault(errors['RN-MEMBER-002'], `a remote device cannot have the role ${options.role}`, {
+      next: 'Leave out the role.',
+    });
+  requireEnforcement(platform);
+  const invitation = await node.invite(options);
+  const pending = ownKey(pendingInvitationKey(invitation.tokenId));
+  await store.put(pending, true);
+  const writes = [
+    { kind: 'put', key: ownKey(remoteInvitationKey(invitation.tokenId)), value: true },
+    { kind: 'delete', key: pending },
+  ] as const;
+  return { ...invitation, request: (await store.as(by).requestApproval({ writes }, '')).request };
+}
+
+/** What only the node has, apart from the data of the apps that it keeps. */
+export async function lossesOfMark(
+  platform: Platform,
+  { node, remote }: Change,
+  signal: AbortSignal,
+): Promise<readonly Loss[]> {
+  const member = platform.members.find(node);
+  if (!remote || isRemote(member)) return [];
+  const own = (await ownAppsOf(platform, member)).map(({ name }) => name);
+  const holdings = await holdingsOfNode(platform, member.aid, { signal });
+  // The volumes `APP@NODE` of a global app are always the node's own.
+  const others = holdings.filter(({ kind, name }) => kind === 'objects' || !(name.includes('@') || own.includes(name)));
+  return onlyCopiesAmong(others, member.aid);
+}
+
+export function remoteProblems({ members }: Platform): readonly Problem[] {
+  const devices = members.list().filter(isRemote);
+  if (devices.length === 0) return [];
+  const problemOf = ({ name }: NodeView, text: string, next: string): Problem => ({
+    code: 'REMOTE_UNRESTRICTED',
+    severity: 'critical',
+    scope: 'mesh',
+    subject: name,
+    text,
+    next,
+  });
+  const older = members.list().filter((node) => !isRemote(node) && ignoresMark(node));
+  const voters = devices.filter(({ voter }) => voter);
+  return [
+    ...older.map((node) =>
+      problemOf(node, `the agent on ${node.name} is too old to keep the mesh's keys from remote devices`, UPDATE),
+    ),
+    ...voters.map((node) =>
+      problemOf(node, `the remote device ${node.name} is a voter`, `Run \`robonet voters remove ${node.name}\`.`),
+    ),
+  ];
+}

@@ -1,0 +1,65 @@
+/** A remote device has no key of the object store, so a member reads the images and files of its apps for it. */
+import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { type Library, objectOf } from './library.ts';
+import { variantsOf } from './manifests.ts';
+
+interface Blob {
+  /** The digest of the image or bundle that it is part of. */
+  readonly image: string;
+  readonly digest: string;
+}
+
+/** The members that a device asks, before it gives up. */
+const SOURCES_MAX = 3;
+
+export async function* sendOwnBlob(
+  platform: Platform,
+  library: Library,
+  from: string,
+  { image, digest, offset }: Blob & { readonly offset: number },
+): AsyncGenerator<Uint8Array> {
+  const device = platform.members.find(from);
+  const isOwn = isRemote(device) && (await ownAppsOf(platform, device)).some(({ digests }) => digests.includes(image));
+  if (!isOwn || (digest !== image && !(await partsOf(library, image)).includes(digest)))
+    throw new Fault('RN-MESH-030', `${digest} is not part of an app that is meant for ${device.name}`, {
+      next: `Name the device in the app's \`on\`, or set its labels with \`robonet node label ${device.name} KEY=VALUE\`.`,
+    });
+  yield* (await library.objects()).read({ name: objectOf(digest) }, offset);
+}
+
+async function partsOf(library: Library, image: string): Promise<readonly string[]> {
+  const objects = await library.objects();
+  const documents: string[] = [];
+  const { architectures = [] } = library.records.local.get(image)?.value ?? {};
+  const { variants } = await variantsOf(image, architectures, (digest) => {
+    documents.push(digest);
+    return library.document(objects, digest);
+  });
+  return [...documents, ...variants.flatMap(({ layers }) => layers.map(({ digest }) => digest))];
+}
+
+/** The caller verifies the content. */
+export async function* fetchOwnBlob({ members, streams, signal }: Platform, blob: Blob): AsyncGenerator<Uint8Array> {
+  const sources = members
+    .online()
+    .filter(({ access }) => access?.rights.work === true)
+    .toSorted((a, b) => Number(b.link === 'open') - Number(a.link === 'open'));
+  let failure = new Fault('RN-MESH-023', 'no member that has the images can be reached');
+  let offset = 0;
+  for (const { aid } of sources.slice(0, SOURCES_MAX)) {
+    try {
+      for await (const piece of streams.open(aid, 'images.own-blob', { ...blob, offset }, { signal })) {
+        offset += piece.length;
+        yield piece;
+      }
+      return;
+    } catch (error) {
+      if (!isFault(error)) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
+}

@@ -1,0 +1,91 @@
+/** Making a member a remote device: a drain hands over what it holds for others, and then it is marked. */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import type { ClientOptions } from '#agent/api/client.ts';
+import { dependantsOf } from '#agent/features/cluster/approvals/public/dependants.ts';
+import { errors } from '#agent/features/cluster/members/public/errors.ts';
+import { markWrites } from '#agent/features/cluster/members/public/remote-mark.ts';
+import { identity } from '#agent/features/cluster/members/public/removal.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
+import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
+import { describeOnlyCopies, lossOf } from '#agent/platform/workloads/holdings.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { DAY } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Write } from '#mesh/store/types.ts';
+
+/** An offline node cannot be drained. */
+const input = z.object({ node: identity, name: z.string().max(100), drains: z.boolean() });
+export type Marking = z.output<typeof input>;
+
+/** A mark that expired would lift itself. */
+function essenceOf(write: Write<unknown>): readonly unknown[] {
+  const expires = write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined);
+  return [write.kind, 'key' in write && write.key, expires];
+}
+
+export const marking: OperationKind<Marking> = {
+  name: 'tasks.make-remote',
+  input,
+  needsAdmin: true,
+  // A drain waits for tasks, and copies stored files.
+  patienceMs: DAY,
+  settleMs: SETTLE_MS,
+  title: ({ name }) => `making ${name} a remote device`,
+  locks: ({ node }) => [nodeLock(node)],
+  avoids: ({ node }) => node,
+  permits: ({ node }, { method, input: given }) =>
+    given['node'] === node &&
+    (method === 'members.set-remote' ? given['remote'] === true : ['drain', 'remove-voter'].includes(method)),
+  approves: ({ node }, { writes }) => isDeepStrictEqual(writes.map(essenceOf), markWrites(node, true).map(essenceOf)),
+};
+
+interface MarkingPlan {
+  readonly input: Marking;
+  readonly acceptLosses: readonly string[];
+  /** Completes "about to". */
+  readonly what: string;
+  /** What stops, and the keys to replace. */
+  readonly dependants: readonly Dependant[];
+}
+
+/** Throws if the mesh would lose data or its last voter. */
+export async function planMarking(
+  api: ApiCaller<ClientOptions>,
+  { aid: node, name, liveness }: NodeView,
+): Promise<MarkingPlan> {
+  const drains = liveness === 'up';
+  const { nodes } = await api.call('status', {});
+  if (!nodes.some((other) => other.aid !== node && other.liveness === 'up' && other.access?.rights.work === true))
+    throw new Fault(errors['RN-MEMBER-002'], `no other verified member is online to take over from ${name}`, {
+      next: 'Start or add a node at the main site first.',
+    });
+  await api.call('members.set-remote', { node, remote: true, dryRun: true }).catch((error: unknown) => {
+    // The operation takes its vote away first.
+    if (!isFault(error, 'RN-MESH-027')) throw error;
+  });
+  const { losses } = await api.call('approvals.losses', {
+    method: 'members.set-remote',
+    input: { node, remote: true },
+  });
+  const { holdings } = await api.call('members.holdings', { node });
+  const immovable = holdings.filter(({ folder }) => folder !== undefined).map((each) => lossOf(each, node).id);
+  const staying = losses.filter(({ id }) => !drains || immovable.includes(id));
+  if (staying.length > 0)
+    throw new Fault(errors['RN-MEMBER-001'], describeOnlyCopies(name, staying), {
+      next: drains
+        ? `To keep an app there, name only ${name} in its \`on\`. To move it, run \`robonet node prepare NODE\` for another node.`
+        : `Bring ${name} online, so that it can hand that over.`,
+    });
+  return {
+    input: { node, name, drains },
+    // The drain confirms the copies of stored files exactly.
+    acceptLosses: drains ? [`objects:store@${node}`] : [],
+    what: drains
+      ? `move the vote of ${name}, and all but its own apps and data, to other nodes, and make it a remote device`
+      : `make ${name} a remote device; it is offline, and keeps what it holds until it reconnects`,
+    dependants: await dependantsOf(api, { node, becomesRemote: true }, {}),
+  };
+}

@@ -1,0 +1,64 @@
+/** Adds a remote device, and opens what whoever takes its card can open. */
+import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { features } from '#agent/features.ts';
+import { unseal } from '#agent/lib/secrets/envelope.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import type { SimMachine } from './machine.ts';
+import type { World } from './world.ts';
+
+/** Runs in the machine's agent with a feature's platform, as a modified agent could. */
+export function inFeature(machine: SimMachine, name: string, work: (platform) => unknown) {
+  return machine.inAgent(({ host }) => work(host.platformFor(features.find((feature) => feature.name === name)!)));
+}
+
+export async function joinAsRemote(world: World, machine: SimMachine): Promise<SimMachine> {
+  const token = (await world.must('invite --remote')).trim().split('\n').at(-1);
+  await machine.api('join', { mode: 'token', token });
+  const isReady = ({ name, access, capabilities }) =>
+    name === machine.name && access.remote && capabilities?.skills.includes(CONTAINERS_SKILL);
+  const sees = (each: SimMachine) => inFeature(each, 'members', ({ members }) => members.list().some(isReady));
+  for (const each of [world.machines[0], machine]) assert(await world.until(() => sees(each)), 'it has not joined');
+  return machine;
+}
+
+function* filesUnder(folder: string): Iterable<Buffer> {
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.isDirectory()) yield* filesUnder(join(folder, entry.name));
+    else if (entry.isFile()) yield readFileSync(join(folder, entry.name));
+  }
+}
+
+/** Every secret and share in its copy of the store, tried with its key. */
+function openedSecrets({ store, directory }): string[] {
+  const path = join(directory, 'node.key');
+  if (!existsSync(path)) return [];
+  const key = createPrivateKey(readFileSync(path));
+  return store.local.list('approved/').entries.flatMap(({ key: entry, value }) => {
+    const name = entry.slice('approved/'.length);
+    const shares = store.local.list(`trusted/shares/${name}/`).entries.map((share) => ({ ...value, ...share.value }));
+    return [value, ...shares].flatMap((envelope) => unseal(name, envelope, key) ?? []);
+  });
+}
+
+/** Also what its base64 stands for, to any depth. */
+function decodings(text: string): string[] {
+  const inner = text.match(/[A-Za-z\d+/]{20,}/g) ?? [];
+  return [text, ...inner.flatMap((part) => decodings(Buffer.from(part, 'base64').toString('latin1')))];
+}
+
+/** The names of the planted texts that the machine's files, volumes and keys give away. */
+export function revealedBy(machine: SimMachine, planted: Record<string, string>): Promise<string[]> {
+  return inFeature(machine, 'secrets', (platform) => {
+    const files = [...filesUnder(platform.stateDirectory)];
+    const volumes = [...machine.disk.medium.trees.values()].flatMap((tree) => [...tree.volumes.values()]);
+    const texts = [
+      ...[...files.map((bytes) => bytes.toString('latin1')), ...openedSecrets(platform)].flatMap(decodings),
+      ...files.map((bytes) => bytes.toString('hex')),
+      ...volumes.flatMap((volume) => [...volume.values()]),
+    ];
+    return Object.keys(planted).filter((name) => texts.some((text) => text.includes(planted[name])));
+  });
+}
