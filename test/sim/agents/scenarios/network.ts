@@ -7,6 +7,7 @@ import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import { press } from '../page.ts';
+import { joinAsRemote } from '../remote-device.ts';
 import type { Scenario } from '../world.ts';
 
 const WRONG = 'node network address 10.9.9.9 --gateway 10.9.9.1 --yes --on';
@@ -87,6 +88,21 @@ export const scenarios: Record<string, Scenario> = {
     },
     { quick: 3 },
   ),
+
+  async 'a remote device takes a network by name, reverts a wrong password, and follows the time (long)'(world) {
+    await setUp(world, 1);
+    const b = await joinAsRemote(world, await world.addMachine());
+    world.faults.begin([b], 'clock-jump');
+    b.network.accessPoints.set('Cabin', 'cabin password');
+    assert.match(await world.must(addWifi('Cabin --on b', 'cabin password')), /connected to "Cabin"/);
+    await world.must('node network remove-wifi Home --on b --yes');
+    await world.robonet(addWifi('Cabin --on b', 'wrong password'));
+    assert(await world.until(async () => /may be wrong/.test((await world.robonet('status')).out), 300_000, 10_000));
+    b.time.hasServer = false;
+    b.wallOffsetMs = -86_400_000;
+    await restart(world, b);
+    assert(await world.until(() => b.wallOffsetMs > -15_000));
+  },
 
   async 'a fixed address outlasts a router that is off, but not another network'(world) {
     const [a] = await setUp(world, 1);
