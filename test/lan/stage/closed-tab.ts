@@ -23,6 +23,7 @@ export function closeAfterConfirmation(page: Page): Promise<string | undefined> 
     if (signatures > 1) throw new Error(`the page was asked for ${signatures} signatures`);
     const { job } = await response.json();
     if (job === undefined) return undefined;
+    // The polls carry no session token, as if that of the closed tab had expired.
     const { authorization } = await response.request().allHeaders();
     const address = new URL(page.url());
     await page.goto(`${address.origin}/api/hello`);

@@ -38,6 +38,9 @@ interface Attempts {
   wantsDrill: boolean;
 }
 
+/** A person's run follows the one that is under way. */
+const isQueued = ({ run, nextAt }: Attempts): boolean => run !== undefined && nextAt === 0;
+
 interface Dependencies {
   readonly registry: Registry;
   readonly secrets: Secrets;
@@ -128,15 +131,15 @@ export class Scheduler {
 
   /** Whether the schedule alone started the current run, so that nobody reads its result. */
   isUnattended(where: Location): boolean {
-    return (
-      this.#running().some(({ path }) => path === where.path) && this.#attempts.get(keyOf(where))?.isRequested !== true
-    );
+    const attempts = this.#attempts.get(keyOf(where));
+    const isAwaited = attempts?.isRequested === true && !isQueued(attempts);
+    return this.#running().some(({ path }) => path === where.path) && !isAwaited;
   }
 
   /** A run has recorded its result. */
   reported(where: Location): void {
     const attempts = this.#attempts.get(keyOf(where));
-    if (attempts !== undefined) attempts.isRequested = false;
+    if (attempts !== undefined && !isQueued(attempts)) attempts.isRequested = false;
   }
 
   #running(): (ScheduledRunInput & Pick<OperationView, 'id'>)[] {

@@ -3,7 +3,12 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import { followOperation } from '#agent/features/cluster/operations/public/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { type ScheduledRunResult, scheduledRunResult } from './backup-kinds.ts';
+
+/** The scheduler looks for a queued run every ten seconds. */
+const QUEUED_MS_MAX = MINUTE;
 
 interface Options {
   readonly drill: boolean;
@@ -27,13 +32,15 @@ export async function runNow(
     });
   // A run that is under way has listed the store already.
   const { operation: current } = await api.call('backups.run', { node, path, dryRun: true });
-  if (current !== undefined) {
-    progress('waiting for the run that is under way');
-    await follow(current);
-  }
-  const { operation } = await api.call('backups.run', { node, path, drill });
+  // The node queues this one, because the client may be gone when that run ends.
+  let { operation } = await api.call('backups.run', { node, path, drill });
   if (operation === undefined)
     return 'it has begun on a node with an older agent, and cannot be followed. The list of backups will show its result.';
+  if (operation.id === current?.id) {
+    progress('waiting for the run that is under way');
+    operation = await runAfter(api, await follow(operation), signal);
+    if (operation === undefined) return 'it has not begun after the run that was under way. Run it again.';
+  }
   progress(`backing up to ${path}`);
   const { state, result, error } = await follow(operation);
   if (state !== 'done')
@@ -42,4 +49,20 @@ export async function runNow(
   return drill && run.drills === undefined
     ? 'another run came first, and the drill follows it. See its result in a while.'
     : run;
+}
+
+async function runAfter(
+  api: ApiCaller<ClientOptions>,
+  { kind, title, node, startedAt }: OperationView,
+  signal: AbortSignal | undefined,
+): Promise<OperationView | undefined> {
+  for (let waitedMs = 0; waitedMs < QUEUED_MS_MAX; waitedMs += SECOND) {
+    const all = await api.call('operations.list', {});
+    const next = all.find(
+      (each) => each.kind === kind && each.title === title && each.node === node && each.startedAt > startedAt,
+    );
+    if (next !== undefined) return next;
+    await systemClock.sleep(SECOND, { signal });
+  }
+  return undefined;
 }
