@@ -6,6 +6,7 @@ import { adoptionId, revocation, revocationResult } from '#agent/features/cluste
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -16,6 +17,8 @@ import * as pairing from './pairing.ts';
 import { devicePairing } from './pairing-kind.ts';
 
 const TIMELINE_LINES = 1_000;
+/** A device that has its code already is found within this time. */
+const REMINDER_MS = 3_000;
 
 export function pairAction(api: ApiCaller): Action {
   const nameIn = ({ name = '' }: Values): Promise<string> =>
@@ -46,8 +49,9 @@ export function pairAction(api: ApiCaller): Action {
       return { id: code, code, qr, steps, warnings: [RIGHTS[roleNamed(values['role'])]] };
     },
     async run({ values, plan: code = '', progress, operate }) {
-      progress(`Keep this page open until the device has the code ${code}`);
-      const key = await pairing.receiveKey(api, code);
+      const reminder = `Keep this page open until the device has the code ${code}`;
+      const timer = systemClock.after(REMINDER_MS, () => progress(reminder));
+      const key = await pairing.receiveKey(api, code).finally(() => clearTimeout(timer));
       const name = await nameIn(values);
       await operate(devicePairing, { name, key, role: roleNamed(values['role']) });
       return { message: `${name} is paired.` };
