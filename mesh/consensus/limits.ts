@@ -23,6 +23,10 @@ export const LOG_LIMITS = {
   proposalsMax: 4_096,
   /** Delay before an unanswered fetch is repeated. */
   fetchMsMin: 2_000,
+  /** For a piece of a snapshot, that delay doubles up to this. */
+  snapshotStallMsMax: 30_000,
+  /** After this time with one source of a snapshot, the other members are asked again. */
+  snapshotTurnMs: 300_000,
   /** Time for a peer to send the next part of a divergent history; then another peer's history may be fetched instead. */
   otherMsMax: 10_000,
   /** If neither of two histories, or a voter change, is confirmed for this long, the owner is alerted. */

@@ -9,7 +9,17 @@ export function maybeFetch(replica: LogReplica, peer: string, now: Instant): voi
   const known = replica.linked.get(peer);
   const from = replica.front.index + replica.pending.length + 1;
   if (known === undefined || isReplicatedTo(replica, now) || replica.out.faults.length > 0) return;
+  if (known.fetchedFrom === from && replica.snapshotSource.hasOfferOf(peer)) return;
   if (known.ask(from, now.mono)) replica.out.send.push({ to: peer, message: { kind: 'fetch', from } });
+}
+
+/** The download continues at its offset with the member that responds first. */
+export function changeSnapshotSource(replica: LogReplica, now: Instant): void {
+  for (const peer of replica.snapshotSource.release()) {
+    const known = replica.linked.get(peer);
+    if (known !== undefined) known.fetchedAt = Number.NEGATIVE_INFINITY;
+    maybeFetch(replica, peer, now);
+  }
 }
 
 /** Whether this node gets entries only through Raft. A sole voter also fetches entries that it signed and has lost. */

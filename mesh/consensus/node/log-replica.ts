@@ -15,6 +15,7 @@ import { LogJournal } from './log-journal.ts';
 import type { MeshLogOptions, SnapshotPace } from './log-options.ts';
 import type { LogPeer } from './log-peer.ts';
 import type { LogKeyPort } from './other-history.ts';
+import { SnapshotSource } from './snapshot-source.ts';
 import { SnapshotTransfer } from './snapshot-transfer.ts';
 
 type Notice = Extract<LogMessage, { kind: 'committed' }>;
@@ -31,6 +32,7 @@ export class LogReplica {
   pending: SealedEntry[];
   readonly taker: SnapshotTaker;
   readonly ferry = new SnapshotTransfer();
+  readonly snapshotSource = new SnapshotSource();
   readonly histories: HistoryWatch;
   fullness: Fullness;
   machine: ConsensusMachine | null = null;

@@ -197,6 +197,10 @@ export class LogView {
   }
 
   get wakeAt(): Millis {
+    return Math.min(this.machineWakeAt, this.replica.snapshotSource.wakeAt);
+  }
+
+  protected get machineWakeAt(): Millis {
     return this.replica.machine === null || this.replica.isQuiet ? NEVER : this.replica.machine.wakeAt;
   }
 

@@ -309,6 +309,22 @@ describe('the log with one voter', () => {
     expect(answers).toMatchObject([{ kind: 'refused', refusal: { code: 'not-leader' } }]);
   });
 
+  test('a snapshot comes from one member at a time, and continues at its offset when that one falls silent', () => {
+    const log = logOf(member);
+    const sentAfter = (from, offset, now) => {
+      const message = { kind: 'snapshot', index: 1_000, bytes: 9_000, offset, piece: new Uint8Array(1_000) };
+      const { send } = log.step({ kind: 'receive', from, bytesMax: 4_096, message }, at(now));
+      return send.map((each) => `${each.to} ${each.message.offset}`);
+    };
+    for (const peer of ['one', 'two']) log.step({ kind: 'linked', peer, commit: 1_001 }, at(0));
+    expect(sentAfter('one', 0, 1)).toEqual(['one 1000']);
+    expect([...sentAfter('two', 0, 2), ...sentAfter('one', 0, 3)]).toEqual([]);
+    expect(sentAfter('one', 1_000, 4)).toEqual(['one 2000']);
+    const { wakeAt } = log;
+    expect(log.tick(at(wakeAt)).send).toContainEqual({ to: 'two', message: { kind: 'fetch', from: 2 } });
+    expect(sentAfter('two', 0, wakeAt)).toEqual(['two 2000']);
+  });
+
   test('a member never proposes', () => {
     const key = { aid: member.established.aid, incarnation: 1, request: 1 };
     const { answers } = logOf(member).propose({ key, kind: 'test', body: new Uint8Array(0) }, at(0));

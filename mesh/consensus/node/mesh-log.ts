@@ -12,7 +12,7 @@ import { ENTRY_KINDS } from '../raft/config-history.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
 import type { CapturedState } from '../snapshot/taker.ts';
 import { followHistoryStep } from './diverge.ts';
-import { isLeaderSilent, maybeFetch } from './fetch.ts';
+import { changeSnapshotSource, isLeaderSilent, maybeFetch } from './fetch.ts';
 import type { LogInput, LogOutput, WriteTicket } from './log-effects.ts';
 import type { MeshLogOptions } from './log-options.ts';
 import { LogPeer } from './log-peer.ts';
@@ -44,7 +44,9 @@ export class MeshLog extends LogView {
   }
 
   tick(now: Instant): LogOutput {
-    if (this.replica.machine !== null && now.mono >= this.wakeAt) runMachine(this.replica, { kind: 'tick' }, now);
+    if (this.replica.machine !== null && now.mono >= this.machineWakeAt)
+      runMachine(this.replica, { kind: 'tick' }, now);
+    if (now.mono >= this.replica.snapshotSource.wakeAt) changeSnapshotSource(this.replica, now);
     if (isLeaderSilent(this.replica, now))
       for (const peer of this.replica.linked.keys()) maybeFetch(this.replica, peer, now);
     return this.replica.take();

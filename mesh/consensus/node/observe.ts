@@ -104,10 +104,14 @@ export function onSnapshotPiece(
   if (peer === undefined || peer.fetchedFrom === 0 || message.bytes > RAFT_LIMITS.snapshotBytesMax) return;
   if (replica.histories.isAsked(from)) return followHistoryStep(replica, replica.histories.isCovered(from), now);
   if (isReplicatedTo(replica, now) || message.index <= replica.front.index + replica.pending.length) return;
+  if (!replica.snapshotSource.accepts(from, message)) return;
   const taken = replica.ferry.take(message);
   peer.fetchedAt = now.mono;
-  if (!(taken instanceof Uint8Array))
+  if (!(taken instanceof Uint8Array)) {
+    replica.snapshotSource.requested(from, taken, now.mono);
     return void replica.out.send.push({ to: from, message: { kind: 'fetch-snapshot', ...taken } });
+  }
+  replica.snapshotSource.completed(now.mono);
   const { crypto, mesh } = replica.options;
   const judged = judgeSnapshot(
     {
