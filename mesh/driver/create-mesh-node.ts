@@ -91,6 +91,7 @@ class RunningNode extends MeshCommands implements MeshNode {
       bulkHostOf: (aid) => this.#loop.swarm?.unlimitedHost(aid) ?? null,
       listeningPort: () => this.port,
       findMember: (who) => this.#loop.swarm?.findMember(who),
+      isRemote: (aid) => this.#loop.swarm?.isRemoteLink(aid) === true,
       onMissing: (from, name) => this.monitor?.countInvalid(from, name),
     });
     this.#loop.pool.bulkAcceptor = () => this.streams.carrier.bulkAcceptor();

@@ -92,6 +92,12 @@ export class Swarm {
     return peer?.restriction === null && this.#layers.access.rightsOf(peer).fullSpeed ? this.linkedHost(aid) : null;
   }
 
+  /** Whether this node or that member is a remote device. */
+  isRemoteLink(aid: string): boolean {
+    const { mesh, self } = this.#node;
+    return mesh !== null && aid !== self.text && (mesh.isRemote(aid) || mesh.isRemote(self.text));
+  }
+
   /** Whether the handshake on this connection is complete. */
   isOpen(connection: number): boolean {
     return this.#node.contexts.get(connection)?.session.state === 'open';

@@ -13,6 +13,8 @@ const INITIAL_BYTES = 2 * LIMITS.inFlightBytesMin;
 const BASE_PERIOD_MS = 30_000;
 /** The same for the highest speed, which a radio link can lose at any moment. */
 const SPEED_PERIOD_MS = 2_000;
+/** A longer path gets more segments, so that the time to send one does not look like a queue. */
+const PATH_MS_PER_SEGMENT = 100;
 
 export class CongestionWindow {
   #bytes = INITIAL_BYTES;
@@ -21,6 +23,8 @@ export class CongestionWindow {
   #baseMs = Infinity;
   #recentBaseMs = Infinity;
   #periodEnd = 0;
+  /** The lowest round trip on this link. Unlike the base, it never rises with our own queue. */
+  #pathMs = Infinity;
   /** The link carries at least this many bytes per millisecond, because it carried one segment that fast. */
   #speed = 0;
   #recentSpeed = 0;
@@ -41,14 +45,20 @@ export class CongestionWindow {
   get segmentBytesMax(): number {
     const { blockBytes } = this;
     if (blockBytes !== undefined) return blockBytes;
+    const segments = Math.max(4, this.#pathMs === Infinity ? 0 : this.#pathMs / PATH_MS_PER_SEGMENT);
     return Math.min(
       this.#frameBytes - HEADER_BYTES,
-      Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)),
+      Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / segments)),
     );
   }
 
   get #bytesMax(): number {
     return this.#hasBulkChannel ? BULK_LIMITS.inFlightBytesMax : LIMITS.inFlightBytesMax;
+  }
+
+  /** A long, slow path is filled only by segments that each take longer to send than a LAN may queue. */
+  get #delayMsMax(): Millis {
+    return Math.min(LIMITS.longQueueDelayMsMax, Math.max(LIMITS.queueDelayMsMax, 2 * this.#pathMs));
   }
 
   setBulkChannel(isOpen: boolean): void {
@@ -70,14 +80,17 @@ export class CongestionWindow {
     }
     this.#recentBaseMs = Math.min(this.#recentBaseMs, rttMs);
     this.#baseMs = Math.min(this.#baseMs, rttMs);
+    this.#pathMs = Math.min(this.#pathMs, rttMs);
     const delayMs = rttMs - this.#baseMs;
     this.#noteSpeed(bytes / Math.max(rttMs, 1), now);
     // So little cannot queue on this link, so the delay comes from a busy processor. Smaller segments would only cost that more time.
     const harmless = Math.min(this.#bytes, (this.#speed * LIMITS.queueDelayMsMax) / 2);
-    if (delayMs > LIMITS.queueDelayMsMax)
-      this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - bytes / 2);
-    else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes)
-      this.#bytes = Math.min(this.#bytesMax, this.#bytes + bytes);
+    // On a long path the signal comes late, and full steps would make the window swing.
+    const isNearLimit = this.#delayMsMax > LIMITS.queueDelayMsMax && delayMs > this.#delayMsMax / 16;
+    const step = isNearLimit ? bytes / 4 : bytes;
+    if (delayMs > this.#delayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - step / 2);
+    else if (delayMs < this.#delayMsMax / 2 && this.#inFlight * 2 >= this.#bytes)
+      this.#bytes = Math.min(this.#bytesMax, this.#bytes + step);
     this.#inFlight -= bytes;
   }
 
@@ -95,6 +108,7 @@ export class CongestionWindow {
   lost(bytes: number): void {
     this.#inFlight -= bytes;
     this.#bytes = INITIAL_BYTES;
+    this.#pathMs = Infinity;
     this.#frameBytes = PAYLOAD_BYTES_MAX_MEMBER;
   }
 

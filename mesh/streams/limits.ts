@@ -21,12 +21,19 @@ export const STREAM_LIMITS = {
   inFlightBytesMax: 2 * 1024 * 1024,
   /** Queueing delay on a link above which streams slow down, so that heartbeats and consensus get through. */
   queueDelayMsMax: 80,
+  /** On a long path, that delay is twice the round trip, up to this. */
+  longQueueDelayMsMax: 600,
   /** An idle stream is probed this often. */
   keepAliveMs: 20 * SECOND,
   /** After a link failure, sending is retried this often. */
   retryMs: 500,
   /** A stream fails when its peer has been silent this long. */
   silenceMsMax: MINUTE,
+  /** The same if either end is a remote device, and once such a stream has carried `remoteChunkBytes`. */
+  remoteSilenceMsMax: 2 * MINUTE,
+  remoteTransferSilenceMsMax: 15 * MINUTE,
+  /** Byte streams of a remote device are split into messages of this size, because a failed stream loses its last one. */
+  remoteChunkBytes: 64 * 1024,
 } as const;
 
 export const BULK_LIMITS = {

@@ -104,6 +104,34 @@ describe('streams in the simulator', () => {
     },
   );
 
+  it.each([
+    [128, 300, 2_500],
+    [512, 50, 750],
+    [512, 300, 750],
+    [512, 700, 750],
+    [10_000, 100, 500],
+  ])('fill a link of %i kbit/s and %i ms, and delay other traffic by less than %i ms', (kbit, roundTripMs, delayMs) => {
+    const world = new StreamWorld({ bytesPerMs: kbit / 8, latencyMs: roundTripMs / 2, frameBytes: 262_144 });
+    const [stream] = flood(world, 1).streams;
+    world.run(120_000);
+    expect(stream.transferredBytes / ((kbit / 8) * 120_000)).toBeGreaterThan(0.93);
+    expect(world.queueDelayMsMax).toBeLessThan(delayMs);
+  });
+
+  it("outlast ten minutes without a remote device's link once they carry data, but not an hour", () => {
+    const world = new StreamWorld({ bytesPerMs: 64, latencyMs: 150, frameBytes: 262_144 }, true);
+    const quiet = idle(world).client;
+    const [busy] = flood(world, 1).streams;
+    world.run(5_000);
+    world.cut(600_000);
+    world.run(630_000);
+    expect([quiet.closed, busy.closed]).toEqual(['timeout', null]);
+    expect(busy.transferredBytes).toBeGreaterThan(1_500_000);
+    world.cut(Infinity);
+    world.run(3_600_000);
+    expect(busy.closed).toBe('timeout');
+  });
+
   it('bound the data held for a stalled reader, without blocking other streams', () => {
     const world = lan();
     const { served, bytes } = flood(world, 2, ({ id }) => id === 2 || world.now < 1_000);

@@ -22,6 +22,11 @@ export interface StreamState {
   readonly incoming: ReceiveBuffer;
   /** Whether the server is known to have the stream. Until then nothing is sent twice, so a handler runs at most once. */
   isEstablished: boolean;
+  /** Either end is a remote device. */
+  readonly isRemote: boolean;
+  /** The offsets received and acknowledged together, and when they last grew. */
+  transferredBytes: number;
+  progressAt: Millis;
   heardAt: Millis;
   probeAt: Millis;
   isProbeDue: boolean;
@@ -48,7 +53,9 @@ export interface Transmission {
 
 export type Outcome = Receipt | 'link-failed' | 'too-large';
 
-export interface BulkHooks {
+interface Hooks {
+  /** Whether this node or the peer is a remote device. */
+  isRemote(peer: string): boolean;
   hasChannel(peer: string): boolean;
   /** The peer has acknowledged the whole message. */
   onDelivered(peer: string, message: Uint8Array): void;
@@ -64,14 +71,14 @@ export class Multiplexer {
   readonly #pool: CreditPool = { free: LIMITS.creditPoolBytes };
   readonly #changed = new Set<StreamState>();
   readonly #cancelled: { readonly stream: StreamState; readonly peer: Peer }[] = [];
-  readonly #bulk: BulkHooks | undefined;
+  readonly #hooks: Hooks | undefined;
   #nextId: number;
   #servedCount = 0;
   #sweepAt: Millis = NEVER;
 
   /** `firstId` must be random, so that peers do not confuse streams from before and after a restart. */
-  constructor(firstId: number, bulk?: BulkHooks) {
-    this.#bulk = bulk;
+  constructor(firstId: number, hooks?: Hooks) {
+    this.#hooks = hooks;
     this.#nextId = firstId;
   }
 
@@ -88,6 +95,7 @@ export class Multiplexer {
 
   /** The size into which a byte stream is best split now. */
   chunkBytesOf(stream: StreamState): number {
+    if (stream.isRemote) return LIMITS.remoteChunkBytes;
     if (!stream.outgoing.hasGrownCredit) return LIMITS.chunkBytes;
     return this.#peers.get(stream.peer)?.window.blockBytes ?? LIMITS.chunkBytes;
   }
@@ -181,7 +189,7 @@ export class Multiplexer {
     const out = this.#cancelled.splice(0).map(({ stream, peer }) => transmit(stream, peer, CANCEL, now));
     for (const [aid, peer] of this.#peers) {
       if (now < peer.retryAt) continue;
-      peer.window.setBulkChannel(this.#bulk?.hasChannel(aid) === true);
+      peer.window.setBulkChannel(this.#hooks?.hasChannel(aid) === true);
       // A stream that has sent goes to the back of the set, where this loop reaches it again.
       for (const stream of peer.ready) {
         if (!peer.window.hasRoom) break;
@@ -212,6 +220,9 @@ export class Multiplexer {
     stream.probeAt = now + LIMITS.keepAliveMs;
     if (stream.outgoing.isFull) this.#changed.add(stream);
     stream.outgoing.acknowledge(received);
+    const transferredBytes = stream.incoming.received + stream.outgoing.acknowledged;
+    if (transferredBytes > stream.transferredBytes) stream.progressAt = now;
+    stream.transferredBytes = transferredBytes;
     if (!stream.isClient && stream.outgoing.isDelivered) this.#close(stream, 'finished');
     this.#schedule(stream);
   }
@@ -224,7 +235,7 @@ export class Multiplexer {
     this.#sweepAt = NEVER;
     for (const [aid, peer] of this.#peers) {
       for (const stream of [...peer.opened.values(), ...peer.served.values()]) {
-        if (now - stream.heardAt >= LIMITS.silenceMsMax) this.#close(stream, 'timeout');
+        if (now - stream.heardAt >= silenceMsMaxOf(stream)) this.#close(stream, 'timeout');
         else if (now >= stream.probeAt) {
           stream.probeAt = now + LIMITS.keepAliveMs;
           stream.isProbeDue = true;
@@ -259,9 +270,12 @@ export class Multiplexer {
       peer: aid,
       method,
       isClient,
-      outgoing: new SendBuffer((message) => this.#bulk?.onDelivered(aid, message)),
+      outgoing: new SendBuffer((message) => this.#hooks?.onDelivered(aid, message)),
       incoming: new ReceiveBuffer(this.#pool),
       isEstablished: !isClient,
+      isRemote: this.#hooks?.isRemote(aid) === true,
+      transferredBytes: 0,
+      progressAt: now,
       heardAt: now,
       probeAt: now + LIMITS.keepAliveMs,
       isProbeDue: false,
@@ -283,6 +297,11 @@ export class Multiplexer {
     if (!stream.isClient) this.#servedCount -= 1;
     this.#changed.add(stream);
   }
+}
+
+export function silenceMsMaxOf({ isRemote, transferredBytes }: StreamState): Millis {
+  if (!isRemote) return LIMITS.silenceMsMax;
+  return transferredBytes < LIMITS.remoteChunkBytes ? LIMITS.remoteSilenceMsMax : LIMITS.remoteTransferSilenceMsMax;
 }
 
 function transmit(stream: StreamState, peer: Peer, { kind, offset, data }: Fragment, now: Millis): Transmission {

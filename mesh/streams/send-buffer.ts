@@ -25,6 +25,10 @@ export class SendBuffer {
     return this.#epoch;
   }
 
+  get acknowledged(): number {
+    return this.#acknowledged;
+  }
+
   get isEnded(): boolean {
     return this.#isEnded;
   }

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import * as z from 'zod';
 import { features } from '#agent/features.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
@@ -34,6 +35,14 @@ const contract = {
       upload: 'bytes',
       output: 'bytes',
     },
+    'demo.count': {
+      summary: '',
+      access: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      upload: z.number(),
+      output: z.number(),
+    },
     'demo.stall': { summary: '', access: 'read', touches: 'unprotected', input: z.object({}), output: z.string() },
   },
   topics: { 'demo.news': { summary: '', access: 'read', message: z.object({ text: z.string() }) } },
@@ -47,6 +56,9 @@ const streams = {
     }
   },
   'demo.echo': (_input, { upload }) => upload,
+  async *'demo.count'(_input, { upload }) {
+    yield (await Array.fromAsync(upload)).length;
+  },
   async *'demo.stall'(_input, { signal }) {
     yield 'started';
     aborted(await once(signal, 'abort'));
@@ -95,6 +107,13 @@ describe.each(['shed', 'attic'])('a stream from attic to %s', (node) => {
     await eventually(() => expect(aborted).toHaveBeenCalled());
     await expect(all(node, 'demo.stall', {}, { idleTimeoutMs: 20 })).rejects.toMatchObject({ code: 'RN-MESH-021' });
   });
+});
+
+it('an upload that progresses outlasts the idle timeout', async () => {
+  async function* upload() {
+    for (let count = 0; count < 8; count += 1) yield systemClock.sleep(500).then(() => 1);
+  }
+  expect(await all('shed', 'demo.count', {}, { upload: upload(), idleTimeoutMs: 2_000 })).toEqual([8]);
 });
 
 it('a subscription receives from all members, also after one has restarted', async () => {

@@ -6,7 +6,7 @@ import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { StreamEnd } from '#mesh/driver/streams/stream.ts';
+import type { StreamEnd, StreamProgress } from '#mesh/driver/streams/stream.ts';
 import type { Authority } from '../authority/authority.ts';
 import type {
   Declared,
@@ -35,8 +35,10 @@ type StreamRouter = (name: string) => Promise<Route<StreamSpec, StreamContext<un
 
 interface StreamOptions<Upload> {
   readonly signal?: AbortSignal;
-  /** Fails the stream if the next message takes longer than this. By default it waits as long as the peer is alive. */
+  /** Fails the stream if the reader waits this long while no data passes in either direction. By default it waits as long as the peer is alive. */
   readonly idleTimeoutMs?: number;
+  /** Gets a live view of the stream's progress. */
+  readonly onOpen?: (progress: StreamProgress) => void;
   /** Sent while the output is read. If it throws, the stream is cancelled and the reader gets that error. */
   readonly upload?: AsyncIterable<Upload> | Iterable<Upload>;
 }
@@ -44,7 +46,7 @@ interface StreamOptions<Upload> {
 export interface StreamClient {
   /**
    * Streams from a member, or from this node. The stream opens when iteration starts and is cancelled when the loop is left.
-   * The loop ends normally only if the handler returned. A link failure of up to a minute only delays it.
+   * The loop ends normally only if the handler returned. A link failure only delays it, up to the limits on silence.
    */
   open<Name extends keyof Specs>(
     node: string,
@@ -82,7 +84,7 @@ export class PeerStreams {
     node: string,
     name: Name,
     input: InputOf<Specs[Name]>,
-    { signal, upload, idleTimeoutMs }: StreamOptions<SentMessageOf<Specs[Name], 'upload'>> = {},
+    { signal, upload, idleTimeoutMs, onOpen }: StreamOptions<SentMessageOf<Specs[Name], 'upload'>> = {},
   ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void> {
     const spec = (await this.#route(name))?.spec;
     assert(spec !== undefined, 'a stream is named after the feature that declares it');
@@ -103,19 +105,25 @@ export class PeerStreams {
         // If the handler has already ended, its remaining output and its outcome count.
         (error: unknown) => stream.signal.aborted || stream.abort(error),
       );
-    const expire = (ms: number): void =>
-      stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+    onOpen?.(stream);
+    let timer: NodeJS.Timeout | undefined;
+    const expire = (ms: number): void => {
+      const leftMs = ms - stream.idleMs;
+      if (leftMs > 0) timer = systemClock.after(Math.ceil(leftMs), () => expire(ms));
+      else stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+    };
     const server = this.#authority.ofPeer(member.aid, undefined);
     const stopWatching = this.#authority.watch(server, (reason) => stream.abort(new Fault('RN-MESH-020', reason)));
     try {
       for (;;) {
-        const timer =
-          idleTimeoutMs === undefined ? undefined : systemClock.after(idleTimeoutMs, () => expire(idleTimeoutMs));
-        const message = await stream.read().finally(() => clearTimeout(timer));
+        if (idleTimeoutMs !== undefined) timer = systemClock.after(idleTimeoutMs, () => expire(idleTimeoutMs));
+        const message = await stream.read();
+        clearTimeout(timer);
         if (message === undefined) return;
         yield decode(spec.output, message) as MessageOf<Specs[Name], 'output'>;
       }
     } finally {
+      clearTimeout(timer);
       this.#openers.delete(opener);
       stopWatching();
       stream.cancel();

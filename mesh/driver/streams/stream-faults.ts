@@ -5,7 +5,7 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
-import type { CloseReason } from '#mesh/streams/multiplexer.ts';
+import { silenceMsMaxOf, type StreamState } from '#mesh/streams/multiplexer.ts';
 
 /** Three texts of this length fit the smallest frame. */
 const TEXT_CHARACTERS_MAX = 400;
@@ -35,8 +35,8 @@ export function decodeError(trailer: Uint8Array, peerName: string): Fault {
   return faultFromReport({ ...report, changedNothing: reader.flag() });
 }
 
-export function closeFault(reason: CloseReason, peerName: string): Fault {
-  switch (reason) {
+export function closeFault(stream: StreamState, peerName: string): Fault {
+  switch (stream.closed ?? 'finished') {
     case 'finished':
       return new Fault('RN-MESH-171', `the stream with ${peerName} has ended`);
     case 'cancelled':
@@ -44,7 +44,7 @@ export function closeFault(reason: CloseReason, peerName: string): Fault {
     case 'dropped':
       return new Fault('RN-MESH-170', `${peerName} cancelled the stream, or was restarted`);
     case 'timeout':
-      return new Fault('RN-MESH-170', `${peerName} has not responded for ${LIMITS.silenceMsMax / SECOND} s`);
+      return new Fault('RN-MESH-170', `${peerName} has not responded for ${silenceMsMaxOf(stream) / SECOND} s`);
     case 'violation':
       return new Fault('RN-MESH-170', `${peerName} exceeded the limits of the stream`);
     case 'unreachable':

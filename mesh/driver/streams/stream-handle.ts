@@ -43,6 +43,14 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
     return this.#host.multiplexer.chunkBytesOf(this.#state);
   }
 
+  get transferredBytes(): number {
+    return this.#state.transferredBytes;
+  }
+
+  get idleMs(): number {
+    return performance.now() - this.#state.progressAt;
+  }
+
   async read(): Promise<Uint8Array | undefined> {
     const state = this.#state;
     for (;;) {
@@ -102,7 +110,7 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
     const { incoming, closed } = this.#state;
     const peerName = this.#host.nameOf(this.peer);
     const trailer = incoming.trailer?.length === 0 ? undefined : incoming.trailer;
-    const fault = trailer === undefined ? closeFault(closed ?? 'finished', peerName) : decodeError(trailer, peerName);
+    const fault = trailer === undefined ? closeFault(this.#state, peerName) : decodeError(trailer, peerName);
     if (closed !== null) this.#error = fault;
     return fault;
   }

@@ -13,8 +13,15 @@ export interface StreamEnd<Out, In> extends AsyncIterable<In> {
   write(message: Out): Promise<void>;
 }
 
+/** Counts both directions, and parts of messages. Probes are no progress. */
+export interface StreamProgress {
+  readonly transferredBytes: number;
+  /** The time since that number last grew. */
+  readonly idleMs: number;
+}
+
 /** The end that opened the stream. Read it to its end or cancel it; leaving a `for await` loop early cancels it. */
-export interface ClientStream<Out, In> extends StreamEnd<Out, In> {
+export interface ClientStream<Out, In> extends StreamEnd<Out, In>, StreamProgress {
   /** Tells the server that no more messages follow. Reading continues. */
   end(): void;
   cancel(): void;

@@ -31,6 +31,8 @@ interface StreamPeer {
 /** What streams need of a node. */
 interface StreamPort extends CarrierPort {
   findMember(aidOrName: string): StreamPeer | undefined;
+  /** Whether this node or that member is a remote device. */
+  isRemote(aid: string): boolean;
   /** A peer opened a stream that this node does not offer. */
   onMissing(from: string, name: string): void;
 }
@@ -48,6 +50,7 @@ export class Streams {
   readonly carrier: SegmentCarrier;
   readonly #port: StreamPort;
   readonly #multiplexer = new Multiplexer(randomInt(2 ** 47), {
+    isRemote: (peer): boolean => this.#port.isRemote(peer),
     hasChannel: (peer): boolean => this.carrier.hasChannel(peer),
     onDelivered: (peer, message) => {
       // A local reader has the very same buffer.

@@ -14,7 +14,7 @@ interface LinkModel {
 const HEADER_BYTES = 100;
 
 export class StreamWorld {
-  readonly nodes = { client: new Multiplexer(0), server: new Multiplexer(0) };
+  readonly nodes: Record<Side, Multiplexer>;
   readonly link: LinkModel;
   now: Millis = 0;
   /** The longest time that a heartbeat would have waited behind stream data. */
@@ -25,7 +25,9 @@ export class StreamWorld {
   readonly #inFlight = new Map<Transmission, Multiplexer>();
   #downUntil: Millis = 0;
 
-  constructor(link: LinkModel) {
+  constructor(link: LinkModel, isRemote = false) {
+    const hooks = { isRemote: () => isRemote, hasChannel: () => false, onDelivered: () => undefined };
+    this.nodes = { client: new Multiplexer(0, hooks), server: new Multiplexer(0, hooks) };
     this.link = link;
   }
 

@@ -1,6 +1,5 @@
 /** Sends a snapshot from the holder to a standby. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import { readIfSmall } from './stream-log.ts';
@@ -44,12 +43,9 @@ export class Transfers {
     logAfter?: string,
   ): Promise<number> {
     const { parts, service } = this.#set;
-    const stalled = new AbortController();
-    const timer = systemClock.after(LIMITS.stallMsMax, () => stalled.abort());
     let bytes = 0;
     async function* upload(): AsyncGenerator<Uint8Array> {
       for await (const block of blocks) {
-        timer.refresh();
         bytes += block.length;
         yield block;
       }
@@ -62,10 +58,8 @@ export class Transfers {
       ageMs: sinceBoot() - at,
       wall: parts.platform.clock.now().wall,
     };
-    const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
-    await Array.fromAsync(
-      parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal }),
-    ).finally(() => clearTimeout(timer));
+    const options = { upload: upload(), signal: parts.platform.signal, idleTimeoutMs: LIMITS.stallMsMax };
+    await Array.fromAsync(parts.platform.streams.open(node, 'volumes.receive', request, options));
     return bytes;
   }
 }

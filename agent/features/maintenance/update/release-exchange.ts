@@ -3,16 +3,19 @@ import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { Peers, type TaskMesh } from '#agent/features/work/tasks/public/peers.ts';
+import { resuming } from '#agent/platform/calls/resume.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { SECOND } from '#core/time/time.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
 import { keptRelease, readKept } from './kept.ts';
 import { PIECES_AT_ONCE } from './limits.ts';
 import { type OfferBy, offerSchema } from './offer.ts';
 
-/** A download that stalls this long continues from another member. */
-const STALL_MS = 20 * SECOND;
+/** How long an offer may take, and the stall after which a download continues from another member. */
+const ON_LAN = { offerMs: 5 * SECOND, stallMs: 20 * SECOND };
+const ON_REMOTE_DEVICE = { offerMs: MINUTE, stallMs: 2 * MINUTE };
 
 const MESSAGES = {
   'release.offer?': {
@@ -43,6 +46,10 @@ export class ReleaseExchange {
     this.#stateDirectory = stateDirectory;
   }
 
+  get #isRemote(): boolean {
+    return isRemote(this.#node.ownStatus().self);
+  }
+
   answer(method: ReleaseMethod, body: Uint8Array): Uint8Array {
     const offer = keptRelease(this.#stateDirectory) ?? null;
     if (method === 'release.offer?') {
@@ -54,16 +61,18 @@ export class ReleaseExchange {
     return encodeMessage({ data: readKept(this.#stateDirectory, offset, bytesMax) });
   }
 
-  /** The offers for this architecture from this node and all reachable members. */
+  /** The offers for this architecture from this node and all reachable members, except remote devices. */
   async offers(arch: string): Promise<readonly OfferBy[]> {
     const kept = keptRelease(this.#stateDirectory);
     const { aid: ownAid, name: ownName } = this.#node.ownStatus().self;
     const own = kept?.arch === arch ? [{ node: { aid: ownAid, name: ownName }, offer: kept }] : [];
+    const { offerMs } = this.#isRemote ? ON_REMOTE_DEVICE : ON_LAN;
     const asked = new Peers(this.#node, this.#streams)
       .online()
+      .filter((peer) => !isRemote(peer))
       .map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
         try {
-          const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
+          const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), offerMs);
           const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
           return offer === null ? [] : [{ node: { aid, name }, offer }];
         } catch (error) {
@@ -75,8 +84,11 @@ export class ReleaseExchange {
   }
 
   async *download(aid: string, digest: string, start: number): AsyncGenerator<Uint8Array, void> {
-    if (this.#streams.isSupportedBy(aid))
-      return yield* this.#streams.open(aid, 'update.download', { digest, offset: start }, { idleTimeoutMs: STALL_MS });
+    const { stallMs } = this.#isRemote ? ON_REMOTE_DEVICE : ON_LAN;
+    const read = (offset: number): AsyncGenerator<Uint8Array, void> =>
+      this.#streams.open(aid, 'update.download', { digest, offset }, { idleTimeoutMs: stallMs });
+    if (this.#isRemote) return yield* resuming(read, { offset: start, patienceMs: stallMs });
+    if (this.#streams.isSupportedBy(aid)) return yield* read(start);
     for (let offset = start; ;) {
       const chunk = await this.read(aid, digest, offset);
       if (chunk.length === 0) return;

@@ -40,7 +40,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
   signal.addEventListener('abort', () => {
     for (const activity of activities) health.loop(activity).succeeded();
     unsubscribe();
-    transport.keepOnly([]);
+    transport.close();
   });
   let lastError = '';
   let random = Buffer.alloc(0);
@@ -54,6 +54,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
       signal.throwIfAborted();
       return transport.call(peer, method, request);
     },
+    isWorthAwaiting: (peer) => transport.isWorthAwaiting(peer),
     now: () => clock.now().wall,
     elapsed: () => state.retention.elapsed(),
     approvedLists: () => current().lists,

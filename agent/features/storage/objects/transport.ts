@@ -3,72 +3,18 @@ import * as z from 'zod';
 import type { StreamContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
-import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { releaseBlock } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
-import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
+import { Channel } from './channel.ts';
 import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
 import type { StorageNode } from './engine/storage-node.ts';
 import { FrameReader, FrameWriter } from './frames.ts';
 
-/** An idle stream is closed, which returns its buffers. */
-const IDLE_MS = 5_000;
 const SERVED_AT_ONCE = 16;
 
 const requestHeader = z.tuple([z.int(), z.string(), z.unknown()]);
-const responseHeader = z.tuple([z.int(), z.string().nullable(), z.unknown()]);
-
-class Channel {
-  readonly closed = new AbortController();
-  readonly #frames = new FrameWriter();
-  readonly #pending = new Map<number, { resolve(response: Message<unknown>): void; reject(error: unknown): void }>();
-  readonly #timer: NodeJS.Timeout;
-  #lastId = 0;
-  #quietTicks = 0;
-
-  constructor({ streams }: Platform, node: string, name: 'objects.read' | 'objects.write') {
-    this.#timer = systemClock
-      .every(IDLE_MS, () => {
-        this.#quietTicks += 1;
-        if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax))
-          this.close(new Error('no response'));
-      })
-      .unref();
-    this.#receive(streams.open(node, name, {}, { upload: this.#frames, signal: this.closed.signal })).catch(
-      (error: unknown) => this.close(error),
-    );
-  }
-
-  call(method: Method, { value, data }: Message<unknown>): Promise<Message<unknown>> {
-    if (this.#pending.size === 0) this.#quietTicks = 0;
-    this.#lastId += 1;
-    this.#frames.write([this.#lastId, method, value], data);
-    return new Promise((resolve, reject) => this.#pending.set(this.#lastId, { resolve, reject }));
-  }
-
-  close(error: unknown): void {
-    clearInterval(this.#timer);
-    this.closed.abort();
-    this.#frames.end();
-    for (const { reject } of this.#pending.values()) reject(error);
-    this.#pending.clear();
-  }
-
-  async #receive(source: AsyncIterable<Uint8Array>): Promise<void> {
-    const reader = new FrameReader();
-    for await (const piece of source)
-      for (const { header, data } of reader.push(piece)) {
-        const [id, error, value] = validate(responseHeader, header);
-        this.#quietTicks = 0;
-        if (error === null) this.#pending.get(id)?.resolve({ value, data });
-        else this.#pending.get(id)?.reject(new Error(error));
-        this.#pending.delete(id);
-      }
-    throw new Error('the stream ended');
-  }
-}
 
 export class Transport {
   readonly #platform: Platform;
@@ -102,14 +48,27 @@ export class Transport {
     return { value: validate(output, value) as Output<Name>, data };
   }
 
-  /** Fails the pending requests to all other nodes. */
+  /** If the other holders are no faster, the slow link is this node's own, and a second copy would only share it. */
+  isWorthAwaiting(node: string): boolean {
+    const channel = this.#channels.read.get(node);
+    const others = [...this.#channels.read.values()].filter((other) => other !== channel);
+    if (channel?.isDelivering !== true || others.some(({ speed }) => speed === 'fast')) return false;
+    return others.some(({ isDelivering, speed }) => isDelivering || speed === 'slow');
+  }
+
+  /** Fails the pending requests to all other nodes. A slow transfer waits for its link, or it might never finish. */
   keepOnly(nodes: readonly string[]): void {
     for (const channels of Object.values(this.#channels))
       for (const [node, channel] of channels)
-        if (!nodes.includes(node)) {
+        if (!nodes.includes(node) && channel.speed !== 'slow') {
           channel.close(new Error('the node is down'));
           channels.delete(node);
         }
+  }
+
+  close(): void {
+    for (const channels of Object.values(this.#channels))
+      for (const channel of channels.values()) channel.close(new Error('the store has stopped'));
   }
 }
 

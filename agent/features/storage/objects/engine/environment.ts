@@ -70,6 +70,8 @@ export interface Environment {
   members(): readonly Member[];
   /** Rejects if the node is unreachable or stops responding. */
   call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>>;
+  /** Whether a late chunk is on its way from that node, and no other node would deliver it sooner. */
+  isWorthAwaiting?(node: string): boolean;
   /** Milliseconds since 1970. */
   now(): number;
   /** Milliseconds that this node has run in all. No clock setting changes it. */

@@ -119,10 +119,15 @@ export class Reader {
         const node = nodes.shift();
         if (node === undefined) return asking === 0 ? resolve(undefined) : undefined;
         asking += 1;
-        const cancel = env.after(LIMITS.hedgeMs, () => {
+        const hedge = (): void => {
+          if (env.isWorthAwaiting?.(node) === true) {
+            cancel = env.after(LIMITS.hedgeMs, hedge);
+            return;
+          }
           cluster.peer(node).isSlow = true;
           askNext();
-        });
+        };
+        let cancel = env.after(LIMITS.hedgeMs, hedge);
         void this.fetchFrom(node, id).then((chunk) => {
           cancel();
           asking -= 1;

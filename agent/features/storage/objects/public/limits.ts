@@ -36,8 +36,9 @@ export const OBJECT_LIMITS = {
   hedgeMs: 500,
   /** Once a record is on enough nodes, a write waits this long for the other reachable nodes. */
   stragglerMs: 2 * SECOND,
-  /** A node that leaves requests unanswered for this long counts as unreachable. */
+  /** A node that leaves requests unanswered for this long, while no data passes, counts as unreachable. The same on a slow link. */
   responseMsMax: 30 * SECOND,
+  slowResponseMsMax: MINUTE,
   /** All copies are counted this often, and whenever a node comes, goes or changes its state. */
   auditMs: 6 * 60 * MINUTE,
   /** All copies are read and verified this often. */

@@ -1,11 +1,10 @@
 /** Decides whether an interrupted transfer resumes. */
+import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { FILE_LIMITS as LIMITS } from './limits.ts';
 
 const RETRY_MS = 500;
-/** A timeout, a missing link, and a stream whose peer restarted. */
-const TRANSIENT: ReadonlySet<string> = new Set(['RN-MESH-021', 'RN-MESH-023', 'RN-MESH-170']);
 
 export class Retry {
   #progressAt = systemClock.mono();
@@ -16,7 +15,7 @@ export class Retry {
 
   /** Waits for the next attempt. Throws if the error is permanent, or if there has been no progress for too long. */
   async after(error: unknown, signal?: AbortSignal): Promise<void> {
-    if (!isFault(error) || !TRANSIENT.has(error.code) || signal?.aborted === true) throw error;
+    if (!isFault(error) || !isLinkFailure(error) || signal?.aborted === true) throw error;
     if (systemClock.mono() - this.#progressAt > LIMITS.patienceMs)
       throw new Fault('RN-FILE-003', error.message, { cause: error });
     await systemClock.sleep(RETRY_MS);
