@@ -57,7 +57,8 @@ export async function tinyImage(image: TinyImage): Promise<Buffer> {
 /** Small enough for a fixture: it runs the programs of its node, whose `/usr` the container must mount. */
 export async function imageWithoutPrograms(image: TinyImage): Promise<Buffer> {
   const links = ['bin', 'lib', 'lib64'].map((name): Entry => [{ name, type: 'symlink', linkname: `usr/${name}` }]);
-  return archiveOf([await tarOf([...links, [{ name: 'www/index.html' }, `${image.text}\n`]])], image);
+  const padding: Entry[] = image.padding === undefined ? [] : [[{ name: 'padding' }, image.padding]];
+  return archiveOf([await tarOf([...links, ...padding, [{ name: 'www/index.html' }, `${image.text}\n`]])], image);
 }
 
 function archiveOf(

@@ -37,11 +37,11 @@ export class Owner {
   }
 
   /** Images with the same `text` have the same layer. */
-  async pushImage(name: string, text: string): Promise<void> {
+  async pushImage(name: string, text: string, padding?: Buffer): Promise<void> {
     const architecture = await this.#world
       .terminal()!
       .inAgent(({ node }) => node.status().nodes[0]!.capabilities!.arch.replace('x64', 'amd64'));
-    writeFileSync(`${SHARED_FOLDER}/image.tar`, await imageWithoutPrograms({ name, text, architecture }));
+    writeFileSync(`${SHARED_FOLDER}/image.tar`, await imageWithoutPrograms({ name, text, architecture, padding }));
     await this.#world.must(`image push ${SHARED_FOLDER}/image.tar`);
   }
 

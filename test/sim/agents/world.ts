@@ -38,6 +38,8 @@ export class World {
   hasCard = (): boolean => false;
   /** When the last command that changes something ended. Infinity while one runs. */
   ownerActiveAt = 0;
+  /** How long the owner waits for a command. */
+  patienceMs = PATIENCE_MS;
   readonly #folder: string;
 
   constructor(seed: number, folder: string, isVerbose: boolean) {
@@ -111,8 +113,8 @@ export class World {
     const killed = new Promise<Printed>((resolve) => process.resources.add(() => resolve(KILLED)));
     kill?.addEventListener('abort', () => process.kill());
     const printed = await process.run(() => {
-      const ended = runRobonet(SOCKET_PATH, words, AbortSignal.timeout(PATIENCE_MS), { HOME: SHARED_FOLDER });
-      return Promise.race([killed, ended, sleep(PATIENCE_MS + 5_000).then(() => KILLED)]);
+      const ended = runRobonet(SOCKET_PATH, words, AbortSignal.timeout(this.patienceMs), { HOME: SHARED_FOLDER });
+      return Promise.race([killed, ended, sleep(this.patienceMs + 5_000).then(() => KILLED)]);
     });
     process.kill();
     if (!isQuery) this.ownerActiveAt = now();

@@ -260,8 +260,8 @@ export interface Images {
   pin(image: string, dryRun: boolean): Promise<ImagePin>;
   /** Who gave this digest that name without an admin's key. */
   pusherOf(image: string, digest: string): string | undefined;
-  /** Makes sure that this node's Podman has them. */
-  load(digests: readonly string[]): Promise<readonly LoadedImage[]>;
+  /** Makes sure that this node's Podman has them. A long download reports its progress. */
+  load(digests: readonly string[], onProgress?: (text: string) => void): Promise<readonly LoadedImage[]>;
   /** The same, but it trusts an earlier load. */
   preload(digest: string): Promise<void>;
   preloadFiles(digest: string): Promise<void>;

@@ -8,6 +8,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { SECOND } from '#core/time/time.ts';
+import { sizeOf } from './blob-file.ts';
 import { errors } from './errors.ts';
 import type { ImageSource } from './image-source.ts';
 import { type Descriptor, hexOf } from './manifests.ts';
@@ -17,8 +18,6 @@ interface LayerStore {
   /** Throws RN-IMAGE-006 unless the content matches the digest. */
   put(layer: Descriptor, content: AsyncIterable<Uint8Array>): Promise<void>;
 }
-
-const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 export class Downloads {
   readonly #platform: Platform;

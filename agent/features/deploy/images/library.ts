@@ -218,11 +218,15 @@ export class Library {
 
   /** Any member that can write objects could have changed it, so it is verified. */
   content(objects: ObjectStore, digest: string, bytesMax: number): AsyncIterable<Uint8Array> {
+    return verified(this.unverified(objects, digest, 0), digest, bytesMax);
+  }
+
+  unverified(objects: ObjectStore, digest: string, offset: number): AsyncIterable<Uint8Array> {
     if (!objects.has(objectOf(digest)))
       throw new Fault(errors['RN-IMAGE-001'], `${digest} is not in the mesh`, {
         next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
       });
-    return verified(objects.read({ name: objectOf(digest) }), digest, bytesMax);
+    return objects.read({ name: objectOf(digest) }, offset);
   }
 
   async document(objects: ObjectStore, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {

@@ -14,7 +14,8 @@ import type { BuildProgress, NodeBuild } from './contract.ts';
 import { privilegedFlagOf } from './dockerfile.ts';
 import { errors } from './errors.ts';
 import { type Library, objectOf } from './library.ts';
-import { type LocalImages, writePaced } from './local-images.ts';
+import { writePaced } from './blob-file.ts';
+import type { LocalImages } from './local-images.ts';
 import { hexOf, manifest, parseDocument, plainManifest, type Variant } from './manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 

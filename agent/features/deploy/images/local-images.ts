@@ -1,6 +1,6 @@
 /** Loads the mesh's images into this node's Podman. What is loaded starts without the object store. */
-import { existsSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { existsSync, statSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type BundledFile, type LoadedImage, localImage } from '#agent/platform/workloads/containers.ts';
@@ -9,10 +9,11 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { fetchOwnBlob } from './remote-blobs.ts';
 import { appsFor } from '#agent/platform/definitions/node-apps.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
-import type { Bytes } from './compression.ts';
+import { completeBlob, sizeOf } from './blob-file.ts';
+import { LoadProgress } from './load-progress.ts';
+import { readBlob } from './read-blob.ts';
 import { bundle } from './contract.ts';
 import { errors } from './errors.ts';
 import type { Library } from './library.ts';
@@ -29,7 +30,8 @@ import {
   verified,
 } from './manifests.ts';
 
-const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
+/** Begins the name of the folder in which an image is assembled. */
+const LAYOUT_PREFIX = 'loading-';
 const check = z.object({
   command: z.array(z.string()),
   intervalMs: z.number(),
@@ -48,6 +50,7 @@ export class LocalImages {
   readonly #file: StateFile;
   readonly #loaded: Map<string, LoadedImage & { readonly layers?: readonly string[] | undefined }>;
   readonly #loading = new Map<string, Promise<LoadedImage>>();
+  readonly #progress = new LoadProgress();
   readonly #failures = new Map<string, { readonly error: unknown; readonly at: number; readonly delayMs: number }>();
 
   constructor(platform: Platform, library: Library) {
@@ -60,15 +63,20 @@ export class LocalImages {
   }
 
   /** Somebody may have removed an image from Podman, so it asks. */
-  async load(digests: readonly string[]): Promise<readonly LoadedImage[]> {
+  async load(digests: readonly string[], onProgress?: (text: string) => void): Promise<readonly LoadedImage[]> {
     const present = await this.#platform.workloads.containers.images();
     for (const digest of digests) if (!present.includes(digest)) this.#loaded.delete(digest);
     const images: LoadedImage[] = [];
-    for (const digest of digests) images.push(await this.#loadOnce(digest));
+    const unwatch = onProgress && this.#progress.watch(digests, onProgress);
+    try {
+      for (const digest of digests) images.push(await this.#loadOnce(digest));
+    } finally {
+      unwatch?.();
+    }
     return images;
   }
 
-  /** Each attempt writes the whole image, so the delay after a failure doubles. */
+  /** An attempt may write the whole image, so the delay after a failure doubles. */
   async preload(digest: string): Promise<void> {
     const now = (): number => this.#platform.clock.now().mono;
     const failed = this.#loaded.has(digest) ? undefined : this.#failures.get(digest);
@@ -126,6 +134,18 @@ export class LocalImages {
     }
   }
 
+  /** Removes the downloads that nobody has resumed. */
+  async collectUnfinished(): Promise<void> {
+    const folder = this.#layouts();
+    const names = existsSync(folder) ? await readdir(folder) : [];
+    for (const name of names.filter((each) => each.startsWith(LAYOUT_PREFIX))) {
+      const triedAt = statSync(join(folder, name, 'index.json'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+      const isOld = this.#platform.clock.wall() - triedAt > LIMITS.partialLayerMsMax;
+      const isLoading = this.#loading.has(name.replace(LAYOUT_PREFIX, 'sha256:'));
+      if (isOld && !isLoading) await rm(join(folder, name), { recursive: true, force: true });
+    }
+  }
+
   async variantOf(digest: string): Promise<Variant> {
     const { name: node, capabilities } = this.#platform.members.self();
     const [variant] = (
@@ -135,14 +155,8 @@ export class LocalImages {
     throw new Fault(errors['RN-IMAGE-002'], `the image ${this.#nameOf(digest)} is not for the architecture of ${node}`);
   }
 
-  async *#content(image: string, digest: string, bytesMax: number): AsyncGenerator<Uint8Array> {
-    if (isRemote(this.#platform.members.self()))
-      yield* verified(fetchOwnBlob(this.#platform, { image, digest }), digest, bytesMax);
-    else yield* this.#library.content(await this.#library.objects(), digest, bytesMax);
-  }
-
   #document(image: string, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
-    return readAll(this.#content(image, digest, bytesMax), bytesMax);
+    return readAll(verified(readBlob(this.#platform, this.#library, { image, digest }), digest, bytesMax), bytesMax);
   }
 
   /** What a remote device has of the apps that it ran or stood by for before it was marked. */
@@ -172,19 +186,20 @@ export class LocalImages {
   }
 
   async #unpack(digest: string, variant: Variant, layers: Variant['layers']): Promise<void> {
-    const { members, workloads, dataDisk, directory, log } = this.#platform;
+    const { members, workloads, log } = this.#platform;
     const node = members.self().name;
     const name = this.#nameOf(digest);
     const bytes = layers.reduce((sum, { size }) => sum + size, 0);
-    const needed = bytes * LIMITS.unpackedFactor + LIMITS.reserveBytes;
+    const layout = join(this.#layouts(), LAYOUT_PREFIX + hexOf(digest));
+    const blob = (each: string): string => join(layout, 'blobs/sha256', hexOf(each));
+    const keptBytes = layers.reduce((sum, layer) => sum + sizeOf(blob(layer.digest)), 0);
+    const needed = bytes * LIMITS.unpackedFactor + LIMITS.reserveBytes - keptBytes;
     log('info', `loading ${name}: ${layers.length} of ${variant.layers.length} layers, ${formatBytes(bytes)}`);
     const freeBytes = await workloads.containers.freeBytes();
     const full = (detail: string): Fault =>
       new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
     if (freeBytes < needed) throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(freeBytes)} are free`);
 
-    const layout = join(dataDisk.folder('images') ?? directory, `loading-${hexOf(digest)}`);
-    const blob = (each: string): string => join(layout, 'blobs/sha256', hexOf(each));
     const manifest = plainManifest(variant);
     const annotations = { 'org.opencontainers.image.ref.name': localImage(digest) };
     const manifests = [
@@ -195,36 +210,34 @@ export class LocalImages {
       await writeFile(join(layout, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
       await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
       await writeFile(blob(digestOf(manifest)), manifest);
-      for (const each of [variant.config, ...layers])
-        await writePaced(blob(each.digest), this.#content(digest, each.digest, each.size));
+      const report = this.#progress.begin(digest, name, bytes);
+      let doneBytes = 0;
+      const onSize = (size: number): void => report(doneBytes + size);
+      for (const each of [variant.config, ...layers]) {
+        const source = { image: digest, digest: each.digest };
+        await completeBlob(
+          blob(each.digest),
+          each,
+          (at) => readBlob(this.#platform, this.#library, source, at),
+          onSize,
+        );
+        doneBytes += each.size;
+      }
       await workloads.containers.load(layout, digest);
     } catch (error) {
-      throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;
-    } finally {
-      await rm(layout, { recursive: true, force: true });
+      const isFull = /no space left/i.test(messageOf(error));
+      // Otherwise the next attempt reuses what has arrived.
+      if (isFull) await rm(layout, { recursive: true, force: true });
+      throw isFull ? full('no space is left') : error;
     }
+    await rm(layout, { recursive: true, force: true });
+  }
+
+  #layouts(): string {
+    return this.#platform.dataDisk.folder('images') ?? this.#platform.directory;
   }
 
   #bundles(): string {
     return join(this.#platform.directory, 'files');
-  }
-}
-
-/** Keeps the disk's queue short, because every fsync of the agent and of the apps waits behind it. */
-export async function writePaced(path: string, pieces: Bytes, checkSize?: (bytes: number) => void): Promise<void> {
-  const file = await open(path, 'w');
-  try {
-    let bytes = 0;
-    let syncedBytes = 0;
-    for await (const piece of pieces) {
-      await file.writeFile(piece);
-      bytes += piece.length;
-      checkSize?.(bytes);
-      if (bytes - syncedBytes < UNSYNCED_BYTES_MAX) continue;
-      await file.datasync();
-      syncedBytes = bytes;
-    }
-  } finally {
-    await file.close();
   }
 }

@@ -5,8 +5,9 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { type Library, objectOf } from './library.ts';
 import { variantsOf } from './manifests.ts';
+import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
-interface Blob {
+export interface Blob {
   /** The digest of the image or bundle that it is part of. */
   readonly image: string;
   readonly digest: string;
@@ -42,16 +43,21 @@ async function partsOf(library: Library, image: string): Promise<readonly string
 }
 
 /** The caller verifies the content. */
-export async function* fetchOwnBlob({ members, streams, signal }: Platform, blob: Blob): AsyncGenerator<Uint8Array> {
+export async function* fetchOwnBlob(
+  { members, streams, signal }: Platform,
+  blob: Blob,
+  start: number,
+): AsyncGenerator<Uint8Array> {
   const sources = members
     .online()
     .filter(({ access }) => access?.rights.work === true)
     .toSorted((a, b) => Number(b.link === 'open') - Number(a.link === 'open'));
   let failure = new Fault('RN-MESH-023', 'no member that has the images can be reached');
-  let offset = 0;
+  let offset = start;
+  const options = { signal, idleTimeoutMs: LIMITS.memberIdleMsMax };
   for (const { aid } of sources.slice(0, SOURCES_MAX)) {
     try {
-      for await (const piece of streams.open(aid, 'images.own-blob', { ...blob, offset }, { signal })) {
+      for await (const piece of streams.open(aid, 'images.own-blob', { ...blob, offset }, options)) {
         offset += piece.length;
         yield piece;
       }

@@ -41,7 +41,10 @@ export function start(platform: Platform): Service<'images'> {
   platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs, ...LONG_ROUNDS }, () =>
     isRemote(platform.members.self()) ? unload() : collector.round().then(unload, ignoreLostQuorum),
   );
-  platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, () => library.downloads.collect());
+  platform.loop('removing partly fetched layers', { every: LIMITS.collectMs }, async () => {
+    await library.downloads.collect();
+    await local.collectUnfinished();
+  });
   platform.loop('trimming the build cache', { every: LIMITS.collectMs, ...LONG_ROUNDS }, () => builder.collect());
   /** The role `user` may pull, and is no admin on the only voter either. */
   const nonAdminOf = (principal: Principal): string | undefined =>
@@ -113,7 +116,7 @@ export function start(platform: Platform): Service<'images'> {
         return pin;
       },
       pusherOf: (image, digest) => library.pusherOf(image, digest),
-      load: (digests) => local.load(digests),
+      load: (digests, onProgress) => local.load(digests, onProgress),
       preload: (digest) => local.preload(digest),
       preloadFiles: (digest) => local.preloadFiles(digest),
       files: (digest) => local.files(digest),

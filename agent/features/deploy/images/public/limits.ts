@@ -24,7 +24,11 @@ export const IMAGE_LIMITS = {
   unreachableMsMax: 5 * SECOND,
   /** Time between lines of progress during a layer. */
   progressMs: 3 * SECOND,
-  /** The part of a layer that a failed pull has fetched is kept this long. */
+  /** The same while a node fetches an image from the mesh. */
+  loadProgressMs: 10 * SECOND,
+  /** A remote device continues from another member after this time without data. */
+  memberIdleMsMax: MINUTE,
+  /** The part of a layer that a failed pull or load has fetched is kept this long. */
   partialLayerMsMax: 2 * DAY,
   /** A layer may unpack to this many times its size. All layers of an image may exceed that by the allowance. */
   expansionMax: 200,

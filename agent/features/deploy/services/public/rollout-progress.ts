@@ -48,14 +48,17 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
 
 /** For a restart that changes no definition. Returns when no replica is starting any more. */
 export async function awaitReplicas(client: AgentClient, name: string, context: VerbContext): Promise<ServiceView> {
-  const startedAt = systemClock.mono();
+  const details = new Set<string | null>();
+  let progressAt = systemClock.mono();
   for (;;) {
     const view = await viewOf(client, name, context);
     const failing = view.replicas.find(({ state }) => state === 'failing');
     if (failing !== undefined)
       throw new Fault(errors['RN-SERVICE-003'], `${name} is failing on ${failing.node}: ${failing.detail ?? ''}`);
     if (view.replicas.every(({ state }) => state !== 'starting')) return view;
-    if (systemClock.mono() - startedAt > patienceFor(view))
+    if (view.replicas.some(({ detail }) => !details.has(detail))) progressAt = systemClock.mono();
+    for (const { detail } of view.replicas) details.add(detail);
+    if (systemClock.mono() - progressAt > patienceFor(view))
       throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`);
     await systemClock.sleep(POLL_MS, { signal: context.signal });
   }

@@ -89,6 +89,11 @@ export class Health {
     this.#state = { state: 'starting', detail };
   }
 
+  /** Its images are arriving, so an earlier failure to get them is over. */
+  onDownload(detail: string): void {
+    this.#state = { state: 'starting', detail };
+  }
+
   endWait(): void {
     this.#waits.clear();
   }

@@ -15,9 +15,13 @@ import type { Assignment } from '../records/records.ts';
 import { HOST_PATHS } from '../data/host-paths.ts';
 
 /** Loads the images. Throws if the containers cannot start, so that the running version stays up. */
-export async function prepareGroup(platform: Platform, { name, spec }: Assignment): Promise<ContainerGroup> {
+export async function prepareGroup(
+  platform: Platform,
+  { name, spec }: Assignment,
+  onProgress?: (text: string) => void,
+): Promise<ContainerGroup> {
   const images = await platform.use('images');
-  const loaded = await images.load(imagesOf(spec));
+  const loaded = await images.load(imagesOf(spec), onProgress);
   const containers = Object.entries(effectiveContainers(spec)).map(([key, each]) => {
     const image = loaded.find(({ digest }) => digest === each.pin?.digest);
     if (image === undefined) throw new Error(`the image of container ${key} has no digest`);

@@ -267,7 +267,7 @@ export class Replica {
     if (obstacle !== undefined && facts.process === 'other') throw new Error(obstacle);
     if (obstacle !== undefined) return this.#block(health, obstacle);
     const secrets = await this.#host.readSecrets(assignment);
-    await this.#host.supervisor.prepare(assignment);
+    await this.#host.supervisor.prepare(assignment, (text) => this.#health.onDownload(text));
     if (health === this.#health)
       this.#start = { assignment, secrets, preparedAt: systemClock.mono(), phase: 'prepared' };
     return 0;

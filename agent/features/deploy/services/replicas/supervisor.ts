@@ -23,7 +23,7 @@ type Secrets = Readonly<Record<string, string>>;
 
 export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged' | 'stopFailing'> {
   /** Call it before `start`, while the earlier version still runs. */
-  prepare(assignment: Assignment): Promise<void>;
+  prepare(assignment: Assignment, onProgress?: (text: string) => void): Promise<void>;
   /** Stops the containers that this version changes, or the whole replica. */
   stopChanged(assignment: Assignment, secrets: Secrets, keepsServing: boolean): Promise<void>;
   /** With `keepsServing`, the containers behind its name stay, so their connections are not drained. */
@@ -50,9 +50,10 @@ export function supervisorOf(parts: Parts): Supervisor {
       peers.observe(name, state?.containers && state.version);
       return state;
     },
-    prepare: async (assignment) =>
+    prepare: async (assignment, onProgress) =>
       void (
-        assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, withVariables(assignment)))
+        assignment.spec.containers &&
+        groups.set(assignment, await prepareGroup(platform, withVariables(assignment), onProgress))
       ),
     start: async (assignment, secrets, volumes) => {
       // An update keeps the containers that it does not change.

@@ -1,0 +1,60 @@
+/** Writes large files without starving the disk, and resumes the download of a blob at the end of its file. */
+import { createReadStream, statSync } from 'node:fs';
+import { open, rm } from 'node:fs/promises';
+import { isFault } from '#core/errors/fault.ts';
+import type { Bytes } from './compression.ts';
+import { type Descriptor, verified } from './manifests.ts';
+
+const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
+
+export const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+
+/**
+ * Keeps the disk's queue short, because every fsync of the agent and of the apps waits behind it. The file already has
+ * the first `keptBytes`, which end with a piece.
+ */
+export async function writePaced(
+  path: string,
+  pieces: Bytes,
+  onSize?: (bytes: number) => void,
+  keptBytes = 0,
+): Promise<void> {
+  const file = await open(path, keptBytes === 0 ? 'w' : 'a');
+  try {
+    let bytes = 0;
+    let syncedBytes = keptBytes;
+    for await (const piece of pieces) {
+      if (bytes >= keptBytes) await file.writeFile(piece);
+      bytes += piece.length;
+      onSize?.(bytes);
+      if (bytes - syncedBytes < UNSYNCED_BYTES_MAX) continue;
+      await file.datasync();
+      syncedBytes = bytes;
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+/** Returns only if the whole file has the blob's digest. After a failure of `read`, the file stays for the next call. */
+export async function completeBlob(
+  path: string,
+  blob: Pick<Descriptor, 'digest' | 'size'>,
+  read: (offset: number) => AsyncIterable<Uint8Array>,
+  onSize: (bytes: number) => void,
+): Promise<void> {
+  const keptBytes = sizeOf(path);
+  async function* whole(): AsyncGenerator<Uint8Array> {
+    if (keptBytes > 0) yield* createReadStream(path) as AsyncIterable<Uint8Array>;
+    if (keptBytes < blob.size) yield* read(keptBytes);
+  }
+  try {
+    await writePaced(path, verified(whole(), blob.digest, blob.size), onSize, keptBytes);
+  } catch (error) {
+    if (!isFault(error, 'RN-IMAGE-006')) throw error;
+    await rm(path);
+    if (keptBytes === 0) throw error;
+    // A power cut may have damaged the earlier part.
+    await completeBlob(path, blob, read, onSize);
+  }
+}
