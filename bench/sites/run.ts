@@ -1,0 +1,26 @@
+/** Remote devices behind address translation, on links of 512 kbit/s with a round trip of 300 ms. */
+import { measuredInLab } from '#bench/in-lab.ts';
+import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { type Figures, figureTable, PARTS, type Settings } from './figures.ts';
+
+/** Each list has a mesh of its own, so that the deployments of one do not count as the other's idle traffic. */
+const LABS = [['idle'], ['layer', 'outages']];
+
+export async function run({
+  brief,
+  apps = brief ? 2 : 20,
+  idleSeconds = brief ? 60 : 300,
+  megabytes = brief ? 2 : 10,
+  parts = PARTS,
+}: SuiteOptions): Promise<SuiteResult> {
+  const unknown = parts.find((part) => !PARTS.some((each) => each === part));
+  if (unknown !== undefined) throw new Error(`there is no part ${unknown}; there are ${PARTS.join(', ')}`);
+  const measure = async (offered: readonly string[]): Promise<unknown> => {
+    const chosen = offered.filter((part) => parts.includes(part));
+    const settings: Settings = { parts: chosen, apps, idleSeconds, layerBytes: megabytes * 1e6 };
+    return chosen.length === 0 ? {} : measuredInLab('bench/sites/inside.ts', JSON.stringify(settings));
+  };
+  const figures: Figures = {};
+  Object.assign(figures, ...(await Promise.all(LABS.map(measure))));
+  return { figures, table: `\nDevices at other sites\n\n${figureTable(figures)}\n` };
+}
