@@ -55,10 +55,11 @@ export async function tinyImage(image: TinyImage): Promise<Buffer> {
 }
 
 /** Small enough for a fixture: it runs the programs of its node, whose `/usr` the container must mount. */
-export async function imageWithoutPrograms(image: TinyImage): Promise<Buffer> {
+export async function imageWithoutPrograms({ padding, ...image }: TinyImage): Promise<Buffer> {
   const links = ['bin', 'lib', 'lib64'].map((name): Entry => [{ name, type: 'symlink', linkname: `usr/${name}` }]);
-  const padding: Entry[] = image.padding === undefined ? [] : [[{ name: 'padding' }, image.padding]];
-  return archiveOf([await tarOf([...links, ...padding, [{ name: 'www/index.html' }, `${image.text}\n`]])], image);
+  // It stays uncompressed, because zlib's threads do not follow the simulator's time.
+  const large: Entry[] = padding === undefined ? [] : [[{ name: 'padding' }, padding]];
+  return archiveOf([await tarOf([...links, ...large, [{ name: 'www/index.html' }, `${image.text}\n`]])], image);
 }
 
 function archiveOf(

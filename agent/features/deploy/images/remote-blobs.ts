@@ -3,6 +3,7 @@ import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Library, objectOf } from './library.ts';
 import { variantsOf } from './manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
@@ -42,6 +43,11 @@ async function partsOf(library: Library, image: string): Promise<readonly string
   return [...documents, ...variants.flatMap(({ layers }) => layers.map(({ digest }) => digest))];
 }
 
+function distanceOf({ link, via }: NodeView): number {
+  if (link !== 'open') return 2;
+  return via === undefined ? 0 : 1;
+}
+
 /** The caller verifies the content. */
 export async function* fetchOwnBlob(
   { members, streams, signal }: Platform,
@@ -51,7 +57,7 @@ export async function* fetchOwnBlob(
   const sources = members
     .online()
     .filter(({ access }) => access?.rights.work === true)
-    .toSorted((a, b) => Number(b.link === 'open') - Number(a.link === 'open'));
+    .toSorted((a, b) => distanceOf(a) - distanceOf(b));
   let failure = new Fault('RN-MESH-023', 'no member that has the images can be reached');
   let offset = start;
   const options = { signal, idleTimeoutMs: LIMITS.memberIdleMsMax };
