@@ -18,7 +18,7 @@ const WITHOUT_ENTRY = {
   'it calls its method, or another of the same role': `alerts acknowledge, alerts silence, alerts unsilence, alerts apply, alerts restore, alerts adopt,
     image pull, image prune, plugin install, plugin upgrade, plugin rollback, plugin resume, plugin remove, name add, name remove, service run,
     service update, service restore, service dismiss, app up, app restart, app update, app rollback, pool retry, pool cancel, workflow apply,
-    app stop, app start, app export, app cp, app spread, status accept,
+    app stop, app start, app export, app cp, app spread, app pin, app unpin, node away, status accept,
     workflow cancel, workflow retry, workflow approve, workflow reject, workflow remove, workflow restore, workflow adopt, do, voice ask,
     voice settings, secret set, kv put, kv delete, store disk, store rebuild, store s3-key add, store s3-key remove, volume restore, volume move,
     volume import, volume export, volume get, backup get, volume retention, volume limit, volume prune, volume remove, volume dismiss,

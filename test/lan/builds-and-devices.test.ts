@@ -66,3 +66,36 @@ test('the app stops without its stick, returns under another number, and follows
   await app.moveStick('a', 'b');
   await expectNobodyQuarantined(lan);
 });
+
+test('a balena project runs on both nodes, and commands reach all or one of them', async () => {
+  const compose = `version: '2.1'
+services:
+  kiosk:
+    build: .
+    restart: always
+    deploy: {mode: global, update_config: {parallelism: 0}}
+    labels: {io.balena.features.dbus: '1', io.balena.features.procfs: '1', io.balena.features.journal-logs: '1'}
+    device_cgroup_rules: ['c 188:* rmw']
+    tmpfs: ['/cache:uid=1000,gid=50,mode=750,size=1m']
+`;
+  await app.sh('mkdir kiosk; echo page >kiosk/page; cat >kiosk/docker-compose.yml', 'laptop', compose);
+  const template = 'FROM tiny:1\nENV BUILT=%%BALENA_SERVICE_NAME%%-%%BALENA_ARCH%%\nCOPY --link page /page\n';
+  await app.sh('cat >kiosk/Dockerfile.template', 'laptop', template);
+  expect(await app.sh('robonet app up kiosk --yes 2>&1')).toMatch(/all devices that match[^]*healthy on a, b/);
+  const onAll = async (script) =>
+    (await app.sh(`robonet app exec kiosk --all -- sh -c '${script}'`)).split('\n').sort();
+  await app.sh('robonet app restart kiosk --on b');
+  expect(await onAll('echo $BUILT $(cat /page; busybox stat -c %u:%g:%a /cache; ls /host/run/dbus)')).toEqual(
+    ['a', 'b'].map((node) => expect.stringMatching(`^${node} \\| kiosk-a\\w+64 page 1000:50:750 .*system_bus_socket`)),
+  );
+  await app.sh('robonet app cp kiosk kiosk/page kiosk:/cache/note --all');
+  await onAll('echo $ROBONET_NODE >>/cache/note');
+  await app.sh('robonet app cp kiosk kiosk:/cache/note notes --all');
+  expect(await app.sh('cat notes/a/note notes/b/note')).toBe('page\na\npage\nb');
+  expect(await app.sh("! robonet app exec kiosk --all -- sh -c '[ $ROBONET_NODE = a ]' 2>&1")).toContain(
+    'b: exit code 1',
+  );
+  await app.sh('robonet app stop kiosk --on b');
+  await app.sh('! grep robonet-subpaths/kiosk /proc/mounts', 'b');
+  expect(await onAll('echo here')).toEqual(['a | here']);
+});

@@ -124,6 +124,7 @@ export function containerArguments(
       'device',
       spec.devices?.map(({ source, target = source, permissions = 'rwm' }) => `${source}:${target}:${permissions}`),
     ),
+    ...each('device-cgroup-rule', spec.deviceRules),
     ...each('cap-add', spec.addCapabilities),
     ...each('cap-drop', spec.dropCapabilities),
     ...flag('privileged', spec.privileged),

@@ -79,9 +79,17 @@ export function mountsOf(
       }
       case 'tmpfs': {
         const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
+        const noExec = mount.noExec === true ? ['noexec'] : [];
+        const options = [...noExec, `mode=${(mount.mode ?? 0o1777).toString(8)}${size}`].join();
+        const { uid = 0, gid = 0 } = mount;
+        if (uid === 0 && gid === 0)
+          return { option: `--tmpfs=${mount.target}:rw,nosuid,nodev,notmpcopyup,${options}`, steps: [] };
+        // Podman refuses the options uid and gid.
+        const source = join(SUBPATHS, `${service.name}.${name}.${String(index)}`);
         return {
-          option: `--tmpfs=${mount.target}:rw,nosuid,nodev,notmpcopyup,${mount.noExec === true ? 'noexec,' : ''}mode=${(mount.mode ?? 0o1777).toString(8)}${size}`,
-          steps: [],
+          option: bind(source, 'nosuid', 'nodev', ...noExec),
+          steps: [`hold_tmpfs ${quoted([source, `${options},uid=${String(uid)},gid=${String(gid)}`])}`],
+          cleanUp: `release_folder ${quoted([source])}`,
         };
       }
       case 'files': {

@@ -72,6 +72,8 @@ const mount = z.discriminatedUnion('type', [
     sizeBytes: z.int().min(1).optional(),
     mode: z.int().min(0).max(0o1777).optional(),
     noExec: z.boolean().optional(),
+    uid: z.uint32().optional(),
+    gid: z.uint32().optional(),
   }),
   z.strictObject({
     type: z.literal('files'),
@@ -149,6 +151,11 @@ export const containerSpec = z.strictObject({
         .optional(),
     }),
   ),
+  deviceRules: list(
+    z
+      .string()
+      .regex(/^[abc] (?:\d{1,7}|\*):(?:\d{1,7}|\*) [rwm]{1,3}$/, { error: "expected a rule such as 'c 188:* rmw'" }),
+  ).describe('the devices that it may open, by type and number'),
   addCapabilities: list(capability),
   dropCapabilities: list(capability),
   privileged: z.boolean().optional(),
@@ -232,6 +239,7 @@ const GRANT_KINDS: readonly ((container: ContainerSpec) => readonly string[])[] 
   (container) => hostPaths(container, true, SENSITIVE_PATH),
   (container) => hostPaths(container, false, SYSTEM_PATH),
   ({ addCapabilities = [] }) => addCapabilities.map((name) => `capability ${name}`),
+  ({ deviceRules = [] }) => deviceRules.map((rule) => `all devices that match ${rule}`),
   ({ devices = [] }) => devices.map(({ source }) => `device ${source}`),
   ({ hostNamespaces = [] }) => hostNamespaces.map((name) => `the host's ${name} namespace`),
   (container) => hostPaths(container, false, ANY_PATH),

@@ -56,6 +56,7 @@ export const api: Examples = {
   'services.node-needs': { node: 'c' },
   'services.confirm-node': { node: 'c' },
   'services.dismiss': onApps((_scene, name) => ({ name, node: 'a' }), { fails: /left no data/ }),
+  'services.set-on-node': onApps((_scene, name) => ({ name, node: 'a', isStopped: true }), { fails: /is not global/ }),
   'services.exec': onApps(inContainer, REACHES_DATA),
   'services.restart-container': onApps(named),
   'services.missing-paths': { node: 'a', paths: ['/srv/vault'] },

@@ -10,12 +10,15 @@ import type { World } from './world.ts';
 const PORT = 8_200;
 const FOLDER = `${SHARED_FOLDER}/sensor`;
 const VISIT_MS = 250;
-const WRITE_MS = 5_000;
 
 export class GlobalApp {
   /** Entries of `deploy.update_config` and of `x-robonet`. */
   updateConfig = 'parallelism: 1';
   settings = '';
+  mode = 'global';
+  image = IMAGE;
+  /** Between the writes to each replica. */
+  writeMs = 5_000;
   release = 0;
   /** What a client last left on each machine. */
   readonly heads = new Map<SimMachine, { text: string; at: number }>();
@@ -56,13 +59,13 @@ export class GlobalApp {
       `${FOLDER}/compose.yaml`,
       `services:
   logger:
-    image: ${IMAGE}
+    image: ${this.image}
     restart: unless-stopped
     ports: ['${PORT}:8080']
     environment: {RELEASE: '${this.release}', BEHAVIOUR: ${behaviour}, TOKEN: '\${TOKEN}'}
     healthcheck: {test: [CMD, 'true'], interval: 3s}
     volumes: ['data:/data']
-    deploy: {mode: global, update_config: {${this.updateConfig}}}
+    deploy: {mode: ${this.mode}, update_config: {${this.updateConfig}}}
 volumes: {data: {}}
 x-robonet: {${this.settings}}
 `,
@@ -93,7 +96,7 @@ x-robonet: {${this.settings}}
       const isExplained = head.text.startsWith(text) && faults.explains(head.at, machine);
       if (!isExplained && !this.restoring.has(machine))
         history.fail('own-data', `sensor on ${machine.name} has "${text}" after "${head.text}"`);
-    } else if (now() - (head?.at ?? -Infinity) < WRITE_MS) return;
+    } else if (now() - (head?.at ?? -Infinity) < this.writeMs) return;
     volume.write(HEAD_FILE, `${text}${machine.name}${Math.round(now() / 1_000)} `);
     this.heads.set(machine, { text: this.dataOn(machine), at: now() });
   }

@@ -78,7 +78,8 @@ export class SimMachine implements NetworkHost, FakeHost {
   #kernel!: Process;
 
   constructor(index: number, folder: string, rng: Rng, history: History) {
-    this.name = String.fromCharCode(97 + index);
+    this.name = `${String.fromCharCode(97 + (index % 26))}${Math.floor(index / 26) || ''}`;
+    const lastByte = (0x11 + index).toString(16);
     this.address = `10.77.0.${11 + index}`;
     this.root = join(folder, this.name);
     this.#rng = rng.fork(this.name);
@@ -98,9 +99,9 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.disk.isInUse = () => this.programs().some(({ context }) => context.volumes.size > 0);
     stageBoard(join(this.root, 'facts'), 'raspberry-pi-4b');
     stageFacts(join(this.root, 'facts'), {
-      '/proc/device-tree/serial-number': `10000000c0ffee${11 + index}\0`,
-      '/sys/class/net/eth0/address': `dc:a6:32:00:00:${11 + index}\n`,
-      '/sys/class/net/wlan0/address': `dc:a6:32:00:01:${11 + index}\n`,
+      '/proc/device-tree/serial-number': `10000000c0ffee${lastByte}\0`,
+      '/sys/class/net/eth0/address': `dc:a6:32:00:00:${lastByte}\n`,
+      '/sys/class/net/wlan0/address': `dc:a6:32:00:01:${lastByte}\n`,
     });
   }
 

@@ -7,6 +7,7 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { contextCommand } from './context-commands.ts';
 import { operatorCommand } from './operator-commands.ts';
+import { parseDuration } from '#core/terminal/duration.ts';
 
 const tooFew = [EXIT.tryAgain, 'too few voters are reachable'] as const;
 
@@ -22,7 +23,24 @@ const accept: VerbSpec = {
   run: async (invocation, context) => (await import('./accept-command.ts')).acceptRisk(invocation, context),
 };
 
+const away: VerbSpec = {
+  name: 'away',
+  summary: 'let nodes be offline for a time before that is reported',
+  description:
+    'It holds for every later absence too, and needs an admin. Without a node, it lists those that may be away.',
+  arguments: [{ form: '[node...]', text: 'names of nodes that do not vote', complete: nodeNames }],
+  options: [
+    { flags: '--for <duration>', text: 'the longest absence that is no problem', parse: parseDuration },
+    { flags: '--undo', text: 'report them at once again', conflicts: ['for'] },
+    dryRunOption,
+  ],
+  examples: [['robonet node away van --for 7d', 'alert only after a week without contact']],
+  exits: [agentSilent, notApproved],
+  run: async (invocation, context) => (await import('./away-command.ts')).runAway(invocation, context),
+};
+
 export const commands: readonly CommandGroup[] = [
+  { parent: 'node', commands: [away] },
   { parent: 'status', commands: [accept] },
   {
     parent: 'requests',

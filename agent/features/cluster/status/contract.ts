@@ -5,16 +5,19 @@ import type { StatusAnswer } from './public/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
-import { address, nothing } from '#agent/platform/contract/inputs.ts';
+import { address, nothing, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
-import { type HealthReport, healthReport } from './public/report.ts';
+import { type HealthReport, healthReport, expectedAbsences } from './public/report.ts';
 import type { Check, ListedObligation, Located } from './public/verdict.ts';
+import { DAY } from '#core/time/time.ts';
 
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {
   ownReport(): HealthReport;
+  /** The identities of the nodes whose absence is no problem yet. */
+  excused(): ReadonlySet<string>;
   /** Asks the members whose last answer is too old. */
   refresh(maxAge: MaxAge): Promise<void>;
   /** From the last answers; `checks` is by identity. */
@@ -73,6 +76,31 @@ export const contract = {
         texts: z.array(z.string()).describe('of the accepted problems'),
         request: z.string().nullable(),
       }),
+    },
+    'status.allow-absence': {
+      summary: 'Report a node as offline only after this time. 0 reports it at once again.',
+      role: 'admin',
+      risk: 'high',
+      touches: { admin: 'change how long a node may be away' },
+      safeguard: 'approval',
+      timeline: 'change how long {node} may be away',
+      input: z.strictObject({
+        node: nodeReference,
+        forMs: z
+          .int()
+          .min(0)
+          .max(366 * DAY, { error: 'expected at most 366 days' }),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ node: z.string(), request: z.string().nullable() }),
+    },
+    'status.absences': {
+      summary: 'The nodes that may be away, and for how long they have been.',
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing,
+      output: expectedAbsences,
     },
     'status.features': {
       summary: 'The features that run on this node or have data in the replicated store.',

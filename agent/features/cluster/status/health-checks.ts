@@ -7,6 +7,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { HealthReport } from './public/report.ts';
 import type { Check } from './public/verdict.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const TIMEOUT_MS = 3 * SECOND;
 /** A report must fit one frame, and frames between nodes that do not yet trust each other are small. */
@@ -40,14 +41,14 @@ export class HealthChecks {
     return this.#platform.clock.now().mono - this.#meshStartedAt;
   }
 
-  /** A laptop runs or sleeps through a blackout, so its report does not count. */
-  noteMeshUptime({ capabilities }: NodeView, uptimeMs: Millis): void {
-    if (capabilities?.sleeps !== true)
+  /** A laptop and a remote device run through a blackout, so their reports do not count. */
+  noteMeshUptime(node: NodeView, uptimeMs: Millis): void {
+    if (node.capabilities?.sleeps !== true && !isRemote(node))
       this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
   }
 
   /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
-  async refresh(maxAge: MaxAge): Promise<void> {
+  async refresh(maxAge: MaxAge, isAsked: (node: NodeView) => boolean = () => true): Promise<void> {
     const { members, clock } = this.#platform;
     const online = members.online().filter(({ self }) => !self);
     const ids = new Set(online.map(({ aid }) => aid));
@@ -59,7 +60,12 @@ export class HealthChecks {
       if ('failure' in last.check && last.check.failure === 'older-version') return false;
       return clock.now().mono - last.at.mono >= maxAge(node, last.check);
     };
-    await Promise.all(online.filter(isDue).map((node) => this.#request(node)));
+    await Promise.all(
+      online
+        .filter(isAsked)
+        .filter(isDue)
+        .map((node) => this.#request(node)),
+    );
   }
 
   /** This node's report, and the answers of the last `maxAgeMs`, advanced to the present. */

@@ -22,6 +22,9 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { recordRun } from './run-record.ts';
 import { raftOf, sandboxOf } from './self-report.ts';
 import { type Findings, locateProblems, verdictOf } from './health/verdict.ts';
+import { ExpectedAbsences } from './expected-absences.ts';
+import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 /** Answers this recent serve several views at once. */
 const FRESH_MS = SECOND;
@@ -60,6 +63,8 @@ export function start(platform: Platform): Service<'status'> {
   };
   interfaces();
   const checks = new HealthChecks(platform);
+  const expected = new ExpectedAbsences(platform);
+  platform.loop('timing expected absences', { every: VALID_MS }, () => expected.record().catch(ignoreLostQuorum));
   const tracker = new ObligationTracker();
   const examine = (): { readonly report: HealthReport; readonly obligations: readonly Assessed[] } => {
     const { wall, mono } = clock.now();
@@ -92,12 +97,22 @@ export function start(platform: Platform): Service<'status'> {
   const ownReport = (): HealthReport => examine().report;
   const verdict = (status: StatusView, maxAgeMs: number, absences?: Findings['absences']): Verdict => {
     const { report, obligations } = examine();
-    return verdictOf(status, checks.current(report, maxAgeMs), systemClock.wall(), { absences, obligations });
+    return verdictOf(status, checks.current(report, maxAgeMs), systemClock.wall(), {
+      absences,
+      obligations,
+      excused: expected.excused(),
+    });
   };
   const current: HealthInterface['current'] = () => {
     const { report, obligations } = examine();
     const answers = checks.current(report);
-    return { checks: answers, problems: locateProblems(node.status(), answers, systemClock.wall(), { obligations }) };
+    return {
+      checks: answers,
+      problems: locateProblems(node.status(), answers, systemClock.wall(), {
+        obligations,
+        excused: expected.excused(),
+      }),
+    };
   };
   const offline = new Absences(platform);
   const answer = async (maxAgeMs: number, absences?: Findings['absences']): Promise<StatusAnswer> => {
@@ -134,6 +149,7 @@ export function start(platform: Platform): Service<'status'> {
   return {
     provides: {
       ownReport,
+      excused: () => expected.excused(),
       refresh: (maxAge) => checks.refresh(maxAge),
       current,
       obligations: async () => {
@@ -141,7 +157,10 @@ export function start(platform: Platform): Service<'status'> {
         return verdict(node.status(), VALID_MS).obligations ?? [];
       },
       agreedWall: async () => {
-        await checks.refresh(() => VALID_MS);
+        await checks.refresh(
+          () => VALID_MS,
+          (member) => !isRemote(member),
+        );
         const answers = checks.current(ownReport());
         const readings = platform.members.list().flatMap((member) => {
           const check = answers.get(member.aid);
@@ -171,6 +190,8 @@ export function start(platform: Platform): Service<'status'> {
           principal,
         );
       },
+      'status.allow-absence': (input, { principal }) => expected.set(input, principal),
+      'status.absences': () => expected.list(),
       'status.features': () => platform.featuresInUse(),
       'status.availability': () => platform.availability(),
       'status.overview': () => platform.overview(),

@@ -3,6 +3,7 @@ import { counted, listing, listOf, momentWords } from '#agent/platform/contract/
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { type Answer, commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { presenceAnswer } from './presence-answer.ts';
+import { MINUTE } from '#core/time/time.ts';
 
 const ABSENT =
   'dead, gone, lost, missing, kaput, toast, silent, away, offline, down, off, unreachable, unresponsive, disconnected';
@@ -118,6 +119,15 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       slots: { nodes: { type: 'nodes', isRequired: true } },
       answer: presenceAnswer,
+    }),
+    commandFrame({
+      method: 'status.allow-absence',
+      commands: ['node away'],
+      examples: ['expect absences of {node} for {time}'],
+      verbs: 'expect',
+      nouns: ['absence'],
+      slots: { node: { type: 'node', isRequired: true }, time: { type: 'duration', isRequired: true } },
+      command: ({ node, time }) => ['node', 'away', node, '--for', `${String(Math.ceil(time / MINUTE))}m`],
     }),
     ...Object.entries(RISKS).map(([code, words]) =>
       commandFrame({

@@ -13,6 +13,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { portText } from '#agent/features/deploy/services/public/difference.ts';
 import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
+import { execWithPrefix, onAllNodes } from './all-nodes.ts';
 
 const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS', 'VERSION'];
 
@@ -29,7 +30,12 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
       detail && `on ${node}, ${detail}`,
       runningVersion && `on ${node}, the earlier version still runs`,
     ]);
-    const notes = [...ofReplicas, app.unplaced, app.stalled];
+    const notes = [
+      ...ofReplicas,
+      ...(app.stoppedOn ?? []).map((node) => `stopped on ${node}`),
+      app.unplaced,
+      app.stalled,
+    ];
     for (const note of notes) if (note) output.line(printable(`${app.name}: ${note}`));
   }
   return invocation.flag('check') && apps.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
@@ -44,7 +50,7 @@ function rowsOf(app: ServiceView): string[][] {
     return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {
       const status =
         replica?.containers?.find((each) => each.name === container)?.state ??
-        replica?.state ??
+        (replica?.isAway === true ? 'away' : replica?.state) ??
         (spec.replicas === 0 ? 'stopped' : 'pending');
       const published = ports.map(portText).join(', ') || '-';
       const ofContainer = [container, status, replica?.images?.[container] ?? image, published];
@@ -105,6 +111,8 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
     node: invocation.text('on'),
     user: invocation.text('user'),
   };
+  if (!oneOff && invocation.flag('all'))
+    return onAllNodes(app, context, (node) => execWithPrefix(client, { ...target, node, input: '' }, context));
   if (invocation.flag('tty')) {
     if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
     const term = context.env['TERM'] ?? 'xterm';

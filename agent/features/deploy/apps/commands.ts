@@ -28,6 +28,7 @@ const deployOptions: readonly OptionSpec[] = [
   reasonOption,
   dryRunOption,
 ];
+const onOneNode: OptionSpec = { flags: '--on <node>', text: 'only on this node', complete: nodeNames };
 const invalid = [EXIT.badInput, 'the file cannot be deployed'] as const;
 const unknown = [EXIT.badInput, 'no such app or container'] as const;
 const unconfirmedStop = [EXIT.tryAgain, 'a node is unreachable, and stops the app when it is back'] as const;
@@ -116,13 +117,21 @@ const verbs: readonly VerbSpec[] = [
         isForeign: true,
       },
     ],
-    options: execOptions,
+    options: [
+      ...execOptions,
+      {
+        flags: '--all',
+        text: 'on each of its nodes, with the name before each line',
+        conflicts: ['on', 'tty', 'interactive'],
+      },
+    ],
     examples: [
+      ['robonet app exec sensor --all -- uptime', 'on the whole fleet'],
       ['robonet app exec -it wiki web -- sh', 'open a shell'],
       ['robonet app exec wiki db -- pg_dump -U wiki', 'print a dump'],
       ['robonet app exec -i wiki db -- psql -U wiki', 'read SQL from standard input'],
     ],
-    exits: [unknown, agentSilent],
+    exits: [[EXIT.partlyFailed, 'with --all, it failed on some nodes'], unknown, agentSilent],
     run: async (invocation, context) => (await import('./app-command.ts')).exec(invocation, context),
   },
   {
@@ -154,13 +163,17 @@ const verbs: readonly VerbSpec[] = [
       { form: '<from>', text: 'CONTAINER:PATH, or a path on this computer' },
       { form: '<to>', text: 'the other kind of path' },
     ],
-    options: [{ flags: '--on <node>', text: 'the replica on this node', complete: nodeNames }, dryRunOption],
+    options: [
+      { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
+      { flags: '--all', text: 'to each of its nodes, or from each into the folder TO/NODE', conflicts: ['on'] },
+      dryRunOption,
+    ],
     examples: [
       ['robonet app cp wiki web:/config/settings.yaml config', "fetch the app's version of a file"],
       ['robonet app cp wiki logo.png web:/data/images', "it then belongs to the container's user"],
     ],
     exits: [
-      [EXIT.partlyFailed, 'links or special files were skipped'],
+      [EXIT.partlyFailed, 'links or special files were skipped, or it failed on some nodes'],
       [EXIT.badInput, 'no such app, container or path'],
       agentSilent,
     ],
@@ -170,8 +183,11 @@ const verbs: readonly VerbSpec[] = [
     name: 'restart',
     summary: 'restart an app, or one of its containers',
     arguments: [app, { form: '[container]', text: 'only this container' }],
-    options: deployOptions,
-    examples: [['robonet app restart wiki web', 'the database keeps running']],
+    options: [onOneNode, ...deployOptions],
+    examples: [
+      ['robonet app restart sensor --on shed', 'on one node of a global app'],
+      ['robonet app restart wiki web', 'the database keeps running'],
+    ],
     exits: [unknown, ...deployExits],
     run: async (invocation, context) => (await import('./deploy-command.ts')).restart(invocation, context),
   },
@@ -214,8 +230,11 @@ const verbs: readonly VerbSpec[] = [
     name: 'stop',
     summary: 'stop an app; it stays listed, with its definition and data',
     arguments: [app],
-    options: deployOptions,
-    examples: [['robonet app stop wiki', 'until `robonet app start wiki`']],
+    options: [onOneNode, ...deployOptions],
+    examples: [
+      ['robonet app stop sensor --on shed', 'on one node of a global app'],
+      ['robonet app stop wiki', 'until `robonet app start wiki`'],
+    ],
     exits: [unconfirmedStop, unknown, notApproved, agentSilent],
     run: async (invocation, context) => (await import('./deploy-command.ts')).change('stop', invocation, context),
   },
@@ -223,10 +242,31 @@ const verbs: readonly VerbSpec[] = [
     name: 'start',
     summary: 'start a stopped app, and wait until it is healthy',
     arguments: [app],
-    options: deployOptions,
-    examples: [['robonet app start wiki', 'needs neither the file nor a registry']],
+    options: [onOneNode, ...deployOptions],
+    examples: [
+      ['robonet app start sensor --on shed', 'on one node of a global app'],
+      ['robonet app start wiki', 'needs neither the file nor a registry'],
+    ],
     exits: [unknown, ...deployExits],
     run: async (invocation, context) => (await import('./deploy-command.ts')).change('start', invocation, context),
+  },
+  {
+    name: 'pin',
+    summary: 'keep one node on its version of a global app',
+    arguments: [app],
+    options: [{ ...onOneNode, text: 'the node' }, dryRunOption],
+    examples: [['robonet app pin sensor --on shed', 'updates and rollbacks leave it out']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./node-command.ts')).changeOnNode('pin', invocation, context),
+  },
+  {
+    name: 'unpin',
+    summary: 'let a pinned node follow the updates again',
+    arguments: [app],
+    options: [{ ...onOneNode, text: 'the node' }, dryRunOption],
+    examples: [['robonet app unpin sensor --on shed', 'it catches up']],
+    exits: [unknown, agentSilent],
+    run: async (invocation, context) => (await import('./node-command.ts')).changeOnNode('unpin', invocation, context),
   },
   {
     name: 'spread',

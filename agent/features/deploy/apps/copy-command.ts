@@ -1,5 +1,5 @@
 /** `robonet app cp`. */
-import { statSync } from 'node:fs';
+import { statSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -16,6 +16,8 @@ import { printable } from '#core/terminal/table.ts';
 import { isFolderArchive, packPath, unpackTo } from '#core/node/local-archive.ts';
 import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
 import { checkContainer, findApp } from './find-app.ts';
+import { onAllNodes } from './all-nodes.ts';
+import type { AgentClient } from '#agent/api/client.ts';
 
 /** On Windows, a single letter is a drive. */
 const IN_CONTAINER = HAS_WINDOWS_PATHS ? /^([A-Za-z\d][\w.-]+):(.+)$/s : /^([A-Za-z\d][\w.-]*):(.+)$/s;
@@ -29,8 +31,19 @@ interface Copy {
   readonly run: () => Promise<readonly string[]>;
 }
 
+interface Order {
+  readonly name: string;
+  readonly container: string;
+  /** The path in the container, which is part of `from` or `to`. */
+  readonly inner: string;
+  readonly from: string;
+  readonly to: string;
+  readonly isDownload: boolean;
+  readonly isForAll: boolean;
+  readonly dryRun: boolean;
+}
+
 export async function copy(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
   const [name, from = '', to = ''] = invocation.arguments;
   const isDownload = IN_CONTAINER.test(from);
   if (isDownload === IN_CONTAINER.test(to))
@@ -41,10 +54,23 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   const client = clientFor(invocation);
   const app = await findApp(client, name, context);
   checkContainer(app, container);
+  const isForAll = invocation.flag('all');
+  const order = { name: app.name, container, inner, from, to, isDownload, isForAll, dryRun: invocation.flag('dryRun') };
+  const copyOn = (node: string | undefined): Promise<number | undefined> => copyOnNode(client, order, node, context);
+  return isForAll ? onAllNodes(app, context, copyOn) : copyOn(invocation.text('on'));
+}
 
+async function copyOnNode(
+  client: AgentClient,
+  { name, container, inner, from, to, isDownload, isForAll, dryRun }: Order,
+  node: string | undefined,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { output, signal } = context;
+  const where = isForAll ? ` (${node ?? ''})` : '';
   const transfer: Transfer = async function* (path, body) {
     const archive = { direction: body === undefined ? 'out' : 'in', path: posix.resolve('/', path) } as const;
-    const input = { name: app.name, container, node: invocation.text('on'), command: [], archive };
+    const input = { name, container, node, command: [], archive };
     let complaint = '';
     for await (const item of client.stream('services.exec', input, { signal, ...(body && { body }) })) {
       if ('code' in item) {
@@ -56,13 +82,13 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   };
   try {
     const { target, run } = await (isDownload
-      ? download(transfer, inner, to, context)
+      ? download(transfer, inner, to, isForAll ? node : undefined, context)
       : upload(transfer, from, inner, context));
     const destination = isDownload ? target : `${container}:${target}`;
-    if (invocation.flag('dryRun')) return sayWould(context, printable(`copy ${from} to ${destination}`));
+    if (dryRun) return sayWould(context, printable(`copy ${from} to ${destination}${where}`));
     const skipped = await run();
-    output.document('app-copy', { name: app.name, from, to: destination, skipped });
-    output.line(printable(`Copied ${from} to ${destination}.`));
+    output.document('app-copy', { name, node, from, to: destination, skipped });
+    output.line(printable(`Copied ${from} to ${destination}${where}.`));
     if (skipped.length === 0) return EXIT.ok;
     output.complain(printable(`Skipped links and special files: ${listOf(skipped)}.`));
     return EXIT.partlyFailed;
@@ -73,14 +99,26 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   }
 }
 
-async function download(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {
+/** With `node`, it goes into a folder of that name in `to`. */
+async function download(
+  transfer: Transfer,
+  from: string,
+  to: string,
+  node: string | undefined,
+  context: VerbContext,
+): Promise<Copy> {
   if (posix.resolve('/', from) === '/') throw new Error('name a file or folder below /');
-  const isInto = to.endsWith('/') || statSync(to, { throwIfNoEntry: false })?.isDirectory() === true;
-  const target = isInto ? join(to, basename(from)) : to;
+  const isInto =
+    node !== undefined || to.endsWith('/') || statSync(to, { throwIfNoEntry: false })?.isDirectory() === true;
+  const target = isInto ? join(to, node ?? '', basename(from)) : to;
   // Both throw for a missing path, also in a dry run.
-  statSync(dirname(target));
+  statSync(dirname(node === undefined ? target : to));
   await isFolderArchive(transfer(from));
-  return { target, run: () => unpackTo(target, withProgress(transfer(from), context, { bytes: 0 })) };
+  const run = (): Promise<readonly string[]> => {
+    if (node !== undefined) mkdirSync(dirname(target), { recursive: true });
+    return unpackTo(target, withProgress(transfer(from), context, { bytes: 0 }));
+  };
+  return { target, run };
 }
 
 async function upload(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {

@@ -10,6 +10,7 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { checkContainer, findApp } from './find-app.ts';
+import { changeOnNode, restartOnNode } from './node-command.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
@@ -28,6 +29,7 @@ export async function change(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
+  if (kind !== 'update' && invocation.text('on') !== undefined) return changeOnNode(kind, invocation, context);
   const client = clientFor(invocation);
   const { name } = await findApp(client, invocation.argument(0), context);
   return runDeployment(client, { name, target: { kind } }, invocation, context);
@@ -46,6 +48,7 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
 }
 
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  if (invocation.text('on') !== undefined) return restartOnNode(invocation, context);
   const client = clientFor(invocation);
   const app = await findApp(client, invocation.argument(0), context);
   const container = invocation.argument(1);

@@ -16,7 +16,7 @@ export const documents = {
     .loose()
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
   'app-status': documentOf('app-status', serviceView.shape).describe(
-    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`',
+    '`app up`, `app update`, `app rollback`, `app restart`, `app stop`, `app start`, `app pin`, `app unpin`',
   ),
   'app-history': documentOf('app-history', { name: z.string(), versions: z.array(versionView) }).describe(
     '`app history`',
@@ -25,16 +25,23 @@ export const documents = {
   'app-spread': documentOf('app-spread', { moves: z.array(spreadMove) }).describe('`app spread`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
   'app-exec': documentOf('app-exec', {
+    node: z.string().optional().describe('with --all'),
     stream: z.enum(['stdout', 'stderr']).optional(),
     data: z.string().optional().describe('base64'),
     code: z.int().optional().describe('only in the last one'),
   }).describe('`app exec`, `app run`, one for each piece of output'),
   'app-copy': documentOf('app-copy', {
     name: z.string(),
+    node: z.string().optional(),
     from: z.string(),
     to: z.string(),
     skipped: z.array(z.string()),
   }).describe('`app cp`'),
+  'app-nodes': documentOf('app-nodes', {
+    name: z.string(),
+    nodes: z.array(z.string()),
+    failed: z.array(z.object({ node: z.string(), error: z.string() })),
+  }).describe('`app exec`, `app cp`, the last one with --all'),
   'app-export': documentOf('app-export', {
     name: z.string(),
     files: z.array(z.string()),

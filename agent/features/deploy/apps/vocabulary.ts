@@ -227,6 +227,18 @@ export const vocabulary: Vocabulary = {
         return { text: moved.join(' ') || 'No move of a healthy app would even out the nodes.' };
       },
     }),
+    ...(['pin', 'unpin'] as const).map((verb) =>
+      frame({
+        method: 'services.set-on-node',
+        commands: [`app ${verb}`],
+        examples: [`${verb} the version of {app} on {node}`],
+        verbs: verb,
+        nouns: ['version'],
+        slots: { app, node: { type: 'node', isRequired: true } },
+        input: ({ app, node }) => ({ name: app, node, isPinned: verb === 'pin' }),
+        answer: ({ node }, { app }) => ({ text: `The version of ${app} on ${node} is ${verb}ned.` }),
+      }),
+    ),
     frame({
       method: 'services.restart-container',
       commands: ['app restart'],

@@ -11,11 +11,12 @@ import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { BuildProgress, BuildRequest } from './contract.ts';
-import { mapImages } from './dockerfile.ts';
+import { mapImages, withoutLinkFlags } from './dockerfile.ts';
 import { errors } from './errors.ts';
 import type { Library } from './library.ts';
 import { saveContext } from './local-builder.ts';
 import { type Descriptor, OCI, variantsOf } from './manifests.ts';
+import { resolveTemplate } from './public/templates.ts';
 
 const isVerified = ({ access }: NodeView): boolean => access?.admission === 'verified';
 
@@ -97,7 +98,7 @@ export class Builds {
   async *#buildOn(
     node: NodeView,
     architecture: string,
-    request: BuildRequest,
+    { templates, ...request }: BuildRequest,
     file: string,
     { principal, signal }: ApiContext,
   ): AsyncGenerator<BuildProgress, Descriptor> {
@@ -109,8 +110,9 @@ export class Builds {
       BUILDARCH: platform.architecture,
       ...request.args,
     };
+    const given = templates === undefined ? request.dockerfile : resolveTemplate(templates, architecture, request.args);
     const bases = new Map<string, string>();
-    mapImages(request.dockerfile, args, (image) => {
+    mapImages(given, args, (image) => {
       bases.set(image, '');
       return image;
     });
@@ -121,7 +123,7 @@ export class Builds {
         else bases.set(image, pin.digest);
       }
     }
-    const dockerfile = mapImages(request.dockerfile, args, (image) => localImage(bases.get(image) ?? ''));
+    const dockerfile = mapImages(withoutLinkFlags(given), args, (image) => localImage(bases.get(image) ?? ''));
     const order = { ...request, dockerfile, bases: [...bases.values()] };
     let built = '';
     const upload = createReadStream(file);

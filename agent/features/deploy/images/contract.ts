@@ -65,6 +65,10 @@ const buildOptions = {
 };
 const buildRequest = z.strictObject({
   ...buildOptions,
+  templates: z
+    .record(z.string(), buildOptions.dockerfile)
+    .optional()
+    .describe("balena's templates, by what follows `Dockerfile.` in their names; they replace `dockerfile`"),
   pull: z.boolean().default(false).describe('ask the registries for newer base images'),
   on: z.array(nodeReference).readonly().default([]).describe('with `needs`, the nodes that will run it'),
   needs: z.string().max(1_000).default(''),

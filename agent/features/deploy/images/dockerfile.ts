@@ -36,6 +36,14 @@ export function privilegedFlagOf(dockerfile: string): string | undefined {
     .find((flag) => !ALLOWED_FLAG.test(flag));
 }
 
+/** `--link` lets BuildKit reuse a layer on another base. Debian's Podman refuses it, and copies the same files without it. */
+export function withoutLinkFlags(dockerfile: string): string {
+  const strip = (flags: string): string => flags.replaceAll(/\s+--link(?:=\w+)?(?=\s|$)/g, '');
+  return instructionsOf(dockerfile)
+    .flatMap(({ text, body }) => [text.replace(/^(?:COPY|ADD)(?:\s+--\S+)+/i, strip), ...body])
+    .join('\n');
+}
+
 /** The same Dockerfile with another name for each image in `FROM`, `COPY --from` and `RUN --mount`. */
 export function mapImages(
   dockerfile: string,

@@ -294,6 +294,21 @@ export const contract = {
       input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
       output: z.object({ path: z.string() }),
     },
+    'services.set-on-node': {
+      summary: 'Keep one node on its version of a global service, or stop the service there. False ends that.',
+      role: 'admin',
+      risk: 'write',
+      touches: 'computed',
+      safeguard: 'undo',
+      timeline: 'change how {name} runs on one node',
+      input: named.extend({
+        node: nodeReference,
+        isPinned: z.boolean().optional(),
+        isStopped: z.boolean().optional(),
+        dryRun: z.boolean().default(false),
+      }),
+      output: z.object({ node: z.string(), aid: z.string(), pinned: z.string().nullable().describe('its version') }),
+    },
     'services.exec': {
       summary: 'Run a command in a container. Its input is `input`, or the request body.',
       role: 'admin',
@@ -319,7 +334,11 @@ export const contract = {
       touches: 'computed',
       safeguard: 'transient',
       timeline: 'restart a container of {name}',
-      input: z.strictObject({ ...inContainer, dryRun: z.boolean().default(false) }),
+      input: z.strictObject({
+        ...inContainer,
+        node: nodeReference.optional().describe('only this replica'),
+        dryRun: z.boolean().default(false),
+      }),
       output: z.null(),
     },
     'services.missing-paths': {

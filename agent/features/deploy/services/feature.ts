@@ -30,7 +30,7 @@ export const services: Feature = {
   undoable: [
     {
       prefix: 'trusted/placements/',
-      what: 'warnings about data left behind',
+      what: 'warnings about data left behind, and pinned or stopped nodes',
       hasRoutineWrites: true,
       isPartial: true,
       rules: () => import('./records/undo-dismissal.ts'),

@@ -20,6 +20,7 @@ export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches
     'services.exec-here': exec,
     'services.restart-container': restart,
     'services.restart-here': restart,
+    'services.set-on-node': app('pin or stop it on a node'),
     'services.drill': drill,
     'services.drill-here': async (input, { from }) => ((await isFromBackupRunner(platform, from)) ? [] : drill(input)),
     'services.dismiss': app('dismiss the warning about its data'),

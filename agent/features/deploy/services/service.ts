@@ -50,6 +50,7 @@ import { forecastProblems } from './disk-guard/disk-problems.ts';
 import { DiskStops } from './records/disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
+import { setOnNode } from './scheduling/node-overrides.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -142,16 +143,21 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       .call(node, 'services.folders', {}, { timeoutMs: LIMITS.responseMsMax })
       .catch(() => records.foldersOn(node));
   };
-  const hostsOf = (name: string): readonly [string, ...string[]] => {
+  const hostsOf = (name: string, only?: string): readonly [string, ...string[]] => {
     records.find(name);
+    const named = only === undefined ? undefined : members.find(only);
     const [first, ...others] = records
       .placementOf(name)
-      .replicas.flatMap(({ node }) => (nodes.isOnline(node) ? [node] : []));
+      .replicas.flatMap(({ node }) => (nodes.isOnline(node) && node === (named?.aid ?? node) ? [node] : []));
     if (first === undefined)
-      throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, {
-        effect: 'Nothing was changed.',
-        changedNothing: true,
-      });
+      throw new Fault(
+        errors['RN-SERVICE-003'],
+        named === undefined ? `${name} runs on no reachable node` : `${named.name} is offline, or does not run ${name}`,
+        {
+          effect: 'Nothing was changed.',
+          changedNothing: true,
+        },
+      );
     return [first, ...others];
   };
   return {
@@ -179,17 +185,18 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         const host = node ?? hostsOf(command.name)[0];
         await checkExec(parts, host, command);
         const spec = records.definitions.local.get(command.name)?.value.spec;
-        if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal);
+        if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal, members.find(host).aid);
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
-      'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
-        const hosts = hostsOf(target.name);
+      'services.restart-container': async ({ dryRun, node: only, ...target }, { principal, signal }) => {
+        const hosts = hostsOf(target.name, only);
         for (const node of dryRun ? [] : hosts)
           await platform
             .as(principal)
             .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
+      'services.set-on-node': (input, { principal }) => setOnNode(parts, input, principal),
       'services.spread': ({ dryRun }, context) => spreadApps(parts, dryRun, context),
       ...deploymentMethods(parts, registry, jobs),
       'services.stop': async ({ name }, { principal, signal }) => ({
@@ -235,7 +242,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.restart-here': (target) => restartContainer(local, target),
       'services.witness-update': ({ name, pins, withCatalog }, { from }) =>
         witnessUpdate(parts, from, name, pins, withCatalog),
-      'services.progress': () => {
+      'services.progress': (_, { from }) => {
+        nodes.remoteReports.expire(from);
         scheduling.wake();
         return null;
       },

@@ -137,7 +137,7 @@ export async function prepare(set: LocalSet, wanted: VolumePlan['volumes']): Pro
     if (before === kind) continue;
     if (before !== undefined) await disk.setAside(path, asidePathOf(set, path));
     const isCopied = await disk.createVolume(path, source);
-    await set.write((record) => ({
+    await set.edit((record) => ({
       ...record,
       volumes: { ...record.volumes, [name]: kind },
       isPinned: record.isPinned || kind === 'local',

@@ -206,6 +206,10 @@ const inventory = z.object({
       lastImport: z.int().optional().describe('changes with each import'),
       holder: z.string().optional().describe('the identity of the node that holds it'),
       isOffline: z.boolean().optional().describe('its holder is not online'),
+      mayBeAway: z
+        .boolean()
+        .optional()
+        .describe('its holder is a remote device, or is expected to be offline at times'),
       isOrphaned: z.boolean().optional().describe('its holder has left the mesh'),
     }),
   ),

@@ -62,6 +62,7 @@ function setOf({ record: fields = {}, copy = {}, disk = {}, rpc = async () => ({
     disk: { run: async (work) => work() },
     read: async () => ({ value: record }),
     write: async () => void calls.push('write'),
+    edit: (change) => set.write(change),
     ...more,
   });
   return { set, record, calls };

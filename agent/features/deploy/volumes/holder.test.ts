@@ -55,7 +55,7 @@ function restarted(own, standby, pool = {}, guard = {}) {
     noteSnapshots: vi.fn(),
     disk: { run: (work) => work() },
     fence,
-    ...{ applyLease: vi.fn(), retireLives: vi.fn(), write, read },
+    ...{ applyLease: vi.fn(), retireLives: vi.fn(), publish: vi.fn(), edit: write, write, read },
   });
   return { holder, open, start, read, record, fence, platform, onPromised };
 }

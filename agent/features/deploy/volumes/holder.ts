@@ -200,7 +200,7 @@ export class Holder {
       // A standby accepts it only in this epoch. One that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
-      await set.write((record) => {
+      await set.edit((record) => {
         const next = withMark(restore === undefined ? record : handedOver(record, set.self, restore), mark);
         return isTrial ? { ...next, trial: { ...mark, epoch: next.epoch } } : { ...next, version: to };
       });
@@ -226,7 +226,7 @@ export class Holder {
 
   /** See `Volumes.commitUpdate`. */
   commitUpdate(version: string): Promise<void> {
-    return this.#set.write((record) => {
+    return this.#set.edit((record) => {
       const isUndone =
         record.trial !== undefined && (record.trial.to !== version || record.trial.epoch !== record.epoch);
       if (isUndone) throw refused(`the volumes of ${this.#set.service} are from before this update`);
@@ -237,8 +237,9 @@ export class Holder {
   /** See `Volumes.undoUpdate`. */
   async undoUpdate(): Promise<void> {
     const set = this.#set;
+    if (set.record.trial === undefined) return;
     // After a restart, the local copy of the store may show a trial that has been committed.
-    if (set.record.trial === undefined || (await set.read()).value.trial === undefined) return;
+    if (!set.isSoleWriter && (await set.read()).value.trial === undefined) return;
     const undo = (record: VolumeSet): VolumeSet => {
       const { trial, epoch } = record;
       // A node that took over has received nothing from the trial.
@@ -248,7 +249,7 @@ export class Holder {
     await this.#exclusive('undoing an update', () =>
       this.#whileStopped(async () => {
         await set.copy.load();
-        await set.write(undo);
+        await set.edit(undo);
         await set.retireLives([], 'undo');
       }),
     );

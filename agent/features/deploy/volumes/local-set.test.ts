@@ -161,3 +161,23 @@ test.each([
   await expect(set.write((record) => ({ ...record, ...change }))).rejects.toThrow('no response');
   expect(set.delegate.mock.calls).toEqual(calls);
 });
+
+test.each([
+  ['sensor@a', {}, false],
+  ['sensor@a', { standbys: ['b'] }, true],
+  ['sensor@a', { isPinned: false }, true],
+  ['db', {}, true],
+])('an update of %s with %j needs a quorum: %s', async (service, change, needsQuorum) => {
+  const platform = {
+    members: { self: () => ({ aid: 'a' }) },
+    state: { file: () => ({ writeJson: vi.fn() }) },
+    runDirectory: '/run/robonet',
+  };
+  const record = { id: '1', holder: 'a', epoch: 1, base: null, waitMs: 0, isPinned: true, standbys: [] };
+  const entry = { revision: 1, value: { ...record, volumes: { data: 'replicated' }, ...change } };
+  const set = new LocalSet({ platform, sets: { local: new Map([[service, entry]]) } }, service, '1');
+  set.lease.onWritten(entry, 0);
+  set.write = vi.fn();
+  await set.edit((before) => ({ ...before, version: 'new' }));
+  expect([set.write.mock.calls.length, set.record.version]).toEqual(needsQuorum ? [1, undefined] : [0, 'new']);
+});

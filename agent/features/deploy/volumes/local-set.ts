@@ -14,7 +14,7 @@ import { Lease, termsOf, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { memberOf, nameOf, type Parts } from './parts.ts';
 import { swapRecord } from './record-writes.ts';
-import { keptSnapshots, KEYS, retention, sizeLimit, type VolumeSet } from './records.ts';
+import { keptSnapshots, KEYS, retention, sizeLimit, type VolumeSet, isEmpty } from './records.ts';
 import { DEFAULT_RETENTION, type Label, newestOf, type Retention } from './snapshots.ts';
 import { type Ticket, tokensOf } from './promise-server.ts';
 import {
@@ -28,6 +28,8 @@ import {
 } from './split-brain.ts';
 import { TakeoverGuard } from './takeover-guard.ts';
 import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
+import { LocalEdits } from './local-edits.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
 
@@ -75,6 +77,8 @@ export class LocalSet {
   /** The deadline that the fence was last given, unless that had already passed. */
   #fencedAt = Infinity;
   readonly #writes = new Semaphore(1);
+  readonly #edits: LocalEdits;
+  readonly #publications = new Semaphore(1);
   readonly #pin: StateFile;
   #isPinSaved: boolean;
   /** The tickets that the fence has, as text. */
@@ -89,6 +93,7 @@ export class LocalSet {
     this.#pin = platform.state.file({ name: `pinned-${id}.json`, isCache: true });
     this.#isPinSaved = this.#pin.isInUse && this.#pin.readJson((json) => z.string().parse(json)).value === this.self;
     this.lease = new Lease(this.self, this.#isPinSaved);
+    this.#edits = new LocalEdits(parts, id);
     this.guard = new TakeoverGuard(parts, id);
     this.copy = new Copy(pool, folderNameOf(service, id), () => ({
       retention: retentionOf(parts, service, id),
@@ -96,12 +101,24 @@ export class LocalSet {
     }));
   }
 
-  /** From the local copy of the store. */
+  /** From the local copy of the store, with this node's edits. */
   get entry(): Versioned {
-    const entry = this.parts.sets.local.get(this.service);
-    if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
+    const entry = this.#edits.applyTo(this.#stored);
     this.lease.observe(entry, sinceBoot());
     return entry;
+  }
+
+  get #stored(): Versioned {
+    const entry = this.parts.sets.local.get(this.service);
+    if (entry?.value.id !== this.id) throw refused(`the volumes of ${this.service} were removed`);
+    return entry;
+  }
+
+  /** This node has the only copy of its own app's volumes, and no other node may get one. */
+  get isSoleWriter(): boolean {
+    const { parts, service, record, lease } = this;
+    const isOwnApp = isNodeSet(service) || isRemote(parts.platform.members.self());
+    return isOwnApp && record.holder === this.self && record.standbys.length === 0 && lease.isPinned;
   }
 
   /** What runs on these volumes here. Another node's set must not reach this node's replica of a global service. */
@@ -168,9 +185,38 @@ export class LocalSet {
     return entry;
   }
 
+  /** A write for an update of the service, for which a sole writer needs no quorum. */
+  async edit(change: (record: VolumeSet) => VolumeSet): Promise<void> {
+    const isDone = await this.#writes.run(async () => {
+      // Another node may replace an empty record, unless it is this node's own set.
+      const mayBeReplaced = isEmpty(this.record) && !isNodeSet(this.service);
+      if (!this.isSoleWriter || mayBeReplaced) return false;
+      this.#edits.record(this.#stored.value, change(this.record));
+      return true;
+    });
+    if (!isDone) await this.write(change);
+  }
+
+  /** Writes this node's edits to the store. It changes nothing else, so it may take effect late or twice. */
+  publish(): Promise<void> {
+    return this.#publications.run(async () => {
+      if (this.#edits.lackedBy(this.#stored) === undefined) return;
+      await this.read();
+      const edits = this.#edits.lackedBy(this.#stored);
+      if (edits === undefined) return;
+      const { value, revision: before } = this.entry;
+      const askedAt = sinceBoot();
+      const revision = await this.swap(before, value);
+      this.#edits.onPublished(edits, revision);
+      this.lease.onWritten({ value, revision }, askedAt);
+      await this.read();
+    });
+  }
+
   /** The holder's compare-and-swap. `change` may throw. */
   write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
     return this.#writes.run(async () => {
+      await this.publish();
       const { value, revision } = await this.read();
       if (value.holder !== this.self || this.lease.waitLeftMs(value, sinceBoot()) > 0)
         throw refused(`this node does not hold the volumes of ${this.service}`);
@@ -278,6 +324,7 @@ export class LocalSet {
   forget(): void {
     if (this.hasSystemd) this.fence.setDeadline(0);
     if (this.#isPinSaved) this.#pin.remove();
+    this.#edits.forget();
     this.guard.forget();
   }
 

@@ -17,6 +17,8 @@ import { Standby } from './standby.ts';
 import { isRecent } from './choices.ts';
 import { requireOnlySet } from './node-set-holders.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { isNodeSet } from './public/node-sets.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 interface Sides {
   readonly set: LocalSet;
@@ -51,7 +53,7 @@ export class LocalVolumes {
       this.#sides.set(service, sides);
     }
     if (record.holder !== sides.set.self) sides.holder = undefined;
-    else if (sides.holder?.epoch !== record.epoch) sides.holder = new Holder(sides.set);
+    else if (sides.holder?.epoch !== sides.set.record.epoch) sides.holder = new Holder(sides.set);
     return sides;
   }
 
@@ -69,10 +71,15 @@ export class LocalVolumes {
     return holder;
   }
 
+  /** A remote device leaves out what other nodes hold while they are online, which in a fleet is nearly everything. */
   all(): readonly Sides[] {
-    return [
-      ...new Set([...this.#sides.keys(), ...this.#parts.sets.local.list('').entries.map(({ key }) => key)]),
-    ].flatMap((service) => this.find(service) ?? []);
+    const { members } = this.#parts.platform;
+    const self = members.self();
+    const isConcerned = ({ holder, standbys }: VolumeSet): boolean =>
+      !isRemote(self) || holder === self.aid || standbys.includes(self.aid) || members.get(holder)?.liveness !== 'up';
+    const stored = this.#parts.sets.local.list('').entries.filter(({ value }) => isConcerned(value));
+    const services = new Set([...this.#sides.keys(), ...stored.map(({ key }) => key)]);
+    return [...services].flatMap((service) => this.find(service) ?? []);
   }
 
   /** Starts each step that is not still running. A step that waits for a quorum or a disk thus delays no other. */
@@ -80,6 +87,10 @@ export class LocalVolumes {
     if (this.#parts.platform.signal.aborted) return;
     this.#parts.leases.watchLinks();
     for (const { set, standby, holder } of this.all()) {
+      // A fleet has a set for each device, and every node would otherwise work on all of them in each round.
+      const isForeign = holder === undefined && set.record.standbys.length === 0 && isNodeSet(set.service);
+      const hasNoData = !this.#parts.pool.exists || (set.copy.isLoaded && set.copy.lives.length === 0);
+      if (isForeign && hasNoData) continue;
       const activities = activitiesOf(set.service);
       this.#start(set, activities.lease, async () => holder?.renewal.askStandbys() ?? standby.watch());
       this.#start(set, activities.record, async () => holder?.renewal.step());

@@ -9,7 +9,7 @@ function setUp(reportOfStandby) {
     platform: {
       store: { raw: { local: new Map() } },
       restoreAdvice: () => ({ next: 'restore its backup' }),
-      members: { list: () => nodes, online: () => nodes },
+      members: { self: () => nodes[0], list: () => nodes, online: () => nodes },
       rpc: { call: async () => reportOfStandby },
     },
     sets: { local: { list: () => ({ entries: [] }) } },

@@ -20,6 +20,8 @@ import { usableCopies } from './placement.ts';
 import type { Sizes } from './sizes.ts';
 import { lowSpace } from './space-problems.ts';
 import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
 interface ServiceLoss {
   readonly service: string;
@@ -56,7 +58,7 @@ export class Problems {
         holder?.failure !== undefined ||
         isDiskHung(parts) ||
         set.damage.length > 0;
-      if (!isInTrouble) {
+      if (!isInTrouble || isRemote(parts.platform.members.self())) {
         this.#newest.delete(set.service);
         continue;
       }
@@ -94,7 +96,8 @@ export class Problems {
   }
 
   list(): readonly Problem[] {
-    const { entries } = this.#parts.sets.local.list('');
+    // The household reports the problems of the whole mesh.
+    const entries = isRemote(this.#parts.platform.members.self()) ? [] : this.#parts.sets.local.list('').entries;
     // While it waits, the successor may still fetch the changes.
     const losses = entries.flatMap(({ key: service, value }) =>
       lossesOf(value)
@@ -166,7 +169,8 @@ export class Problems {
     if (now - since < (record.isPinned ? LIMITS.silenceMsMin : LIMITS.waitingGraceMs)) return [];
     if (memberOf(parts, record.holder) === undefined) return [this.#orphaned(service, record)];
     // It may be running there, and no other node could take it over.
-    if (isNodeSet(service)) return [];
+    if (isNodeSet(service) || (parts.plans.get(service)?.on.length === 1 && mayBeAway(parts.platform, record.holder)))
+      return [];
     const holder = nameOf(parts, record.holder);
     const problem = {
       ...waitingFor(service, record.holder),

@@ -104,6 +104,7 @@ export class LeaseRenewal {
   /** Ends a takeover's wait, keeps the record up to date, and renews the lease through the quorum while a standby does not respond. */
   step(): Promise<void> {
     return this.#steps.run(async () => {
+      await this.#set.publish();
       while (this.#set.record.epoch === this.#epoch) {
         const step = decideRenewal(this.#observe());
         await this.#perform(step);
@@ -121,7 +122,7 @@ export class LeaseRenewal {
       record,
       waitLeftMs: lease.waitLeftMs(record, now),
       isSuperseded: guard.supersededBy(record) !== undefined,
-      isConfirmed: lease.hasWritten(revision) && lease.isPinned === record.isPinned,
+      isConfirmed: (lease.hasWritten(revision) || this.#set.isSoleWriter) && lease.isPinned === record.isPinned,
       isOutdated: !isDeepStrictEqual(this.#wanted(record), record),
       isRenewedByFence: now < fence.renewedUntil - LIMITS.leaseMs + LIMITS.promiseMsMax,
       isDiskHung: isDiskHung(parts),

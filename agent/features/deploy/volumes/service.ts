@@ -274,7 +274,7 @@ export function start(platform: Platform): Service<'volumes'> {
       },
       whyNoFailover: (service) => whyNoFailover(parts, service),
       versionsOf: (service) => {
-        const record = parts.sets.local.get(service)?.value;
+        const record = local.find(service)?.set.record;
         if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return undefined;
         const marks = (record.marks ?? []).map((mark) => ({ ...mark, at: parseSnapshot(mark.snapshot).at }));
         return { id: record.id, committed: record.version, onTrial: record.trial?.to, marks };

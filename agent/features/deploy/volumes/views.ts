@@ -19,6 +19,8 @@ import { hasVotersForFailover, usableCopies } from './placement.ts';
 import { isRecent } from './choices.ts';
 import { snapshotWindowMs } from './pacing.ts';
 import { isNodeSet } from './public/node-sets.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const TOO_FEW_VOTERS = 'too few voters are online for an automatic failover';
 const MANUAL = 'its failover is manual';
@@ -146,6 +148,7 @@ export async function inventoryOf(parts: Parts): Promise<Inventory> {
         lastImport: record.lastImport,
         holder: record.holder,
         isOffline: !isOnline(parts, record.holder),
+        mayBeAway: mayBeAway(parts.platform, record.holder) || isRemote(memberOf(parts, record.holder)),
         isOrphaned: memberOf(parts, record.holder) === undefined,
       })),
     ),

@@ -22,6 +22,7 @@ const MANAGER_METHODS: readonly (keyof Api)[] = [
   'services.restart-container',
   'services.rollback',
   'services.scale',
+  'services.set-on-node',
   'volumes.restore',
   'volumes.dismiss',
   'backups.run',

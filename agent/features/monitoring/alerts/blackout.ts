@@ -5,6 +5,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export const BLACKOUT_RULE = 'blackout';
 /** A member that has not reported by then counts as having been down. */
@@ -19,7 +20,8 @@ export function findBlackout(
   checks: ReadonlyMap<string, Check>,
 ): { readonly keys: readonly string[]; readonly summary: string } | undefined {
   const alwaysOn = members.filter(
-    ({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done',
+    ({ capabilities, access }) =>
+      !isRemote({ access }) && capabilities?.sleeps !== true && capabilities?.drain !== 'done',
   );
   const reports = alwaysOn.flatMap((node) => {
     const { aid, name } = node;

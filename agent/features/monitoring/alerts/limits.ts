@@ -22,6 +22,8 @@ export const ALERT_LIMITS = {
   reportValidMs: 35 * SECOND,
   /** The coordinator asks each member for its problems this often, and whenever a member announces a change. */
   recheckMs: 5 * MINUTE,
+  /** The same for a remote device, which also repeats an unchanged report only this often. */
+  remoteReportMs: 15 * MINUTE,
   /** Alerts are sent without being stored once the store has failed for this long. */
   unstoredMs: 20 * SECOND,
   /** Members that take turns to send what the coordinator cannot. */

@@ -8,6 +8,8 @@ import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { ProblemWatch } from './problem-watch.ts';
 import type { AlertSettings, Breach, Rule } from './records.ts';
 import { CRITICAL_PROBLEM, membershipConditions, rulesOf } from './rules.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
 /** A dead node sends one alert: that of the most serious rule which names it. */
 const COVERING_RULES: Readonly<Record<string, string>> = { 'quorum-at-risk': 'node-down', 'node-down': 'quorum-lost' };
@@ -39,7 +41,8 @@ export class MeshWatch {
     this.hasLeader = leader !== undefined;
     if (this.hasLeader || nodes.length === 0) this.#ledAt = mono;
     // A laptop that was carried out of the house must not report the mesh as down.
-    const staysOn = ({ capabilities }: NodeView): boolean => capabilities?.sleeps !== true;
+    const staysOn = (node: NodeView): boolean =>
+      node.capabilities?.sleeps !== true && !isRemote(node) && !mayBeAway(this.#platform, node.aid);
     const candidates = online.filter(
       (node) => (staysOn(node) || !nodes.some(staysOn)) && !hasFailedFeature(node, 'alerts'),
     );
@@ -50,8 +53,10 @@ export class MeshWatch {
       const silentMs = rule === 'node-down' && lastSeen !== null ? Math.max(0, wall - lastSeen) : 0;
       return mono - Math.min(silentMs, LIMITS.detectionMsMax);
     };
+    const excused = this.problems.excused();
+    const expected = nodes.filter(({ aid }) => !excused.has(aid));
     this.#conditions = new Map(
-      [...membershipConditions(nodes, margin, this.hasLeader)].map(([rule, affected]) => [
+      [...membershipConditions(expected, margin, this.hasLeader)].map(([rule, affected]) => [
         rule,
         new Map(
           affected.map(({ aid, name, lastSeen }) => [
@@ -93,7 +98,7 @@ export class MeshWatch {
           isConsequence: !isCustom && isReported(COVERING_RULES[rule.name] ?? '', aid),
         }));
     return [...this.#reports].flatMap(([aid, { at, breaches }]) => {
-      const breach = mono - at <= LIMITS.reportValidMs ? breaches.find((each) => each.rule === rule.name) : undefined;
+      const breach = mono - at <= this.#validMsOf(aid) ? breaches.find((each) => each.rule === rule.name) : undefined;
       const name = breach && this.#member(aid)?.name;
       if (breach === undefined || name === undefined) return [];
       const { detail, forMs, subjects } = breach;
@@ -109,7 +114,11 @@ export class MeshWatch {
     if (mayHaveMoved && this.problems.areServing(subjects)) return false;
     if (rule.problem !== undefined) return this.problems.isUnknown(aid);
     const ageMs = this.#platform.clock.now().mono - (this.#reports.get(aid)?.at ?? Number.NEGATIVE_INFINITY);
-    return rule.when !== undefined && ageMs > LIMITS.reportValidMs && this.#member(aid) !== undefined;
+    return rule.when !== undefined && ageMs > this.#validMsOf(aid) && this.#member(aid) !== undefined;
+  }
+
+  #validMsOf(aid: string): number {
+    return LIMITS.reportValidMs + (isRemote(this.#member(aid)) ? LIMITS.remoteReportMs : 0);
   }
 
   #member(aid: string): NodeView | undefined {

@@ -8,6 +8,7 @@ import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { Alert } from './records.ts';
 import { COVERED_CODES } from './rules.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 /** Stands for the node of a problem that is on none. */
 const MESH = { aid: '', name: 'mesh' };
@@ -54,6 +55,10 @@ export class ProblemWatch {
       .join('\n');
   }
 
+  excused(): ReadonlySet<string> {
+    return this.#health.excused();
+  }
+
   noteChange(aid: string): void {
     this.#changed.add(aid);
   }
@@ -74,9 +79,11 @@ export class ProblemWatch {
   refresh(alerts: readonly Alert[]): void {
     const sent = alerts.filter(({ severity, hasNews }) => severity === 'critical' && !hasNews);
     this.#sent = new Set(sent.flatMap(({ nodes }) => nodes.flatMap(({ subjects = [] }) => subjects)));
-    void this.#health.refresh(({ aid }, last) =>
-      this.#changed.delete(aid) ? 0 : 'report' in last ? LIMITS.recheckMs : LIMITS.reportValidMs,
-    );
+    void this.#health.refresh((node, last) => {
+      if (this.#changed.delete(node.aid)) return 0;
+      if (!('report' in last)) return LIMITS.reportValidMs;
+      return isRemote(node) ? LIMITS.remoteReportMs : LIMITS.recheckMs;
+    });
     ({ checks: this.checks, problems: this.problems } = this.#health.current());
     const { mono } = this.#platform.clock.now();
     const keys = this.problems.map(keyOf);

@@ -4,8 +4,10 @@ import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { AlertStore } from './alert-store.ts';
 import type { MeshWatch } from './mesh-watch.ts';
-import type { Breach } from './records.ts';
+import type { Breach, Rule } from './records.ts';
 import { rulesOf, ThresholdTracker } from './rules.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
 
 export class Reporter {
   readonly #platform: Platform;
@@ -13,6 +15,8 @@ export class Reporter {
   readonly #mesh: MeshWatch;
   #breaches: readonly Breach[] = [];
   #reportedDigest = '';
+  /** What the coordinator last got of the breaches. */
+  #sent = { digest: '', at: -Infinity };
   #isSubscribed = false;
 
   constructor(platform: Platform, store: AlertStore, mesh: MeshWatch) {
@@ -48,12 +52,27 @@ export class Reporter {
             .list()
             .some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self));
           // Without a leader, the coordinator may hold an unsaved alert about this node.
-          if (this.#breaches.length > 0 || hadBreaches || isNamed || !this.#mesh.hasLeader) void this.#send(false);
+          if (this.#breaches.length > 0 || hadBreaches || isNamed || !this.#mesh.hasLeader)
+            void this.#sendBreaches(rules);
         }),
       () => {
         this.#isSubscribed = false;
       },
     );
+  }
+
+  /** A remote device sends only the changes that can begin or end an alert. */
+  async #sendBreaches(rules: readonly Rule[]): Promise<void> {
+    const { members, clock } = this.#platform;
+    const due = this.#breaches.filter(({ rule, forMs }) =>
+      rules.some((each) => each.name === rule && forMs >= each.forMs),
+    );
+    const { aid, incarnation } = this.#mesh.coordinator ?? {};
+    const digest = JSON.stringify([aid, incarnation, due.map(({ rule, subjects }) => [rule, subjects])]);
+    const at = clock.mono();
+    const isKnown = digest === this.#sent.digest && at - this.#sent.at < LIMITS.remoteReportMs;
+    if (isKnown && isRemote(members.self())) return;
+    if (await this.#send(false)) this.#sent = { digest, at };
   }
 
   async #send(hasNewProblems: boolean): Promise<boolean> {

@@ -90,6 +90,13 @@ hold_folder() (
   mount --no-canonicalize --bind /proc/self/cwd "$point"
 )
 
+# hold_tmpfs MOUNTPOINT OPTIONS
+hold_tmpfs() {
+  release_folder "$1"
+  install -d -m 700 "${1%/*}" "$1"
+  mount -t tmpfs -o "nosuid,nodev,$2" tmpfs "$1"
+}
+
 # stand_in PATH LINK: links to the node's file or socket, or writes a substitute if there is none.
 stand_in() {
   rm -f "$2"

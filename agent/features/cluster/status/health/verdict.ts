@@ -22,14 +22,18 @@ export interface Findings {
   /** What is known about offline members, by identity. */
   readonly absences?: ReadonlyMap<string, Absence> | undefined;
   readonly obligations?: readonly Assessed[];
+  /** The identities of the members that may come and go. */
+  readonly excused?: ReadonlySet<string>;
 }
+
+const ABSENCE_CODES = ['NODE_DOWN', 'NODE_SUSPECT', 'NODE_UNSTABLE'];
 
 /** `checks` is by identity, and includes this node. */
 export function locateProblems(
   status: StatusView,
   checks: ReadonlyMap<string, Check>,
   now: Millis,
-  { absences, obligations = [] }: Findings = {},
+  { absences, obligations = [], excused }: Findings = {},
 ): readonly Located[] {
   const members = membersIn(status);
   const reports = members.flatMap((node) => {
@@ -56,14 +60,21 @@ export function locateProblems(
     const own = reported.filter(({ node, problem }) => node?.self === true && problem.dependsOn === undefined);
     return [{ node: null, problem: away }, ...own].sort((a, b) => worstFirst(a.problem, b.problem));
   }
+  const isExpected = (node: NodeView, { code, dependsOn = [] }: Problem): boolean => {
+    const isOutdated = isGone(node) && dependsOn.includes(fact('online', node.aid));
+    return excused?.has(node.aid) === true && (ABSENCE_CODES.includes(code) || isOutdated);
+  };
+  const counted = status.nodes.filter(({ aid, liveness }) => liveness === 'up' || excused?.has(aid) !== true);
   const all = [
-    ...meshProblems(status, absences).map((problem) => ({ node: null, problem })),
+    ...meshProblems({ ...status, nodes: counted }, absences).map((problem) => ({ node: null, problem })),
     ...members.flatMap((node) =>
-      memberProblems(status, node, now, absences?.get(node.aid)).map((problem) => ({
-        node,
-        problem,
-        isNamed: true as const,
-      })),
+      memberProblems(status, node, now, absences?.get(node.aid))
+        .filter((problem) => !isExpected(node, problem))
+        .map((problem) => ({
+          node,
+          problem,
+          isNamed: true as const,
+        })),
     ),
     ...reported,
     ...clocks.map(([node, problem]) => ({ node, problem })),
@@ -115,12 +126,14 @@ export function verdictOf(
       },
     ];
   });
+  const expected = members.filter(({ aid, liveness }) => liveness !== 'up' && findings.excused?.has(aid) === true);
   const unchecked = members.flatMap((node) => {
-    const reason = whyUnchecked(node, checks.get(node.aid));
+    const reason = expected.includes(node) ? 'asleep' : whyUnchecked(node, checks.get(node.aid));
     return reason === null ? [] : [{ node: node.name, reason }];
   });
   const online = new Map([...checks].filter(([aid]) => members.some((node) => node.aid === aid && !isGone(node))));
-  const listed = findings.obligations && listObligations(findings.obligations, online, located);
+  const due = findings.obligations?.filter(({ witness }) => !expected.some(({ aid }) => aid === witness));
+  const listed = due && listObligations(due, online, located);
   const isAway = awayProblem(status, findings.absences) !== undefined;
   const obligations = isAway ? listed?.map((each) => ({ ...each, state: 'unknown' as const })) : listed;
   return { problems, unchecked, obligations };

@@ -5,7 +5,7 @@ import { node } from '#agent/platform/documents/node.ts';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
-import { OBLIGATION_STATES, remedySchema } from './report.ts';
+import { OBLIGATION_STATES, remedySchema, expectedAbsences } from './report.ts';
 
 const availability = z.array(z.strictObject({ service: z.string(), survives: z.array(z.string()), text: z.string() }));
 
@@ -142,6 +142,7 @@ export const documents = {
     overview: z.record(z.string(), z.number()).optional().describe('mesh-wide figures by name; only from `status`'),
     unrecorded,
   }).describe('`status`, `init`, `join`, `leave`'),
+  'node-away': documentOf('node-away', { absences: expectedAbsences }).describe('`node away`'),
   'status-accept': documentOf('status-accept', { code: text, texts: z.array(text) }).describe('`status accept`'),
   nodes: documentOf('nodes', {
     mesh: mesh.nullable(),

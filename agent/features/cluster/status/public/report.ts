@@ -85,3 +85,12 @@ export function fitted(
   }
   return { ...report, witnessed, problems, omitted: Math.max(0, news.length - problems.length) };
 }
+
+export const expectedAbsences = z.array(
+  z.object({
+    node: z.string(),
+    aid: z.string(),
+    forMs: z.number().describe('a longer absence is reported'),
+    awayMs: z.number().nullable().describe('null while it is online'),
+  }),
+);

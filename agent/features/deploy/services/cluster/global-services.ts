@@ -10,6 +10,7 @@ import { refused } from '../public/errors.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal, versionOf } from '../public/versions.ts';
 import { deviceObstacles } from '../placement/devices.ts';
+import { isAway } from '#agent/platform/peers/absence.ts';
 
 export function checkMode({ platform, volumes }: Parts, name: string, spec: ServiceSpec, before?: ServiceSpec): void {
   const hosts = platform.members.list().filter((node) => matches(node, spec));
@@ -36,12 +37,21 @@ export function checkMode({ platform, volumes }: Parts, name: string, spec: Serv
 /** Whether the node should run the wanted version, and does not. Without a selector, an app expects only nodes with Podman and its devices. */
 export function isMissingOn({ records }: Parts, node: NodeView, name: string, spec: ServiceSpec): boolean {
   if (!isGlobal(spec) || spec.replicas === 0 || node.capabilities === null || !matches(node, spec)) return false;
-  const replica = records.placementOf(name).replicas.find((each) => each.node === node.aid);
-  if (replica !== undefined) return replica.version !== versionOf(spec);
+  const { replicas, pinned, stoppedOn = [] } = records.placementOf(name);
+  if (stoppedOn.includes(node.aid)) return false;
+  const replica = replicas.find((each) => each.node === node.aid);
+  if (replica !== undefined) return replica.version !== (pinned?.[node.aid] ?? versionOf(spec));
   if (spec.needs !== '' || spec.on.length > 0) return true;
   const { skills, drain } = node.capabilities;
   const hasRuntime = spec.containers === undefined || skills.includes(CONTAINERS_SKILL);
   return hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && mayRunOwn(node);
+}
+
+/** It runs on no reachable node only because the owner has stopped it there, or expects its nodes to be away. */
+export function isExpectedlyAbsent({ platform, records }: Parts, name: string, spec: ServiceSpec): boolean {
+  if (!isGlobal(spec)) return spec.on.length > 0 && spec.on.every((node) => isAway(platform, node));
+  const { replicas, stoppedOn = [] } = records.placementOf(name);
+  return replicas.length + stoppedOn.length > 0 && replicas.every(({ node }) => isAway(platform, node));
 }
 
 export function whyUpdateWaits({ records, nodes }: Parts, name: string): string | null {
@@ -67,7 +77,12 @@ export async function whyIncomplete(
       return typeof reason === 'string' ? [`${node.name}: ${reason}`] : [];
     }),
   );
-  if (spec.replicas > 0 && missing.length + records.placementOf(name).replicas.length === 0) return 'no node matches';
+  const { replicas, stoppedOn = [] } = records.placementOf(name);
+  if (spec.replicas > 0 && missing.length === 0) {
+    if (replicas.length + stoppedOn.length === 0) return 'no node matches';
+    if (replicas.every(({ node, version }) => version !== versionOf(spec) && nodes.isOnline(node)))
+      return 'it is pinned or stopped on every node';
+  }
   return reasons.flat().join('; ') || whyUpdateWaits(parts, name);
 }
 

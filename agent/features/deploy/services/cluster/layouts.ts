@@ -158,7 +158,8 @@ export class Layouts {
   #wantedOnNode(name: string, { holder }: VolumeState): Wanted {
     const { volumes, replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
     const isPlaced = this.#records.placementOf(name).replicas.some(({ node }) => node === holder);
-    const isStopped = volumes !== undefined && replicas === 0 && this.#nodes.find(holder) !== undefined;
+    const isUnwanted = replicas === 0 || this.#records.placementOf(name).stoppedOn?.includes(holder) === true;
+    const isStopped = volumes !== undefined && isUnwanted && this.#nodes.find(holder) !== undefined;
     const idle = isStopped ? 'stopped' : 'removed';
     const on = [holder];
     return { use: isPlaced ? 'running' : idle, volumes: volumes ?? {}, on, candidates: on, allowed: on, receivers: [] };

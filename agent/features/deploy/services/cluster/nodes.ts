@@ -14,11 +14,13 @@ import { portsOf, versionOf } from '../public/versions.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { RemoteReports } from './remote-reports.ts';
 
 /** Undefined for a node that does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
 
 export class Nodes {
+  readonly remoteReports = new RemoteReports();
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #secrets: Secrets;
@@ -116,11 +118,11 @@ export class Nodes {
     return this.#eligibility(node, spec).prohibitions;
   }
 
-  /** Asks each node at most once. */
-  reports(): Reports {
+  /** Asks each node at most once. A caller that repeats this gives the age that a remote device's report may have. */
+  reports(remoteAgeMsMax = 0): Reports {
     const asked = new Map<string, ReturnType<Reports>>();
     return (node) => {
-      const report = asked.get(node) ?? this.#ask(node);
+      const report = asked.get(node) ?? this.#recall(node, remoteAgeMsMax);
       asked.set(node, report);
       return report;
     };
@@ -182,16 +184,26 @@ export class Nodes {
     });
   }
 
+  #recall(node: string, ageMsMax: number): ReturnType<Reports> {
+    const member = this.find(node);
+    if (!this.isOnline(node)) this.remoteReports.expire(node);
+    if (ageMsMax === 0 || !isRemote(member) || !this.isOnline(node)) return this.#ask(node);
+    const { entries } = this.#records.placements.local.list('');
+    const own = entries.flatMap(({ value }) => value.replicas.filter((replica) => replica.node === node));
+    return this.remoteReports.get(node, JSON.stringify([member?.incarnation, own]), ageMsMax, () => this.#ask(node));
+  }
+
   /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
   async #ask(node: string): ReturnType<Reports> {
     if (!this.isOnline(node)) return undefined;
     const { rpc, members } = this.#platform;
+    const timeoutMs = isRemote(this.find(node)) ? LIMITS.remoteResponseMsMax : LIMITS.responseMsMax;
     const down = new AbortController();
     const unsubscribe = members.onChange(() => {
       if (!this.isOnline(node)) down.abort();
     });
     try {
-      return await rpc.call(node, 'services.report', {}, { timeoutMs: LIMITS.responseMsMax, signal: down.signal });
+      return await rpc.call(node, 'services.report', {}, { timeoutMs, signal: down.signal });
     } catch (error) {
       if (isFault(error) || down.signal.aborted) return undefined;
       throw error;

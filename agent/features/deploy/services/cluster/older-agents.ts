@@ -16,12 +16,14 @@ export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec)
   const need = `${name} has ${spec.mode === undefined ? 'a manual failover' : 'a `mode`'}`;
   await refuseOlder(parts, parts.platform.members.online().filter(isConcerned), need, 4);
   const hasWindow = Object.values(spec.volumes ?? {}).some(({ windowMs }) => windowMs !== undefined);
-  const option = hasWindow ? 'a `window`' : laterOptionOf(spec);
+  const newest = optionAfter04(spec);
+  const option = newest ?? (hasWindow ? 'a `window`' : laterOptionOf(spec));
   if (option === undefined) return;
   const readers = parts.platform.members
     .online()
     .filter((node) => !node.self && (node.voter || isSelected(node, spec)));
-  await refuseOlder(parts, readers, `${name} has ${option}`, hasWindow ? 3 : 2);
+  const format = hasWindow ? 3 : 2;
+  await refuseOlder(parts, readers, `${name} has ${option}`, newest === undefined ? format : 5);
 }
 
 /** It ignores these options, and would run a one-off command in the live container. */
@@ -49,6 +51,14 @@ export async function refuseOlder(
     `${need}, for which the agent on ${names} is too old`,
     'Finish the upgrade with `provision --upgrade HOST` or `robonet update --everywhere`, and try again.',
   );
+}
+
+function optionAfter04({ containers = {} }: ServiceSpec): string | undefined {
+  const all = Object.values(containers);
+  if (all.some(({ deviceRules }) => deviceRules !== undefined)) return '`device_cgroup_rules`';
+  const mounts = all.flatMap((each) => each.mounts ?? []);
+  const hasOwner = mounts.some((each) => each.type === 'tmpfs' && (each.uid ?? each.gid) !== undefined);
+  return hasOwner ? 'a tmpfs with an owner' : undefined;
 }
 
 function laterOptionOf(spec: ServiceSpec): string | undefined {

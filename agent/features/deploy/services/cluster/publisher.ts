@@ -35,6 +35,7 @@ import {
 import type { Nodes } from './nodes.ts';
 import type { Records } from '../records/records.ts';
 import { isPrivileged, portsOf } from '../public/versions.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const STARTING_POLL_MS = 500;
 const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));
@@ -121,12 +122,13 @@ export class Publisher {
   }
 
   async drain(name: string): Promise<void> {
+    if (isRemote(this.#platform.members.self())) return;
     if (this.#records.all().some(({ key, value }) => key === name && value.spec.publish !== undefined))
       await this.#ingress?.drain(name);
   }
 
   linksOf(name: string, spec: ServiceSpec, page = this.#pages.get(name)): string[] {
-    if (spec.publish === undefined) return [];
+    if (spec.publish === undefined || this.#isOnlyRemote(name)) return [];
     const publication = publicationFor(name, spec, page);
     return (
       this.#ingress?.linksOf(publication) ??
@@ -213,13 +215,21 @@ export class Publisher {
     );
   }
 
+  #isOnlyRemote(name: string): boolean {
+    const { replicas } = this.#records.placementOf(name);
+    return replicas.length > 0 && replicas.every(({ node }) => isRemote(this.#nodes.find(node)));
+  }
+
+  /** No proxy reaches a replica at another site. */
   #publications(): readonly Publication[] {
+    if (isRemote(this.#platform.members.self())) return [];
     // Of two services on port 80, the first gets the node's address, so a new one must not come first.
     const oldestFirst = this.#records.all().toSorted((a, b) => a.created - b.created);
     return oldestFirst.flatMap(({ key: name, value: { spec } }) => {
-      if (spec.publish === undefined) return [];
+      if (spec.publish === undefined || this.#isOnlyRemote(name)) return [];
       const { versions } = this.#records.placementOf(name);
-      const backends = this.#nodes.replicasOf(name).map(({ node, version }): Backend => {
+      const nearby = this.#nodes.replicasOf(name).filter(({ node }) => !isRemote(this.#nodes.find(node)));
+      const backends = nearby.map(({ node, version }): Backend => {
         const status = this.#reports.get(node)?.find((each) => each.name === name);
         const isUpdating = status !== undefined && (status.version !== version || status.isUpdating === true);
         // The earlier version serves while the node loads the new images.

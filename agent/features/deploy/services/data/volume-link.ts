@@ -74,14 +74,16 @@ export class VolumeLink {
     return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
   }
 
-  /** See `Volumes.keepUndoPoint`. */
-  async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal): Promise<void> {
+  /** See `Volumes.keepUndoPoint`. With `node`, a global service is changed only there. */
+  async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal, node?: string): Promise<void> {
     if (!hasVolumes(spec)) return;
     const volumes = await this.#use();
     // An offline node of a global service takes its snapshot when it catches up.
     const isUp = (set: string): boolean =>
       this.#platform.members.get(volumes.holderOf(set)?.node ?? '')?.liveness === 'up';
-    for (const set of isGlobal(spec) ? this.setsOf(name).filter(isUp) : [name]) await volumes.keepUndoPoint(set, by);
+    const isChanged = (set: string): boolean => node === undefined || volumes.holderOf(set)?.node === node;
+    for (const set of isGlobal(spec) ? this.setsOf(name).filter(isUp).filter(isChanged) : [name])
+      await volumes.keepUndoPoint(set, by);
   }
 
   async planUndo(span: Span, caller: ApiContext): Promise<VolumeUndo> {
@@ -99,6 +101,17 @@ export class VolumeLink {
     const attached = await volumes.attach(this.setOf(name, spec), current.volumes ?? {});
     if (!(attached instanceof Wait)) await deliverFiles(this.#platform, this.#records, assignment, attached.paths);
     return attached;
+  }
+
+  /** Creates the record of a service's first volumes, which needs a quorum, while its earlier version still runs. */
+  async reserve({ name, spec }: Assignment): Promise<Wait | undefined> {
+    if (!hasVolumes(spec)) return undefined;
+    const volumes = await this.#use();
+    const set = this.setOf(name, spec);
+    if (volumes.states().has(set)) return undefined;
+    const wait = isGlobal(spec) ? await this.#former.waitOf(name, volumes.states()) : undefined;
+    const attached = wait ?? (await volumes.attach(set, {}));
+    return attached instanceof Wait ? attached : undefined;
   }
 
   /** Undefined unless a version of the service that is in use has volumes. */

@@ -8,6 +8,7 @@ import { listServices } from '../status/views.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 import { isRolledOut } from '../public/state-words.ts';
 import { describeFailures } from '../cluster/global-services.ts';
+import type { Reports } from '../cluster/nodes.ts';
 
 /** The version that an app returns to if its last deployment fails. */
 export function fallbackOf({ records, permissions }: Parts, name: string): Assignment | undefined {
@@ -36,7 +37,7 @@ export async function endFallback(
   if (writes.length > 0) await platform.store.transact({ checks, writes });
 }
 
-export async function recordOutcome(parts: Parts, registry: Registry, name: string): Promise<void> {
+export async function recordOutcome(parts: Parts, registry: Registry, name: string, reports: Reports): Promise<void> {
   const { records } = parts;
   const entry = records.deployments.local.get(name);
   const last = entry?.value.last;
@@ -51,7 +52,7 @@ export async function recordOutcome(parts: Parts, registry: Registry, name: stri
     return registry.undo(fallback, last, describeFailures(parts, name, last.version) || reason);
   }
   if (last.isComplete) return;
-  const [view] = await listServices(parts, name);
+  const [view] = await listServices(parts, name, reports);
   if (view === undefined || !isRolledOut(view)) return;
   await records.deployments.transact({
     checks: [{ kind: 'revision', key: name, equals: entry.revision }],

@@ -8,6 +8,7 @@ import { listServices } from '../status/views.ts';
 import { isUncommitted } from './jobs.ts';
 import { fallbackOf } from './outcomes.ts';
 import { failed, judgeRollout, type Rollout, superseded } from './rollout.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 /** Without an id, the latest. */
 export async function deploymentOf(parts: Parts, name: string, id: string | undefined): Promise<DeploymentView | null> {
@@ -49,7 +50,9 @@ export async function deploymentOf(parts: Parts, name: string, id: string | unde
 
 async function judge(parts: Parts, name: string, deployment: Parameters<typeof judgeRollout>[0]): Promise<Rollout> {
   const canUndo = fallbackOf(parts, name) !== undefined;
-  const [view] = parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name);
+  const reports = parts.nodes.reports(LIMITS.remoteResponseMsMax);
+  const [view] =
+    parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name, reports);
   return view === undefined ? superseded(name) : judgeRollout(deployment, view, canUndo);
 }
 
@@ -69,7 +72,8 @@ async function findJob(
     if (isFault(error)) return null;
     throw error;
   };
-  const jobs = await Promise.all(platform.members.online().map(({ aid }) => ask(aid).catch(skipSilent)));
+  const planners = platform.members.online().filter((node) => !isRemote(node));
+  const jobs = await Promise.all(planners.map(({ aid }) => ask(aid).catch(skipSilent)));
   const committedAt = records.deploymentsOf(name).last?.at ?? 0;
   return jobs
     .filter((job) => job !== null)

@@ -37,6 +37,14 @@ export const SERVICE_LIMITS = {
   preparedMs: MINUTE,
   /** A health check or a call to another node fails after this time. */
   responseMsMax: 3 * SECOND,
+  /** The same for a call to a remote device. */
+  remoteResponseMsMax: 10 * SECOND,
+  /** The leader asks an idle remote device for its replicas this often, besides when that announces a change. */
+  remoteReportMsMax: 15 * MINUTE,
+  /** The longest pause between a node's attempts to fetch a new version of its own app. */
+  downloadRetryMsMax: 15 * SECOND,
+  /** How often a node repeats an update of its own app that its restart has interrupted. The version may be the cause. */
+  interruptionsMax: 2,
   /** Failed checks in a row after which a replica is restarted. */
   failedChecksMax: 3,
   /** Containers that use this much of a core are not restarted for that: they may only be too busy to respond. */

@@ -27,6 +27,9 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
       `${view.name}: ${String(healthy.length)} of ${String(replicasWanted(view))} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
     ),
   );
+  for (const { node } of view.replicas.filter((each) => each.isPinned === true && each.version !== version))
+    output.line(printable(`${node} is pinned to another version.`));
+  for (const node of view.stoppedOn ?? []) output.line(printable(`It stays stopped on ${node}.`));
   for (const link of view.links ?? []) output.line(printable(`  ${link}`));
   for (const { node, path } of view.leftBehind ?? [])
     output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));

@@ -81,6 +81,8 @@ export const serviceView = z.strictObject({
       node: z.string(),
       aid: z.string(),
       isMonitored: z.boolean().optional().describe('of a global service: its stage of an update has not ended'),
+      isPinned: z.boolean().optional().describe('of a global service: updates leave this node out'),
+      isAway: z.boolean().optional().describe('its node is offline, and is expected to be at times'),
       failedVersion: z.string().optional().describe('of a global service: the last update that failed on this node'),
       images: z
         .record(z.string(), z.string())
@@ -88,6 +90,7 @@ export const serviceView = z.strictObject({
         .describe('by container, if it runs another version than `spec`'),
     }),
   ),
+  stoppedOn: z.array(z.string()).optional().describe('the nodes on which a global service was stopped'),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
   author: z.string().nullable().optional().describe('whose rights it runs with'),

@@ -37,7 +37,9 @@ export function replicasWanted({ spec, replicas }: Pick<ServiceView, 'spec' | 'r
 /** A global service does not wait for its offline nodes, which catch up. */
 export function isRolledOut({ state, spec, version, replicas, unplaced, stalled }: ServiceView): boolean {
   if (spec.mode !== 'global' || spec.replicas === 0 || (unplaced ?? stalled) != null) return state === 'healthy';
-  const reachable = replicas.filter((each) => each.state !== 'unreachable');
+  const reachable = replicas.filter(
+    (each) => each.state !== 'unreachable' && (each.isPinned !== true || each.version === version),
+  );
   const done = reachable.filter(
     (each) => each.state === 'healthy' && each.version === version && each.isMonitored !== true,
   );
@@ -46,5 +48,6 @@ export function isRolledOut({ state, spec, version, replicas, unplaced, stalled 
 
 export function versionWord({ version }: ServiceView, replica: ServiceView['replicas'][number] | undefined): string {
   const running = replica?.runningVersion ?? replica?.version ?? version;
+  if (replica?.isPinned === true) return `${running.slice(0, 7)} (pinned)`;
   return running.slice(0, 7) + (running === version ? '' : ' (old)');
 }

@@ -64,6 +64,9 @@ export const placement = z.object({
   replicas: z.array(placedReplica).readonly(),
   /** The nodes without which an update does not go on. */
   awaited: names.optional(),
+  /** Of a global service: by node, the version on which the owner keeps it, and the nodes where the owner has stopped it. */
+  pinned: z.record(z.string(), z.string()).optional(),
+  stoppedOn: names.optional(),
   /** The versions that run, and the last two healthy ones. */
   versions: z.record(z.string(), storedSpec),
   authors: z.record(z.string(), authorSchema).default({}),

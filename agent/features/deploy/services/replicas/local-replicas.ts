@@ -22,8 +22,15 @@ import { SavedLogs } from './saved-logs.ts';
 import { FENCES, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { variablesOn } from '../records/node-selectors.ts';
 import { isGlobal } from '../public/versions.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { fallback, VersionChoice } from './version-choice.ts';
 
-const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
+const savedState = z.object({
+  mesh: z.string().nullable(),
+  revision: z.int(),
+  assignments: z.array(assignment.extend({ fallback: fallback.optional() })),
+});
+type SavedAssignment = z.infer<typeof savedState>['assignments'][number];
 
 export class LocalReplicas {
   readonly savedLogs: SavedLogs;
@@ -31,6 +38,7 @@ export class LocalReplicas {
   readonly #secrets: Secrets;
   readonly #supervisor: Supervisor;
   readonly #replicas = new Map<string, Replica>();
+  readonly #choices = new WeakMap<Replica, VersionChoice>();
   readonly #file: StateFile;
   /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
@@ -57,6 +65,7 @@ export class LocalReplicas {
   /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
   async #startSaved(): Promise<void> {
     const { store, signal } = this.#parts.platform;
+    for (const each of this.#saved.assignments) if (this.#isOwn(each)) this.#add(each);
     const deadline = systemClock.mono() + LIMITS.startupGraceMs;
     let isCurrent = false;
     while (!isCurrent && !signal.aborted && systemClock.mono() < deadline) {
@@ -67,6 +76,11 @@ export class LocalReplicas {
     this.#isReady = true;
     this.#wasCurrent = isCurrent;
     this.sync();
+  }
+
+  /** Such a replica never moves to another node, so it does not wait for the mesh. */
+  #isOwn({ spec }: Assignment): boolean {
+    return isGlobal(spec) || (spec.on.length === 1 && isRemote(this.#parts.platform.members.self()));
   }
 
   /** May be repeated after a failure, as when systemd does not answer early in a boot. */
@@ -89,7 +103,7 @@ export class LocalReplicas {
   /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
   sync(): void {
     const { platform, records, nodes } = this.#parts;
-    if (!this.#isReady || platform.signal.aborted) return;
+    if (platform.signal.aborted || (!this.#isReady && this.#replicas.size === 0)) return;
     const { self, mesh, state } = platform.node.ownStatus();
     const isMember = mesh !== null && state !== 'refused';
     const revision = isMember ? records.revision : 0;
@@ -98,7 +112,7 @@ export class LocalReplicas {
     const assignments = new Map(
       assigned.map((each) => [each.name, { ...each, variables: variablesOn(self, each.spec) }]),
     );
-    for (const [name, each] of assignments) if (!this.#replicas.has(name)) this.#add(each);
+    if (this.#isReady) for (const each of assignments.values()) this.#add(each);
     for (const [name, replica] of this.#replicas) this.#assign(replica, assignments.get(name));
     for (const name of this.#stoppedForDisk) {
       if (this.#parts.diskStops.of(name) !== undefined) continue;
@@ -125,12 +139,11 @@ export class LocalReplicas {
     return {
       refusal: workloads.refusal(),
       supportsVolumes: true,
-      specFormat: 4,
-      replicas: [...this.#replicas].map(([name, { status }]) => ({
-        name,
-        ...status,
-        detail: status.detail === null ? null : redactor.mask(status.detail),
-      })),
+      specFormat: 5,
+      replicas: [...this.#replicas].map(([name, replica]) => {
+        const status = this.#choices.get(replica)?.report(replica.status) ?? replica.status;
+        return { name, ...status, detail: status.detail === null ? null : redactor.mask(status.detail) };
+      }),
     };
   }
 
@@ -193,18 +206,26 @@ export class LocalReplicas {
   }
 
   /** A new name or label of the node changes the variables of a global service, which it reads only when it starts. */
-  #assign(replica: Replica, next: Assignment | undefined): void {
+  #assign(replica: Replica, assigned: Assignment | undefined): void {
     const { name, version, variables } = replica.assignment;
+    const choice = this.#choices.get(replica);
+    let next = assigned;
+    if (assigned !== undefined && this.#isOwn(assigned))
+      next = choice?.choose(assigned, replica.assignment, replica.status);
+    else choice?.end();
     replica.assign(next);
     if (next?.version !== version || isDeepStrictEqual(next.variables, variables)) return;
     const loop = this.#parts.platform.health.loop(`restarting ${name} with the labels of its node`);
     loop.runUntilDone(() => replica.expectRestart(this.#supervisor.stop(name)));
   }
 
-  #add(first: Assignment): void {
+  #add({ fallback: saved, ...first }: SavedAssignment): void {
+    if (this.#replicas.has(first.name)) return;
+    const sync = (): void => void this.#parts.platform.health.loop('placing apps').run(() => this.sync());
+    const choice = new VersionChoice(this.#parts, first.name, saved, sync);
     const replica = new Replica(first, {
       supervisor: this.#supervisor,
-      update: new Update(this.#parts, first.name, this.#parts.platform.machine.use(PORT_HOLDS)),
+      update: new Update(this.#parts, first.name, this.#parts.platform.machine.use(PORT_HOLDS), () => choice.placed()),
       signal: this.#parts.platform.signal,
       admit: (each) => this.#admit(each),
       readSecrets: (each) => this.#readSecrets(each),
@@ -225,7 +246,10 @@ export class LocalReplicas {
           text: `service ${first.name} is failing: ${redactor.mask(detail)}`,
         });
       },
-      onProgress: () => this.#tellLeader(),
+      onProgress: () => {
+        if (this.#isOwn(replica.assignment)) sync();
+        this.#tellLeader();
+      },
       onStopped: () => {
         this.#replicas.delete(first.name);
         this.#parts.devices.forget(first.name);
@@ -233,6 +257,7 @@ export class LocalReplicas {
       },
     });
     this.#replicas.set(first.name, replica);
+    this.#choices.set(replica, choice);
   }
 
   /** A leader that misses this, or is too old for it, asks in its next round. */
@@ -268,7 +293,12 @@ export class LocalReplicas {
   #save(mesh: string | null, revision: number): void {
     const { health } = this.#parts.platform;
     health.loop("saving the list of this node's services").runUntilDone(() => {
-      const next = { mesh, revision, assignments: [...this.assignments()] };
+      const assignments = Array.from(this.#replicas.values(), (replica): SavedAssignment => {
+        const undone = this.#choices.get(replica)?.fallback;
+        return { ...replica.assignment, ...(undone && { fallback: undone }) };
+      });
+      const unstarted = this.#isReady ? [] : this.#saved.assignments.filter((each) => !this.#isOwn(each));
+      const next = { mesh, revision, assignments: [...assignments, ...unstarted] };
       if (isDeepStrictEqual(next.assignments, this.#saved.assignments)) return;
       if (next.assignments.length > 0) this.#file.writeJson(next);
       else this.#file.remove();

@@ -16,6 +16,7 @@ import { startPeriodOf } from '../public/containers.ts';
 import { dataPathsOf } from '../public/host-data.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { isExpectedlyAbsent } from '../cluster/global-services.ts';
 
 const FULL_BYTES = 1_024 * 1_024;
 /** For a start that waits for data to move, or for images while the earlier version runs. */
@@ -44,7 +45,7 @@ export class Obligations {
       }),
     );
     return records.all().flatMap(({ key: name, value: { spec } }): Obligation[] => {
-      if (spec.replicas === 0) return [];
+      if (spec.replicas === 0 || isExpectedlyAbsent(this.#parts, name, spec)) return [];
       const common = {
         kind: 'serving',
         subject: name,

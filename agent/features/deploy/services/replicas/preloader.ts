@@ -3,6 +3,7 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export class Preloader {
   readonly #parts: Parts;
@@ -25,7 +26,8 @@ export class Preloader {
   async round(): Promise<void> {
     const { platform, records, nodes } = this.#parts;
     const self = platform.members.self();
-    if (self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
+    // A remote device fetches a version only once its stage has come.
+    if (isRemote(self) || self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
     const couldRun = (name: string, spec: ServiceSpec): boolean =>
       spec.containers !== undefined &&
       spec.replicas > 0 &&

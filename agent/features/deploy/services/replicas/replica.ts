@@ -188,8 +188,9 @@ export class Replica {
   }
 
   #reportProgress(): void {
-    const { version, state, isOnTrial, isRejected } = this.status;
-    const progress = [version, state, isOnTrial, isRejected].join();
+    const { version, state, isOnTrial, isRejected, failures = 0, earlyFailures = 0 } = this.status;
+    const keepsFailing = Math.max(failures, earlyFailures) >= LIMITS.crashLoopFailures;
+    const progress = [version, state, isOnTrial, isRejected, keepsFailing].join();
     if (progress !== this.#progress && state !== 'starting') this.#host.onProgress?.();
     this.#progress = progress;
   }

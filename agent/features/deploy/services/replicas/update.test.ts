@@ -224,7 +224,7 @@ test.each([
     },
     platform: { clock: { wall: () => ageMs }, members: { self: () => ({ aid: 'a' }) } },
   };
-  const undo = new Update(parts, 'shop', { isActive: () => false });
+  const undo = new Update(parts, 'shop', { isActive: () => false }, () => parts.records.placementOf().replicas[0]);
   await undo.observe(OLD);
   expect(undo.restoreOf(OLD)).toBe(snapshot);
 });

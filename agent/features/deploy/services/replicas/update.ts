@@ -62,6 +62,7 @@ export class Update {
   readonly #parts: Parts;
   readonly #name: string;
   readonly #hold: PortHolds;
+  readonly #ownReplica: () => PlacedReplica | undefined;
   #attempt: Attempt | undefined;
   /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
   #overdue: Attempt | undefined;
@@ -73,7 +74,8 @@ export class Update {
   /** The ports are open again, but the proxies wait until the replica counts as healthy. */
   #isSettling = false;
 
-  constructor(parts: Parts, name: string, hold: PortHolds) {
+  constructor(parts: Parts, name: string, hold: PortHolds, ownReplica: () => PlacedReplica | undefined) {
+    this.#ownReplica = ownReplica;
     this.#parts = parts;
     this.#name = name;
     this.#hold = hold;
@@ -330,11 +332,6 @@ export class Update {
     // A node that was cut off during its stage may have collected data for weeks.
     const stageMs = startPeriodOf(wanted.spec) + (wanted.spec.updateMonitorMs ?? 0) + LIMITS.probationMs;
     return this.#parts.platform.clock.wall() - mark.at < stageMs ? mark.snapshot : undefined;
-  }
-
-  #ownReplica(): PlacedReplica | undefined {
-    const { records, platform } = this.#parts;
-    return records.placementOf(this.#name).replicas.find(({ node }) => node === platform.members.self().aid);
   }
 
   /** Each node of a global service has its own. */

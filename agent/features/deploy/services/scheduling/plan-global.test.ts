@@ -107,3 +107,17 @@ test('a version for other nodes stops no replica before it is proven', () => {
   expect(planGlobal(situation(1, [], rest)).replicas.map(({ version }) => version)).toEqual(['old', 'new']);
   expect(planGlobal(situation(1, [], { ...rest, proven: ['new', 'old'] })).replicas).toHaveLength(1);
 });
+
+test('other nodes replace a first stage that is expected to be away, but only once', () => {
+  const gone = { ...monitored, standing: 'lost', condition: 'unknown' };
+  const expected = { mayBeAway: () => true };
+  expect(updated(planGlobal(situation(4, [gone])))).toEqual([0]);
+  expect(updated(planGlobal(situation(4, [gone], expected)))).toEqual([0, 1]);
+  expect(updated(planGlobal(situation(4, [gone, gone], expected)))).toEqual([0, 1]);
+});
+
+test('a pin ends with the approval of its version', () => {
+  const pinned = situation(2, {}, { proven: ['new', 'old'], pinned: { '00': 'old' } });
+  expect(updated(planGlobal(pinned))).toEqual([1]);
+  expect(updated(planGlobal({ ...pinned, mayRun: (version) => version === 'new' }))).toEqual([0, 1]);
+});

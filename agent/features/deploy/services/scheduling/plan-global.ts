@@ -18,11 +18,18 @@ const REASON_CHARACTERS_MAX = 200;
 
 type Replica = ObservedReplica & PlacedReplica;
 
+/** By node, its version. */
+type Pins = Readonly<Record<string, string>>;
+
 export interface GlobalSituation extends Situation {
   readonly policy: Policy;
   readonly attempt: number;
   /** In the order in which they are updated. */
   readonly replicas: readonly Replica[];
+  readonly pinned?: Pins | undefined;
+  readonly stoppedOn?: readonly string[] | undefined;
+  /** Whether the owner expects the node to be out of reach at times. */
+  mayBeAway?(node: string): boolean;
   /** Whether that version is meant for the node. */
   matches(node: string, version: string): boolean;
   /** Whether that version is still known and approved. */
@@ -32,6 +39,7 @@ export interface GlobalSituation extends Situation {
 export interface GlobalPlan extends Plan {
   readonly replicas: readonly PlacedReplica[];
   readonly awaited?: readonly string[];
+  readonly pinned?: Pins;
 }
 
 const isUp = ({ standing }: Replica): boolean => standing === 'up';
@@ -50,6 +58,8 @@ export function planGlobal(situation: GlobalSituation): GlobalPlan {
 
 class Step {
   readonly #situation: GlobalSituation;
+  /** A pin ends with the approval of its version. */
+  readonly #pins: ReadonlyMap<string, string>;
   #replicas: readonly Replica[];
   #proven: readonly string[];
   #failed: readonly string[];
@@ -57,7 +67,10 @@ class Step {
 
   constructor(situation: GlobalSituation) {
     this.#situation = situation;
-    this.#replicas = situation.replicas.filter(({ standing }) => standing !== 'forbidden' && situation.count > 0);
+    this.#pins = new Map(Object.entries(situation.pinned ?? {}).filter(([, version]) => situation.mayRun(version)));
+    this.#replicas = situation.replicas.filter(
+      ({ node, standing }) => standing !== 'forbidden' && this.#isWantedOn(node),
+    );
     this.#proven = situation.proven;
     this.#failed = situation.failed;
   }
@@ -123,7 +136,7 @@ class Step {
     const first = updated.length > 0 ? updated : untried.filter(({ isCanary }) => isCanary);
     const isAvailable = (replica: Replica): boolean =>
       updated.length > 0 ? isUp(replica) : outdated.includes(replica);
-    if (!hasPassed && !first.some(isAvailable)) this.#awaited = first;
+    if (!hasPassed && !first.some(isAvailable) && !this.#canDoWithout(updated, outdated)) this.#awaited = first;
     if (this.#awaited.length > 0) return;
     // A replica that fails anyway says nothing about the version, so it follows once that is proven.
     const telling = outdated.filter(
@@ -140,9 +153,11 @@ class Step {
   addMatching(): void {
     const [good] = this.#proven;
     if (this.#situation.count === 0) return;
-    this.#add(good ?? this.#target);
+    for (const version of new Set(this.#pins.values())) this.#add(version, (node) => this.#pins.get(node) === version);
+    const isUnpinned = (node: string): boolean => !this.#pins.has(node);
+    this.#add(good ?? this.#target, isUnpinned);
     const canProve = this.#replicas.some((each) => isUp(each) && this.#situation.matches(each.node, this.#target));
-    if (!canProve && this.#awaited.length === 0) this.#add(this.#target, true);
+    if (!canProve && this.#awaited.length === 0) this.#add(this.#target, isUnpinned, true);
   }
 
   result(): GlobalPlan {
@@ -153,7 +168,13 @@ class Step {
       ...(isMonitored === true && { isMonitored }),
       ...(undone && { undone }),
     }));
+    // A pinned node that was in its stage may have returned to the earlier version.
+    const pins = Array.from(
+      this.#pins,
+      ([node, version]) => [node, replicas.find((each) => each.node === node)?.version ?? version] as const,
+    );
     return {
+      ...(this.#situation.pinned && { pinned: Object.fromEntries(pins) }),
       replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)),
       proven: this.#proven,
       isProvisional: this.#replicas.some(({ earlier, standing }) => earlier !== undefined && standing !== 'lost'),
@@ -162,17 +183,29 @@ class Step {
     };
   }
 
+  #isWantedOn(node: string): boolean {
+    return this.#situation.count > 0 && this.#situation.stoppedOn?.includes(node) !== true;
+  }
+
+  /** Other nodes replace a first stage that has left as expected. That happens once, because the version may cut nodes off. */
+  #canDoWithout(updated: readonly Replica[], outdated: readonly Replica[]): boolean {
+    const { canary, updateParallelism = 1 } = this.#situation.policy;
+    const areExpected = updated.every(({ node }) => this.#situation.mayBeAway?.(node) === true);
+    return canary === undefined && areExpected && updated.length <= updateParallelism && outdated.length > 0;
+  }
+
   #canUpdate(replica: Replica): boolean {
     const { node, version, undone, condition } = replica;
     // A node must have returned from a version before it tries that again.
     const isReturning = undone?.version === this.#target && condition === 'unknown';
     const isCandidate = this.#situation.candidates(this.#target).includes(node);
-    return version !== this.#target && isUp(replica) && isCandidate && !isReturning;
+    return version !== this.#target && isUp(replica) && isCandidate && !isReturning && !this.#pins.has(node);
   }
 
-  #add(version: string, isMonitored = false): void {
+  #add(version: string, isFor: (node: string) => boolean, isMonitored = false): void {
     const nodes = this.#situation
       .candidates(version)
+      .filter((node) => isFor(node) && this.#isWantedOn(node))
       .filter(
         (node) => this.#situation.matches(node, this.#target) && !this.#replicas.some((each) => each.node === node),
       );

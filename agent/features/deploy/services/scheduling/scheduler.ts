@@ -25,6 +25,8 @@ import { MemoryUse } from './memory-use.ts';
 import type { Registry } from '../deployment/registry.ts';
 import { type GlobalPlan, type GlobalSituation, planGlobal } from './plan-global.ts';
 import { canariesOf, selects } from '../records/node-selectors.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
 const REASON_CHARACTERS_MAX = 500;
 
@@ -64,7 +66,10 @@ export class Scheduler {
     const marking = this.#settled.has(placed) ? [] : [permissions.addMissingMarks()];
     const settled = this.#settled.get(placed) ?? new Set();
     this.#settled.set(placed, settled);
-    const reports = nodes.reports();
+    const ask = nodes.reports(LIMITS.remoteReportMsMax);
+    // A slow link must not delay the failover of other services. The next round finds the late report.
+    const patience = systemClock.sleep(LIMITS.responseMsMax, { ref: false }).then(() => undefined);
+    const reports: Reports = (node) => (isRemote(nodes.find(node)) ? Promise.race([ask(node), patience]) : ask(node));
     const steps = records.all().map((entry) => this.#step(entry, reports, settled));
     for (const result of await Promise.allSettled([...steps, ...marking]))
       if (result.status === 'rejected') throw result.reason;
@@ -75,11 +80,14 @@ export class Scheduler {
     const responses = new Map<string, NodeReport | undefined>();
     const ask = (nodes: readonly string[]): Promise<unknown> =>
       Promise.all(nodes.map(async (node) => responses.set(node, await reports(node))));
-    const { replicas } = this.#parts.records.placementOf(name);
+    const { replicas, pinned } = this.#parts.records.placementOf(name);
     await ask(replicas.map(({ node }) => node));
     const isStable = ({ node }: { readonly node: string }): boolean => {
       const report = responses.get(node);
-      return report?.refusal === null && conditionOf(statusIn(report, name, versionOf(value.spec))) === 'stable';
+      return (
+        report?.refusal === null &&
+        conditionOf(statusIn(report, name, pinned?.[node] ?? versionOf(value.spec))) === 'stable'
+      );
     };
     const isSteady = (isGlobal(value.spec) || replicas.length === value.spec.replicas) && replicas.every(isStable);
     if (isSteady && settled.has(name)) return;
@@ -89,7 +97,7 @@ export class Scheduler {
       await ask(unasked);
       unasked = await this.#decisions.run(() => this.#assign(entry, responses));
     } while (unasked.length > 0);
-    await recordOutcome(this.#parts, this.#registry, name);
+    await recordOutcome(this.#parts, this.#registry, name, reports);
     await endFallback(this.#parts, entry);
     if (isSteady) settled.add(name);
   }
@@ -161,6 +169,7 @@ export class Scheduler {
     return planGlobal({
       ...situation,
       replicas: situation.replicas.toSorted((a, b) => rank(a) - rank(b)),
+      mayBeAway: (node) => mayBeAway(this.#parts.platform, node),
       matches: (id, version) => {
         const node = nodes.find(id);
         const spec = known.get(version)?.spec;
@@ -263,7 +272,13 @@ function placementAfter(
   const used = planned.replicas
     .toSorted((a, b) => Number(isLost(a)) - Number(isLost(b)))
     .flatMap(({ version, earlier = version }) => [version, earlier]);
-  const needed = [...new Set([...planned.proven.slice(0, 2), ...used])].flatMap((version) => known.get(version) ?? []);
+  const pinned = Object.values(planned.pinned ?? {});
+  const onTrial = planned.replicas.filter((each) => each.isMonitored === true && !isLost(each));
+  const first =
+    pinned.length === 0 ? [] : [...planned.proven.slice(0, 1), ...pinned, ...onTrial.map(({ version }) => version)];
+  const needed = [...new Set([...first, ...planned.proven.slice(0, 2), ...used])].flatMap(
+    (version) => known.get(version) ?? [],
+  );
   // Nodes that went offline at different times could need more versions than one value of the store holds.
   let bytes = 0;
   const kept = needed.filter(({ spec }) => {

@@ -17,7 +17,8 @@ import { isPrivileged, versionOf } from '../public/versions.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import { absenceOf } from '../cluster/local-devices.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
-import { describeFailures, isMissingOn, whyUpdateWaits } from '../cluster/global-services.ts';
+import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const logsOf = (name: string): Remedy =>
   remedy('reads', `service logs ${name}`, ['services.logs', { name }], { role: 'user' });
@@ -83,18 +84,21 @@ export class Problems {
 
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
-    const ofMesh = [
-      ...this.#degraded(entries),
-      ...this.#uneven(),
-      ...entries.flatMap((entry) =>
-        [
-          ...this.#ofDefinition(entry),
-          ...this.#ofRevokedDevice(entry),
-          ...this.#leftData(entry),
-          ...ulimits(entry),
-        ].map((problem) => ({ ...problem, service: entry.key })),
-      ),
-    ];
+    // A remote device knows too little of the other nodes to judge the mesh.
+    const ofMesh = isRemote(this.#parts.platform.members.self())
+      ? []
+      : [
+          ...this.#degraded(entries),
+          ...this.#uneven(),
+          ...entries.flatMap((entry) =>
+            [
+              ...this.#ofDefinition(entry),
+              ...this.#ofRevokedDevice(entry),
+              ...this.#leftData(entry),
+              ...ulimits(entry),
+            ].map((problem) => ({ ...problem, service: entry.key })),
+          ),
+        ];
     const ofNode = replicas.flatMap((replica) => {
       const { name, state } = replica;
       const ofDisk =
@@ -178,7 +182,7 @@ export class Problems {
       const replicas = nodes.replicasOf(name);
       const placed = replicas.filter(({ node }) => nodes.isOnline(node));
       const isSettled = placed.length >= spec.replicas && placed.every(({ version }) => version === versionOf(spec));
-      if (isSettled) return [];
+      if (isSettled || isExpectedlyAbsent(this.#parts, name, spec)) return [];
       const common = { service: name, ...advise`See ${detailsOf(name)}.` };
       if (placed.length >= spec.replicas) {
         const fitting = platform.members.online().filter((node) => nodes.obstacles(node, name, spec).length === 0);
@@ -365,6 +369,6 @@ function failing(
   ];
 }
 
-function isMissing({ self, liveness, capabilities }: NodeView): boolean {
-  return !self && liveness !== 'up' && liveness !== 'left' && capabilities?.sleeps !== true;
+function isMissing({ self, liveness, capabilities, access }: NodeView): boolean {
+  return !self && !isRemote({ access }) && liveness !== 'up' && liveness !== 'left' && capabilities?.sleeps !== true;
 }

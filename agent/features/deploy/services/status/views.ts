@@ -11,9 +11,13 @@ import type { Definition } from '../records/records.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
 import { whyIncomplete } from '../cluster/global-services.ts';
 import { replicasWanted } from '../public/state-words.ts';
+import { isAway } from '#agent/platform/peers/absence.ts';
 
-export function listServices(parts: Parts, name: string | undefined): Promise<ServiceView[]> {
-  const reports = parts.nodes.reports();
+export function listServices(
+  parts: Parts,
+  name: string | undefined,
+  reports: Reports = parts.nodes.reports(),
+): Promise<ServiceView[]> {
   const entries = name === undefined ? parts.records.all() : [parts.records.find(name)];
   return Promise.all(entries.map((entry) => viewOf(parts, entry, reports)));
 }
@@ -44,6 +48,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   const { spec, author } = entry.value;
   const version = versionOf(spec);
   const stalled = stallOf(parts, entry)?.why ?? null;
+  const { pinned, stoppedOn = [] } = records.placementOf(name);
   const replicas = await Promise.all(
     records.placementOf(name).replicas.map(async (replica) => {
       const report = await reports(replica.node);
@@ -63,6 +68,8 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
         version: replica.version,
         ...status,
         ...(replica.isMonitored === true && { isMonitored: true }),
+        ...(pinned?.[replica.node] !== undefined && { isPinned: true }),
+        ...(isAway(platform, replica.node) && { isAway: true }),
         ...(replica.undone?.attempt !== undefined && { failedVersion: replica.undone.version }),
         ...(other && { images: Object.fromEntries(Object.entries(other).map(([key, { image }]) => [key, image])) }),
       };
@@ -91,6 +98,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     version,
     links: parts.publisher.linksOf(name, spec, replicas[0]?.page),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
+    ...(stoppedOn.length > 0 && { stoppedOn: stoppedOn.flatMap((node) => nodes.find(node)?.name ?? []) }),
     unplaced,
     stalled,
     author: author === undefined ? null : describePrincipal(author),
@@ -101,7 +109,15 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   return { ...view, state: stateOf(view) };
 }
 
-function stateOf({ spec, version, replicas, unplaced, stalled }: Omit<ServiceView, 'state'>): ServiceView['state'] {
+function stateOf({
+  spec,
+  version,
+  replicas: all,
+  unplaced,
+  stalled,
+}: Omit<ServiceView, 'state'>): ServiceView['state'] {
+  const present = all.filter((each) => each.isAway !== true);
+  const replicas = isGlobal(spec) && present.length > 0 ? present : all;
   if (
     unplaced !== null ||
     stalled !== null ||
@@ -109,7 +125,10 @@ function stateOf({ spec, version, replicas, unplaced, stalled }: Omit<ServiceVie
   )
     return 'degraded';
   const wanted = replicasWanted({ spec, replicas });
-  if (replicas.length > wanted || replicas.some((each) => each.version !== version || each.isMonitored === true))
+  if (
+    replicas.length > wanted ||
+    replicas.some((each) => (each.version !== version && each.isPinned !== true) || each.isMonitored === true)
+  )
     return 'updating';
   return replicas.filter(({ state }) => state === 'healthy').length === wanted ? 'healthy' : 'starting';
 }

@@ -9,12 +9,12 @@ import {
 } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
-import { type Blocks, failureBlock, type Snapshot, nodeLink } from '../panels/shared.ts';
+import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { removeAction, reserveAction, restartAction, updateAction } from './changes.ts';
 import { editActions } from './edits.ts';
 import { confirmedState, readFacts, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
-import { versionWord } from '#agent/features/deploy/services/public/state-words.ts';
+import { nodesTable } from './nodes-table.ts';
 
 export async function appPage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const { api } = request;
@@ -52,7 +52,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
       actions,
     },
     ...(containers === undefined ? [] : [containersTable(app)]),
-    ...(app.spec.mode === 'global' ? [nodesTable(app)] : []),
+    ...(app.spec.mode === 'global' ? [nodesTable(api, app)] : []),
     ...tables,
   ];
 }
@@ -66,13 +66,6 @@ function noticesOf(
   // An undone change is among the problems until someone has dealt with it.
   if (deployment === null || deployment.phase === 'done' || deployment.phase === 'undone') return own;
   return [{ ...describeDeployment(deployment), next: `Begun ${formatDate(deployment.startedAt)}.` }, ...own];
-}
-
-function nodesTable(app: ServiceView): Block {
-  const rows = app.replicas.map((each) => ({
-    cells: [nodeLink(each.node), toneCell(each.state), versionWord(app, each)],
-  }));
-  return { kind: 'table', title: 'Nodes', columns: ['Node', 'State', 'Version'], rows, empty: 'It runs on no node.' };
 }
 
 function containersTable({ spec, replicas }: ServiceView): Block {

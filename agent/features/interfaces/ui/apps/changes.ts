@@ -80,7 +80,7 @@ export function updateAction(api: ApiCaller, { name }: Pick<ServiceView, 'name'>
 }
 
 /** A deployment would make a new version, for which an app with secrets needs an approval. */
-export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceView): Action {
+export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceView, node?: string): Action {
   const unfinished = replicas.flatMap(({ containers = [] }) => containers.filter(({ state }) => state !== 'completed'));
   const running = [...new Set(unfinished.map((container) => container.name))];
   if (spec.containers === undefined || running.length === 0) {
@@ -88,9 +88,9 @@ export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceV
     return deployAction(api, { label: 'Restart', input: request }, () => ({ request, summary: `Restart ${name}.` }));
   }
   return {
-    label: 'Restart',
+    label: node === undefined ? 'Restart' : 'Restart here',
     method: 'services.restart-container',
-    input: { name },
+    input: { name, ...(node !== undefined && { node }) },
     preview: () =>
       Promise.resolve({
         steps: running.map((container) => `Restart the container ${container}.`),
@@ -98,7 +98,7 @@ export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceV
     async run(context) {
       for (const container of running) {
         context.progress(`Restarting ${container}…`);
-        await context.api.call('services.restart-container', { name, container }, { timeoutMs: 0 });
+        await context.api.call('services.restart-container', { name, container, node }, { timeoutMs: 0 });
       }
       return { message: `${name} was restarted.` };
     },

@@ -8,6 +8,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { remoteActions } from './node-actions.ts';
 import { verifyActions } from './add-node.ts';
 import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot, stateOf, time } from './shared.ts';
+import { absenceAction } from './absence-action.ts';
 
 const POINTS = 240;
 const POINTS_MIN = 20;
@@ -29,6 +30,7 @@ const CHARTS: readonly ChartSpec[] = [
 export async function nodePage({ api, status, sinceMs }: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const node = findNode(status, name);
   const open = node.conditions.filter(({ until }) => until === null);
+  const absence = (await api.call('status.absences', {})).find(({ aid }) => aid === node.aid);
   const charts = await api
     .call('metrics.history', { node: node.aid, sinceMs, points: POINTS })
     .then(chartsOf, (error: unknown) => [failureBlock(error)]);
@@ -37,7 +39,7 @@ export async function nodePage({ api, status, sinceMs }: PanelRequest & Snapshot
       kind: 'notices',
       notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
     },
-    details(node, remoteActions(api, node)),
+    details(node, [...remoteActions(api, node), ...(node.voter ? [] : [absenceAction(node, absence?.forMs ?? 0)])]),
     { kind: 'toolbar', links: [{ label: 'Interfaces', panel: 'interfaces', item: node.name }] },
     ...charts,
   ];

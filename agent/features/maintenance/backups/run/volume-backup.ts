@@ -21,8 +21,11 @@ import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-
 /** The ETag of a volume that has no snapshots. */
 export const LOCAL = 'local';
 
+/** A call has timed out, or its node is out of reach. */
+const UNANSWERED = ['RN-MESH-021', 'RN-MESH-023'];
+
 export interface VolumeResult extends SeriesResult {
-  /** The sets of global apps that were skipped. */
+  /** The sets of global apps, and of nodes that may be away, that were skipped. */
   readonly offline: readonly string[];
   readonly names: readonly string[];
   readonly entries: readonly Entry[];
@@ -83,7 +86,8 @@ export class VolumeBackup {
     const offline: string[] = [];
     for (const [service, own] of Map.groupBy(volumes, (volume) => volume.service)) {
       // One sensor that is off must not fail the backup of all apps. Its earlier archives stay.
-      if (isNodeSet(service) && own[0]?.isOffline === true) {
+      const mayBeSkipped = isNodeSet(service) || own[0]?.mayBeAway === true;
+      if (mayBeSkipped && own[0]?.isOffline === true) {
         offline.push(service);
         continue;
       }
@@ -96,6 +100,10 @@ export class VolumeBackup {
       } catch (cause) {
         this.#context.signal.throwIfAborted();
         if (isTargetFault(cause)) throw cause;
+        if (mayBeSkipped && (await this.#hasLeft(service))) {
+          offline.push(service);
+          continue;
+        }
         const error = diskFault(cause, folder.path);
         const hasAdvice = isFault(error) && error.code.startsWith('RN-BACKUP-');
         const next = hasAdvice ? error.next : `Check \`robonet volume show ${service}\` and \`robonet status\`.`;
@@ -142,6 +150,16 @@ export class VolumeBackup {
   /** Call it when the state has been copied, which may have ended the need for a generation of volumes. */
   async expireReleased(): Promise<Failure | undefined> {
     return this.#series?.expireReleased();
+  }
+
+  /** The failure detector may not know yet, so it asks the holder. */
+  async #hasLeft(service: string): Promise<boolean> {
+    const isSilent = await this.#fingerprint(service).then(
+      () => false,
+      (error: unknown) => isFault(error) && UNANSWERED.includes(error.code),
+    );
+    const { volumes } = await volumesOfMesh(this.#client, this.#context);
+    return isSilent || volumes.some((each) => each.service === service && each.isOffline === true);
   }
 
   /** Repeats an inconsistent copy only once, because a busy service never stops writing. */

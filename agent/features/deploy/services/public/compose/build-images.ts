@@ -12,11 +12,33 @@ import { nativePath, portablePath } from '#core/node/portable-path.ts';
 import { printable } from '#core/terminal/table.ts';
 import { refusal } from './read-source.ts';
 import type { Build } from './translation/build.ts';
+import { templateSuffixes } from '#agent/features/deploy/images/public/templates.ts';
+
+/** The paths of balena's templates, by suffix. A plain Dockerfile comes first, as in Docker. */
+function templatesOf({ file, options }: Build): readonly (readonly [suffix: string, path: string])[] {
+  const path = nativePath(file);
+  if (existsSync(path)) {
+    const isTemplate = options.dockerfile === '' && /%%(?:BALENA|RESIN)_\w+%%/.test(readFileSync(path, 'utf8'));
+    return isTemplate ? [['template', path]] : [];
+  }
+  return templateSuffixes(options.args)
+    .map((suffix) => [suffix, `${path}.${suffix}`] as const)
+    .filter(([, each]) => existsSync(each));
+}
+
+function dockerfileOf(build: Build): Pick<BuildRequest, 'args' | 'dockerfile' | 'templates'> {
+  const { args, dockerfile } = build.options;
+  const texts = templatesOf(build).map(([suffix, path]) => [suffix, readFileSync(path, 'utf8')] as const);
+  if (texts.length === 0) return { args, dockerfile: dockerfile || readFileSync(nativePath(build.file), 'utf8') };
+  const used = Object.entries(build.variables).filter(([name]) => texts.some(([, text]) => text.includes(name)));
+  return { args: { ...Object.fromEntries(used), ...args }, dockerfile: '', templates: Object.fromEntries(texts) };
+}
 
 /** Many published Compose files have `build` beside `image`, and come without their source. */
-export function hasSource({ at, image, isNamed, context, file }: Build, { output }: VerbContext): boolean {
+export function hasSource(build: Build, { output }: VerbContext): boolean {
+  const { at, image, isNamed, context, file } = build;
   const missing = [context, file].map(nativePath).find((path) => !existsSync(path));
-  if (missing === undefined) return true;
+  if (missing === undefined || templatesOf(build).length > 0) return true;
   const text = `${missing} does not exist; correct \`build\`, or keep the last image with \`robonet app up --no-build\``;
   if (!isNamed) throw refusal([{ ...at, text }], portablePath(process.cwd()));
   output.complain(printable(`${image} is not built, because ${missing} does not exist.`));
@@ -54,10 +76,10 @@ export async function buildImages(
 ): Promise<void> {
   const { output, signal } = context;
   const digests = new Map<string, string>();
-  for (const { image, file, options, context: folder } of builds) {
+  for (const build of builds) {
+    const { image, file, options, context: folder } = build;
     output.note(printable(`Sending ${nativePath(folder)} to build ${image}.`));
-    const dockerfile = options.dockerfile || readFileSync(nativePath(file), 'utf8');
-    const request = { ...options, ...common, dockerfile, pull: common.pull || options.pull };
+    const request = { ...options, ...common, ...dockerfileOf(build), pull: common.pull || options.pull };
     const archive = packContext(nativePath(folder), nativePath(file), (text) => output.complain(text));
     const body = withProgress(archive, context, { bytes: 0 });
     let unfinished = '';

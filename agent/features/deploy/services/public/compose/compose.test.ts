@@ -5,6 +5,7 @@ import { Findings } from './parser/field.ts';
 import { documentOf, loadProject } from './parser/project.ts';
 import { fieldDiffs } from '#agent/features/deploy/services/public/difference.ts';
 import { appOf } from './translation/app.ts';
+import { containerGrants } from '#agent/platform/workloads/container-spec.ts';
 
 /** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
 function read(files, options = {}) {
@@ -374,4 +375,22 @@ describe('a global app', () => {
     expect(app.spec.mode).toBeUndefined();
     expect(warnings.join()).toContain('in every service');
   });
+});
+
+test("balena's labels and device rules are grants, and the other labels are named", () => {
+  const labels = "io.balena.features.dbus: '1', io.resin.features.firmware: true, io.balena.features.sysfs: 0";
+  const { app, warnings } = read(
+    web(
+      'restart: always',
+      `labels: {${labels}, io.balena.features.supervisor-api: 1}`,
+      "device_cgroup_rules: ['c 188:*  rmw']",
+    ),
+  );
+  expect(containerGrants(app.spec.containers)).toEqual([
+    'host path /run/dbus',
+    'host path /lib/firmware',
+    'all devices that match c 188:* rmw',
+  ]);
+  expect(warnings).toEqual([expect.stringContaining('supervisor-api is not applied')]);
+  expect(read(web("device_cgroup_rules: ['c 1:3 r,a *:* w']")).errors.join()).toContain('expected a rule');
 });

@@ -12,6 +12,8 @@ export interface Build {
   readonly context: string;
   /** The path of the Dockerfile, unless `options` has its text. */
   readonly file: string;
+  /** What a balena template can use besides the arguments. */
+  readonly variables: Readonly<Record<string, string>>;
   readonly options: Omit<BuildRequest, 'needs' | 'on'>;
 }
 
@@ -36,6 +38,7 @@ export function buildOf(draft: Draft, name: string, service: Field): Build | und
     isNamed: named !== '',
     context,
     file: posix.resolve(context, text('dockerfile')),
+    variables: { BALENA_APP_NAME: textOf(child(draft.project.model, 'name')), BALENA_SERVICE_NAME: name },
     options: {
       dockerfile: text('dockerfile_inline'),
       args: Object.fromEntries(entriesOf(draft.take(build, 'args')).map(([key, value]) => [key, textOf(value)])),

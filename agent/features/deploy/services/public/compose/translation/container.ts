@@ -46,6 +46,7 @@ const DIRECT: readonly (readonly [key: string, field: keyof ContainerSpec, conve
   ['hostname', 'hostname', textOf],
   ['dns', 'dns', textsOf],
   ['dns_search', 'dnsSearch', textsOf],
+  ['device_cgroup_rules', 'deviceRules', (field) => textsOf(field).map((rule) => rule.trim().replace(/\s+/g, ' '))],
   ['cap_add', 'addCapabilities', textsOf],
   ['cap_drop', 'dropCapabilities', textsOf],
   ['privileged', 'privileged', ({ value }) => value],

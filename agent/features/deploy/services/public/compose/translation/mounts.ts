@@ -15,6 +15,7 @@ import { bytesOf, cleanPath } from '#agent/features/deploy/services/public/compo
 import { readText } from '#agent/features/deploy/services/public/compose/parser/sources.ts';
 import type { Draft } from './draft.ts';
 import { numberOf, type Settings } from './settings.ts';
+import { balenaMountsOf } from './balena.ts';
 
 /** A file or folder on this computer that the mesh needs. */
 export interface LocalPath {
@@ -72,6 +73,7 @@ export class Mounts {
     ): (readonly [Field, ContainerMount])[] =>
       items.flatMap((item) => draft.findings.attempt(() => [[item, convert(item)] as const]) ?? []);
     const mounts = [
+      ...balenaMountsOf(draft, service),
       ...this.#volumesOf(name, service),
       ...each(itemsOf(draft.take(service, 'tmpfs')), (item) => this.#tmpfs(item, ...splitOnce(textOf(item)))),
       ...each(itemsOf(child(service, 'configs')), (item) => this.#fileObject('configs', item)),
@@ -239,15 +241,21 @@ export class Mounts {
     const options = new Map(flags.split(',').map((option) => splitOnce(option, '=')));
     const sizeBytes = bytesOf(options.get('size') ?? '');
     const mode = options.get('mode');
+    const [uid, gid] = ['uid', 'gid'].map((key) => {
+      const id = options.get(key) ?? '0';
+      if (/^\d+$/.test(id)) return Number(id);
+      this.#draft.findings.warn(item.at, `the tmpfs option ${key} is not applied; give a number`);
+      return 0;
+    });
     const others = [...options.keys()].filter(
       (key) =>
-        !['', 'rw', 'mode', 'nosuid', 'nodev', 'exec', 'noexec'].includes(key) &&
+        !['', 'rw', 'mode', 'uid', 'gid', 'nosuid', 'nodev', 'exec', 'noexec'].includes(key) &&
         (key !== 'size' || sizeBytes === undefined),
     );
     if (others.length > 0)
       this.#draft.findings.warn(
         item.at,
-        `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes and mode`,
+        `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes, mode, uid and gid`,
       );
     return {
       type: 'tmpfs',
@@ -255,6 +263,8 @@ export class Mounts {
       sizeBytes,
       mode: mode === undefined ? undefined : Number.parseInt(mode, 8),
       noExec: !options.has('exec') || undefined,
+      ...(uid !== 0 && { uid }),
+      ...(gid !== 0 && { gid }),
     };
   }
 

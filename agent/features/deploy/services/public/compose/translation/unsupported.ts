@@ -30,7 +30,6 @@ const ADVICE: readonly (readonly [keys: string, advice: string, severity?: 'erro
     'the containers can reach the LAN and the internet; use `network_mode: none` for one that needs no network',
   ],
   ['external_links', 'reach another app at NAME.local and its published port'],
-  ['device_cgroup_rules', 'list the devices under `devices`'],
   ['(?:secrets|configs).[ug]id', "the file belongs to root; give it a `mode` that lets the container's user read it"],
   ['develop', 'run `robonet app up` again after a change'],
   ['pre_start|post_start|pre_stop', 'run the command in a service of its own, with depends_on', 'error'],

@@ -1,0 +1,80 @@
+/** Times the absence of the nodes that may be away. The leader stores when one began, so that no restart extends it. */
+import * as z from 'zod';
+import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
+import type { Principal } from '#agent/platform/contract/principal.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { ABSENCE_KEYS, allowedAbsenceOf, isAway, mayBeAway } from '#agent/platform/peers/absence.ts';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { HOUR, type Millis } from '#core/time/time.ts';
+
+/** A shorter absence is not stored, because every write reaches every device. */
+const UNSTORED_SHARE = 0.1;
+const UNSTORED_MS_MAX = HOUR;
+
+export class ExpectedAbsences {
+  readonly #platform: Platform;
+  readonly #allowed: FeatureStore<Millis>;
+  /** By node, on the wall clock. */
+  readonly #since: FeatureStore<Millis>;
+  /** By node, when this agent first missed it. Monotonic. */
+  readonly #missedAt = new Map<string, Millis>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#allowed = platform.store.at(ABSENCE_KEYS, z.number());
+    this.#since = platform.store.at('voters/away-since/', z.number());
+  }
+
+  list(): OutputOf<Api['status.absences']> {
+    const platform = this.#platform;
+    const nodes = this.#allowed.local.list('').entries.filter(({ key }) => mayBeAway(platform, key));
+    for (const aid of this.#missedAt.keys()) if (!isAway(platform, aid)) this.#missedAt.delete(aid);
+    return nodes.map(({ key: aid, value: forMs }) => ({
+      aid,
+      node: platform.members.find(aid).name,
+      forMs,
+      awayMs: isAway(platform, aid) ? this.#awayMsOf(aid) : null,
+    }));
+  }
+
+  /** The nodes that may be away and have not stayed away too long, also those that are here. */
+  excused(): ReadonlySet<string> {
+    return new Set(this.list().flatMap(({ aid, forMs, awayMs }) => ((awayMs ?? 0) < forMs ? [aid] : [])));
+  }
+
+  async record(): Promise<void> {
+    const { members, clock } = this.#platform;
+    const absences = this.list();
+    if (!members.self().leader) return;
+    for (const { key } of this.#since.local.list('').entries)
+      if (!isAway(this.#platform, key)) await this.#since.delete(key);
+    for (const { aid, forMs, awayMs } of absences) {
+      const isLong = awayMs !== null && awayMs >= Math.min(UNSTORED_MS_MAX, UNSTORED_SHARE * forMs);
+      if (isLong && this.#since.local.get(aid) === undefined)
+        await this.#since.put(aid, (await clock.agreedWall()) - awayMs);
+    }
+  }
+
+  async set(
+    { node, forMs, dryRun }: ParsedInputOf<Api['status.allow-absence']>,
+    principal: Principal,
+  ): Promise<OutputOf<Api['status.allow-absence']>> {
+    const { aid: key, name, voter } = this.#platform.members.find(node);
+    if (voter && forMs > 0)
+      throw new Fault('RN-CLI-001', `${name} is a voter, so the mesh depends on it`, {
+        next: `Run \`robonet voters remove ${name}\` first.`,
+      });
+    if (dryRun || forMs === allowedAbsenceOf(this.#platform, key)) return { node: name, request: null };
+    const write = forMs === 0 ? ({ kind: 'delete', key } as const) : ({ kind: 'put', key, value: forMs } as const);
+    const { request } = await this.#allowed.as(principal).requestApproval({ writes: [write] }, 'expect an absence');
+    return { node: name, request };
+  }
+
+  #awayMsOf(aid: string): Millis {
+    const { mono, wall } = this.#platform.clock.now();
+    const missedAt = this.#missedAt.get(aid) ?? mono;
+    this.#missedAt.set(aid, missedAt);
+    return Math.round(Math.max(mono - missedAt, wall - (this.#since.local.get(aid)?.value ?? wall)));
+  }
+}

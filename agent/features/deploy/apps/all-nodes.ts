@@ -1,0 +1,66 @@
+/** `--all` of `robonet app exec` and `app cp`. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { errors } from '#agent/features/deploy/services/public/errors.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+
+const NODES_AT_ONCE = 8;
+/** A longer line is printed in pieces. */
+const LINE_CHARACTERS_MAX = 64 * 1_024;
+
+/** `work` returns an exit code. A failure on one node stops no other. */
+export async function onAllNodes(
+  { name, replicas }: ServiceView,
+  { output, signal }: VerbContext,
+  work: (node: string) => Promise<number | undefined>,
+): Promise<number> {
+  if (replicas.length === 0) throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no node`);
+  const failed: { readonly node: string; readonly error: string }[] = [];
+  await forEachLimited(replicas, NODES_AT_ONCE, async ({ node, state }) => {
+    if (state === 'unreachable') return void failed.push({ node, error: 'it is unreachable' });
+    try {
+      const code = (await work(node)) ?? EXIT.ok;
+      if (code !== EXIT.ok) failed.push({ node, error: `exit code ${String(code)}` });
+    } catch (error) {
+      if (signal.aborted || !isFault(error)) throw error;
+      failed.push({ node, error: error.message });
+    }
+  });
+  output.document('app-nodes', { name, nodes: replicas.map(({ node }) => node), failed });
+  for (const { node, error } of failed) output.complain(printable(`${node}: ${error}`));
+  if (failed.length === 0) return EXIT.ok;
+  return failed.length === replicas.length ? EXIT.failed : EXIT.partlyFailed;
+}
+
+/** Prints each line after the node's name. */
+export async function execWithPrefix(
+  client: AgentClient,
+  input: InputOf<Api['services.exec']> & { readonly node: string },
+  { output, signal }: VerbContext,
+): Promise<number> {
+  const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
+  const unfinished = { stdout: '', stderr: '' };
+  const print = (stream: 'stdout' | 'stderr', line: string): void =>
+    void output.passOn(stream, Buffer.from(`${printable(`${input.node} | ${line}`)}\n`));
+  try {
+    for await (const item of client.stream('services.exec', input, { signal })) {
+      output.document('app-exec', { ...item, node: input.node });
+      if ('code' in item) return item.code;
+      const { stream, data } = item;
+      const text = unfinished[stream] + decoders[stream].decode(Buffer.from(data, 'base64'), { stream: true });
+      const lines = text.split(/\r?\n/);
+      unfinished[stream] = (lines.at(-1)?.length ?? 0) > LINE_CHARACTERS_MAX ? '' : (lines.pop() ?? '');
+      for (const line of lines) print(stream, line);
+      await output.drained(signal);
+    }
+    return EXIT.failed;
+  } finally {
+    for (const stream of ['stdout', 'stderr'] as const)
+      if (unfinished[stream] !== '') print(stream, unfinished[stream]);
+  }
+}

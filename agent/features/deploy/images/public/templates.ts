@@ -1,0 +1,40 @@
+/** balena's Dockerfile templates: which one applies to an architecture, and its `%%VARIABLES%%`. Pure. */
+import { Fault } from '#core/errors/fault.ts';
+
+type Texts = Readonly<Record<string, string>>;
+
+/** One image serves all boards of an architecture, so the device types are the generic ones. */
+const TARGETS: Readonly<Record<string, { readonly arch: string; readonly machine: string }>> = {
+  arm64: { arch: 'aarch64', machine: 'generic-aarch64' },
+  x64: { arch: 'amd64', machine: 'generic-amd64' },
+  arm: { arch: 'armv7hf', machine: 'generic-armv7ahf' },
+};
+
+function targetOf(architecture: string, args: Texts): { readonly arch: string; readonly machine: string } {
+  const { arch = architecture, machine = architecture } = TARGETS[architecture] ?? {};
+  return { arch, machine: args['BALENA_MACHINE_NAME'] ?? machine };
+}
+
+/** What may follow `Dockerfile.` in the name of a template. */
+export function templateSuffixes(args: Texts): readonly string[] {
+  return [...new Set(['template', ...Object.keys(TARGETS).flatMap((each) => Object.values(targetOf(each, args)))])];
+}
+
+/** `templates` are by suffix. A build argument sets the variable of its name. */
+export function resolveTemplate(templates: Texts, architecture: string, args: Texts): string {
+  const { arch, machine } = targetOf(architecture, args);
+  const suffix = [machine, arch, 'template'].find((each) => Object.hasOwn(templates, each));
+  if (suffix === undefined)
+    throw new Fault('RN-CLI-001', `there is neither a Dockerfile.${arch} nor a Dockerfile.template`, {
+      next: `Add one, or leave the ${architecture} nodes out with \`on\` or \`needs\`.`,
+    });
+  const variables: Texts = { ...args, BALENA_ARCH: arch, BALENA_MACHINE_NAME: machine };
+  return (templates[suffix] ?? '').replaceAll(/^[ \t]*#.*|%%([A-Z][A-Z_]+)%%/gm, (comment, name?: string) => {
+    if (name === undefined) return comment;
+    const value = variables[name] ?? variables[name.replace(/^RESIN_/, 'BALENA_')];
+    if (value !== undefined) return value;
+    throw new Fault('RN-CLI-001', `Dockerfile.${suffix} uses %%${name}%%, which has no value`, {
+      next: `Set ${name} under \`build.args\`.`,
+    });
+  });
+}

@@ -1,0 +1,196 @@
+/**
+ * Which version of its own app a node runs. That is the assigned one, except while its images are on their way, and
+ * after it has failed out of the leader's reach (docs/internals/updates.md#without-the-mesh).
+ */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Parts } from '../cluster/parts.ts';
+import { bundlesOf, imagesOf } from '../public/containers.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
+import type { ReplicaStatus } from '../public/schemas.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+import { isGlobal } from '../public/versions.ts';
+import { variablesOn } from '../records/node-selectors.ts';
+import type { Assignment, PlacedReplica } from '../records/records.ts';
+
+/** An update that the node has undone by itself. It is saved, so that a reboot does not start the failed version. */
+export const fallback = z.object({
+  version: z.string(),
+  /** False while the version is tried again. */
+  isActive: z.boolean(),
+  /** How often a restart of the node has ended its trial. */
+  interruptions: z.int(),
+});
+type Fallback = z.infer<typeof fallback>;
+
+interface Download {
+  readonly version: string;
+  isDone: boolean;
+  /** Its progress, or why it waits. */
+  detail?: string;
+}
+
+/** A wrong architecture and a full disk. Waiting mends neither. */
+const LASTING_FAULTS = ['RN-IMAGE-002', 'RN-IMAGE-007'];
+
+const needsOf = (spec: ServiceSpec): unknown => [imagesOf(spec), bundlesOf(spec), Object.keys(spec.volumes ?? {})];
+
+export class VersionChoice {
+  fallback: Fallback | undefined;
+  readonly #parts: Parts;
+  readonly #name: string;
+  readonly #onChange: () => void;
+  #download: Download | undefined;
+  /** The assigned version, while another one is chosen. */
+  #deferred: string | undefined;
+  /** Monotonic. Infinity while a read is under way. */
+  #nextReadAt = 0;
+  #readDelayMs: number = LIMITS.scheduleMs;
+
+  constructor(parts: Parts, name: string, saved: Fallback | undefined, onChange: () => void) {
+    this.#parts = parts;
+    this.#name = name;
+    this.fallback = saved;
+    this.#onChange = onChange;
+  }
+
+  /** Call in every round, with what the replica has now. */
+  choose(assigned: Assignment, current: Assignment, status: ReplicaStatus): Assignment {
+    const { version } = assigned;
+    if (this.fallback?.version !== version) this.fallback = undefined;
+    if (this.#download?.version !== version) this.#download = undefined;
+    const earlier = this.#earlierThan(assigned);
+    if (earlier !== undefined) this.#review(version, status);
+    let chosen = assigned;
+    if (earlier !== undefined && this.fallback?.isActive === true) chosen = earlier;
+    else if (current.version !== version && !this.#hasAllFor(assigned, current)) chosen = current;
+    this.#deferred = chosen === assigned ? undefined : version;
+    return chosen;
+  }
+
+  /** Call when it is no longer assigned, or no longer this node's own. */
+  end(): void {
+    this.fallback = undefined;
+    this.#download = undefined;
+    this.#deferred = undefined;
+  }
+
+  /** What the leader learns. Neither a lost link nor a restart of the node counts against the assigned version. */
+  report(status: ReplicaStatus): ReplicaStatus {
+    const version = this.#deferred;
+    if (version === undefined) return status;
+    const fetching = this.#download?.detail ?? 'fetching the new version';
+    const detail = this.fallback?.isActive === true ? 'its update was interrupted, and is tried again' : fetching;
+    const { containers, page } = status;
+    const running = status.state === 'healthy' && { runningVersion: status.version, containers, page };
+    return { version, state: 'starting', restarts: 0, detail, ...running };
+  }
+
+  /** This node's entry in the placement, as the leader would write it if it knew of the fallback. */
+  placed(): PlacedReplica | undefined {
+    const own = this.#stored();
+    if (own?.earlier === undefined || this.fallback?.isActive !== true || this.fallback.version !== own.version)
+      return own;
+    const undone = { version: own.version, reason: '', withData: own.isMonitored === true };
+    return { node: own.node, version: own.earlier, undone };
+  }
+
+  #review(version: string, status: ReplicaStatus): void {
+    const { isActive = false, interruptions = 0 } = this.fallback ?? {};
+    if (isActive) {
+      const isBack = status.version !== version && status.state !== 'starting';
+      if (isBack) this.#changeIf('connected', { version, isActive: false, interruptions });
+    } else if (status.version !== version || !hasFailed(status)) {
+      this.#readDelayMs = LIMITS.scheduleMs;
+    } else if (status.isInterrupted === true && interruptions < LIMITS.interruptionsMax) {
+      this.fallback = { version, isActive: true, interruptions: interruptions + 1 };
+    } else this.#changeIf('cut-off', { version, isActive: true, interruptions });
+  }
+
+  /** The failure detector takes up to a minute, so a read decides. */
+  #changeIf(wanted: 'connected' | 'cut-off', next: Fallback): void {
+    const { store, clock } = this.#parts.platform;
+    if (clock.mono() < this.#nextReadAt) return;
+    this.#nextReadAt = Infinity;
+    const conclude = (found: typeof wanted): void => {
+      this.#nextReadAt = clock.mono() + this.#readDelayMs;
+      this.#readDelayMs = Math.min(LIMITS.backoffMsMax, 2 * this.#readDelayMs);
+      if (found !== wanted) return;
+      this.fallback = next;
+      this.#onChange();
+    };
+    store.list('', { limit: 1 }).then(
+      () => conclude('connected'),
+      () => conclude('cut-off'),
+    );
+  }
+
+  /** Starts the download. A version that may no longer run does not stay for it. */
+  #hasAllFor(assigned: Assignment, current: Assignment): boolean {
+    if (isDeepStrictEqual(needsOf(assigned.spec), needsOf(current.spec)) || !this.#mayRun(current)) return true;
+    if (this.#download === undefined) {
+      this.#download = { version: assigned.version, isDone: false };
+      void this.#fetchUntilDone(assigned, this.#download);
+    }
+    return this.#download.isDone;
+  }
+
+  /** The replica meets a lasting error again when it starts, and reports it. */
+  async #fetchUntilDone(assigned: Assignment, download: Download): Promise<void> {
+    const { clock, signal } = this.#parts.platform;
+    let delayMs: number = LIMITS.startingCheckMs;
+    while (this.#download === download && !signal.aborted) {
+      const obstacle = await this.#fetch(assigned, download).catch((error: unknown) =>
+        isFault(error) && !LASTING_FAULTS.includes(error.code) ? messageOf(error) : undefined,
+      );
+      if (obstacle === undefined) {
+        download.isDone = true;
+        return this.#onChange();
+      }
+      download.detail = `fetching the new version again: ${obstacle}`;
+      await clock.sleep(delayMs, { ref: false });
+      delayMs = Math.min(LIMITS.downloadRetryMsMax, 2 * delayMs);
+    }
+  }
+
+  /** Returns what it still waits for. */
+  async #fetch(assigned: Assignment, download: Download): Promise<string | undefined> {
+    const { platform, volumes } = this.#parts;
+    if (assigned.spec.containers !== undefined) {
+      const images = await platform.use('images');
+      await images.load(imagesOf(assigned.spec), (text) => {
+        download.detail = text;
+      });
+      for (const digest of bundlesOf(assigned.spec)) await images.preloadFiles(digest);
+    }
+    return (await volumes.reserve(assigned))?.detail;
+  }
+
+  #earlierThan(assigned: Assignment): Assignment | undefined {
+    const { records, platform } = this.#parts;
+    const { proven, versions, authors } = records.placementOf(this.#name);
+    const version = (isGlobal(assigned.spec) ? this.#stored()?.earlier : proven[0]) ?? assigned.version;
+    const spec = versions[version];
+    if (spec === undefined || version === assigned.version) return undefined;
+    const variables = variablesOn(platform.members.self(), spec);
+    const earlier = { name: this.#name, version, spec, author: authors[version], variables };
+    return this.#mayRun(earlier) ? earlier : undefined;
+  }
+
+  #mayRun({ name, spec, author }: Assignment): boolean {
+    return this.#parts.permissions.refusal(name, spec, author, 1) === null;
+  }
+
+  #stored(): PlacedReplica | undefined {
+    const { records, platform } = this.#parts;
+    return records.placementOf(this.#name).replicas.find(({ node }) => node === platform.members.self().aid);
+  }
+}
+
+/** A version that has outlasted its probation has no `earlyFailures`, and stays. */
+function hasFailed({ isRejected, failures = 0, earlyFailures }: ReplicaStatus): boolean {
+  const keepsFailing = earlyFailures !== undefined && Math.max(failures, earlyFailures) >= LIMITS.crashLoopFailures;
+  return isRejected === true || keepsFailing;
+}

@@ -1,0 +1,25 @@
+/** The nodes that the owner expects to be out of reach at times. The status feature reports one that stays away too long. */
+import type { Millis } from '#core/time/time.ts';
+import type { Store } from '#mesh/driver/store/store.ts';
+import { unpack } from '../codec/payload.ts';
+import type { Members } from './members.ts';
+
+/** In the status feature, followed by the node's identity. */
+export const ABSENCE_KEYS = 'approved/absences/';
+
+interface Source {
+  readonly members: Members;
+  readonly store: { readonly raw: Pick<Store, 'local'> };
+}
+
+/** 0 for most nodes, and for every voter. */
+export function allowedAbsenceOf({ store, members }: Source, node: string): Millis {
+  const entry = store.raw.local.get(`status/${ABSENCE_KEYS}${node}`);
+  const forMs = entry && unpack(entry.value);
+  return typeof forMs === 'number' && members.get(node)?.voter === false ? forMs : 0;
+}
+
+export const mayBeAway = (source: Source, node: string): boolean => allowedAbsenceOf(source, node) > 0;
+
+export const isAway = (source: Source, node: string): boolean =>
+  mayBeAway(source, node) && source.members.get(node)?.liveness !== 'up';
