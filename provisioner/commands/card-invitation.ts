@@ -6,6 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { DAY } from '#core/time/time.ts';
 import { parseToken } from '#mesh/admission/token.ts';
+import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import { findAgentImages } from '#provisioner/agents/agent-images.ts';
 import type { CardPlan } from '#provisioner/image/card/personalise.ts';
 import type { Seed } from '#provisioner/seed/seed.ts';
@@ -90,6 +91,9 @@ export async function withInvitation(
     );
     throw error;
   }
+  const needsAddress = invocation.flag('remote') && plan.seed.peers === undefined;
+  const warning = needsAddress ? remoteInvitationWarning(token) : undefined;
+  if (warning !== undefined) context.output.note(warning);
   if (invocation.flag('unconfirmed')) return { mesh, tokenId };
   const refusal = await member.confirm(['--invitation', tokenId], context.signal);
   context.output.note(

@@ -74,6 +74,7 @@ export class DeviceReports {
   #onLinked(peer: Peer): void {
     this.#stopped.delete(peer);
     this.#tellAttachments(peer);
+    this.#lostAt.delete(peer);
     if (this.#heard.delete(peer.text) || peer.isRemote || this.#node.isRemote) this.#reviewSoon();
   }
 
@@ -92,6 +93,8 @@ export class DeviceReports {
       const attachments = this.#heard.get(from.text) ?? new Map<AidText, AidText>();
       if (attachments.size < SWARM_LIMITS.addressBooksMax) attachments.set(message.member, message.via);
       this.#heard.set(from.text, attachments);
+      const device = this.#node.peers.get(message.member);
+      if (device !== undefined) this.#stopped.delete(device);
       this.#reviewSoon();
     } else if (message.kind === 'detached' || message.kind === 'stopped') {
       if (this.#heard.get(from.text)?.delete(message.member) !== true) return;
@@ -142,6 +145,7 @@ export class DeviceReports {
     const before = presence.livenessOf(peer.text);
     if (reported !== undefined) {
       this.#lostAt.delete(peer);
+      if (reported !== 'up') this.#stopped.delete(peer);
       if (reported === 'up' && peer.session === null) peer.heardWall = wall;
       return presence.report(peer, reported, 'the watcher reports it');
     }

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { MINUTE } from '#core/time/time.ts';
 import { remoteNodeKey } from '#mesh/admission/remote.ts';
+import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import { HOME_NAME, Household, put, seen } from './household.ts';
 
 const ECHO = Uint8Array.of(1);
@@ -88,6 +89,13 @@ test('RL-8 a card keeps trying until its site has a connection', () => {
   site.isUp = true;
   home.world.run(MINUTE);
   expect(device.run.view.state).toBe('member');
+});
+
+test('an invitation without a public address comes with a warning', () => {
+  const home = new Household(1, 1);
+  expect(remoteInvitationWarning(home.invite())).toBeUndefined();
+  home.setPublicPorts();
+  expect(remoteInvitationWarning(home.invite())).toContain('public_addresses');
 });
 
 describe('a remote device', () => {

@@ -1,4 +1,5 @@
 /** `invite`, `requests`, `approve` and `deny`: admission of new nodes. */
+import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
@@ -48,6 +49,8 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
   if (request !== null) await approved(client, { request, value: null }, context);
   output.document('invitation', invitation);
   output.line(invitation.token);
+  const warning = isRemote ? remoteInvitationWarning(invitation.token) : undefined;
+  if (warning !== undefined) output.note(warning);
   output.note(
     `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, systemClock.wall())} (${formatTimestamp(invitation.expiresAt)})`,
     'Keep it secret. On the new machine, run `robonet join --token-file FILE` (or pipe it to `--token-file -`).',

@@ -1,4 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
@@ -336,6 +337,15 @@ export function memberProblems(
         'notice',
         `${node.name} is online, but not reachable from here`,
         'Run `robonet doctor` to find what blocks the connection.',
+      ),
+    );
+  else if (node.via !== undefined && !isRemote(node) && !isRemote(status.self))
+    problems.push(
+      problem(
+        'NODE_NOT_REACHED',
+        'notice',
+        `${node.name} is reachable from here only through ${node.via}`,
+        'If it is at another site, make it a remote device. Otherwise run `robonet doctor` to find what blocks the connection.',
       ),
     );
   for (const condition of node.conditions) {

@@ -1,10 +1,11 @@
 /** The ways to add a machine to the mesh. */
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Action, ActionResult, Details } from '#agent/platform/contract/panel.ts';
+import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-const howToJoin = ({ token }: { readonly token: string }): ActionResult => ({
-  message: 'Run this on the new machine within an hour, and keep it secret.',
+const howToJoin = ({ token }: { readonly token: string }, warning = ''): ActionResult => ({
+  message: `Run this on the new machine within an hour, and keep it secret. ${warning}`.trim(),
   code: `echo ${token} | robonet join --token-file -`,
 });
 
@@ -38,7 +39,10 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
         input: { remote: true },
         confirm:
           'Whoever has the invitation can add one device within the next hour. It gets only the apps that are meant for it, which includes those for every node.',
-        run: async ({ callApproved }) => howToJoin(await callApproved('invite', { remote: true })),
+        run: async ({ callApproved }) => {
+          const invitation = await callApproved('invite', { remote: true });
+          return howToJoin(invitation, remoteInvitationWarning(invitation.token));
+        },
       },
     ],
   };
