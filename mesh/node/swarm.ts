@@ -8,6 +8,7 @@ import type { Sites } from '#mesh/federation/sites.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { Ledger } from '#mesh/ledger/ledger.ts';
 import { policyView, type PolicyView } from '#mesh/ledger/policy-view.ts';
+import { isOnLink } from '#mesh/membership/address-policy.ts';
 import type { SplitAccount } from '#mesh/node/log/split-account.ts';
 import { NodeContext, type SwarmOptions } from '#mesh/node/state/node-context.ts';
 import type { SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
@@ -80,10 +81,13 @@ export class Swarm {
     return { aid: member.text, name: member.name, self: member.text === self.text, version };
   }
 
-  /** The remote host of the link to a member, as observed here; null without a direct link. */
+  /** The remote host of the link to a member, as observed here; null without a direct link, and for a link between sites, whose host is a router. */
   linkedHost(aid: string): string | null {
-    const session = this.#node.peers.get(aid)?.session;
-    return session == null || session.isCarried ? null : session.remote.host;
+    const peer = this.#node.peers.get(aid);
+    if (peer?.session == null || peer.session.isCarried) return null;
+    const { host } = peer.session.remote;
+    const isOtherSite = (this.#node.isRemote || peer.isRemote) && !isOnLink(host, this.#node.addresses);
+    return isOtherSite ? null : host;
   }
 
   /** The same, but null for a member with a rate limit or a restriction. */

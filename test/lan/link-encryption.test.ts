@@ -72,7 +72,8 @@ async function ledAstray(during: () => Promise<void>): Promise<void> {
   try {
     await friend.check(['robonet', 'agent', 'start']);
     await during();
-    expect((await statusOf(friend)).nodes.find(({ name }) => name === 'victim')?.link).not.toBe('open');
+    const { link, via } = (await statusOf(friend)).nodes.find(({ name }) => name === 'victim')!;
+    expect(link === 'open' && via === undefined, 'a direct link').toBe(false);
     expect(await cut.count()).toBeGreaterThan(0);
   } finally {
     await friend.check(['rm', '-f', CONFIG]);

@@ -59,6 +59,11 @@ test('commands, shells, files, logs and forwarded ports pass the relay', async (
   await eventually('a', 'busybox wget -qO- http://127.0.0.1:8081 | grep -x van');
 });
 
+test('it confirms a staged change of settings, although nobody can dial it', async () => {
+  await sh('a', 'robonet config set tasks_per_user 9 --canary van --soak 1s');
+  expect(await sh('a', 'robonet config get tasks_per_user --node van')).toBe('9');
+});
+
 test('status and doctor find nothing wrong with its path', async () => {
   const report = await sh('a', 'robonet status || true; robonet doctor || true');
   expect(report).toContain('connected to van through b');

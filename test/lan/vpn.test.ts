@@ -84,9 +84,10 @@ test('the proxy and the DNS server work across it', async () => {
 });
 
 test('the pair that shares no address family is relayed, and doctor says so', async () => {
+  await eventually('four', 'robonet run --on six -- true');
   await eventually(
-    'four',
-    'robonet run --on six -- true; { robonet doctor || true; } | grep "six at .* relays the link"',
+    'a',
+    '{ robonet doctor || true; } | grep "four and six: they are online, but cannot reach each other directly"',
   );
   await expectNobodyQuarantined(lan);
 });

@@ -36,6 +36,7 @@ describe.each([
       expect(Buffer.compare(home.call(member, device, large), large)).toBe(0);
       expect(seen(member, device).via).toBe(member === gateway ? undefined : gateway.name);
     }
+    expect(gateway.run.swarm.linkedHost(device.lineage.text) === null).toBe(remote);
     home.write(device, put(`test/nodes/${device.lineage.text}/key`));
     expect(breaks(home)).toEqual([]);
   });

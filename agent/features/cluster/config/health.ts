@@ -1,4 +1,5 @@
 /** Decides whether this node is reachable and healthy with settings that are on trial. */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -37,15 +38,17 @@ export async function findFailure(
   return rollout?.check === undefined ? null : runCheck(platform, rollout.check, signal);
 }
 
-/** Open links survive a change of port, so only a new inbound connection proves anything. */
+/** Open links survive a change of port, so only a new inbound connection proves anything. Nobody dials a remote device. */
 async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal): Promise<boolean> {
-  if (members.list().length === 1) return true;
+  if (isRemote(members.self()) || members.list().every((member) => member.self || isRemote(member))) return true;
   for (
     const deadline = systemClock.mono() + LIMITS.contactMsMax;
     systemClock.mono() < deadline;
     await systemClock.sleep(RETRY_MS, { signal })
   ) {
-    const peers = members.online().filter(({ self, link }) => !self && link === 'open');
+    const peers = members
+      .online()
+      .filter((member) => member.link === 'open' && member.via === undefined && !isRemote(member));
     const answers = await Promise.allSettled(
       peers
         .slice(0, PEERS_PER_ATTEMPT)

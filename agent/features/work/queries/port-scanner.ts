@@ -3,6 +3,7 @@
  * requester also probes the address of its link to that node (port-probe.ts). This node is probed by another member. A member can only be asked to probe the
  * requester.
  */
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -91,6 +92,7 @@ export class PortScanner {
     const { self, nodes } = this.#mesh.status();
     const others = nodes
       .filter((node) => !node.self && node.liveness === 'up' && node.link === 'open')
+      .filter((node) => node.via === undefined && !isRemote(node))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     const first = others.findIndex(({ name }) => name > self.name);
     const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(

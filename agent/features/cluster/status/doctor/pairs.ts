@@ -1,13 +1,19 @@
-/** Names the pairs of online members that have no working link. */
+/** Names the pairs of online members that have no direct link. */
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Check } from '#agent/features/cluster/status/public/verdict.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Finding } from './report.ts';
 
 const NEXT = 'Allow the mesh port between them in firewalls and VPN rules. Then run `robonet doctor` on either.';
 
+/** A relayed link counts as none, because it ends with its relay. Remote devices are meant to be relayed. */
 export function unreachedOf(members: readonly NodeView[]): string[] {
-  const isUnreached = ({ self, liveness, link, access }: NodeView): boolean =>
-    !self && liveness !== 'left' && link === 'failing' && access?.suspended !== 'quarantine';
+  if (members.some((member) => member.self && isRemote(member))) return [];
+  const isUnreached = (member: NodeView): boolean => {
+    const { self, liveness, link, via, access } = member;
+    const lacksLink = link === 'failing' || via !== undefined;
+    return !self && liveness !== 'left' && lacksLink && !isRemote(member) && access?.suspended !== 'quarantine';
+  };
   return members
     .filter(isUnreached)
     .map(({ aid }) => aid)
@@ -29,7 +35,7 @@ export function pairFindings(members: readonly NodeView[], checks: ReadonlyMap<s
     check: 'pair',
     subject,
     level: 'warning',
-    text: 'they are online, but cannot reach each other',
+    text: 'they are online, but cannot reach each other directly',
     next: NEXT,
   }));
 }
