@@ -1,5 +1,5 @@
-import { describe, expect, test, onTestFinished, vi } from 'vitest';
-import { RelayServer } from '#mesh/node/relay/relay-server.ts';
+import { describe, expect, test } from 'vitest';
+import { withoutRelays } from '#test/kit/without-relays.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { encodeConsensusMessage } from '#mesh/consensus/wire/message-codec.ts';
 import { makeStatement } from '#mesh/hcth/statement-log.ts';
@@ -260,8 +260,7 @@ describe('a mesh of several voters', () => {
     const world = new World(crypto);
     const [leader, , , member] = meshOfNodes(world, 4, 3);
     world.run(2_000);
-    const noRelay = vi.spyOn(RelayServer.prototype, 'onMessage').mockReturnValue();
-    onTestFinished(() => noRelay.mockRestore());
+    withoutRelays();
     world.breakAfter = (from, to) => [from, to].includes(leader!) && [from, to].includes(member!);
     world.run(5_000);
     const id = world.command(member!, { kind: 'leave' });

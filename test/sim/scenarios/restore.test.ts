@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { withoutRelays } from '#test/kit/without-relays.ts';
 import { breaksAt, codesOf, trio } from './stage.ts';
 
 describe('a restored disk', () => {
@@ -6,6 +7,7 @@ describe('a restored disk', () => {
     const { world, founder, ada, bob } = trio('restored, told late');
     const image = ada.disk.image();
     // Two more starts, of which bob learns and the founder does not.
+    withoutRelays();
     world.network.block(ada, founder);
     world.network.block(founder, ada);
     for (let start = 0; start < 2; start += 1) {
