@@ -16,7 +16,7 @@ import { STAND_INS, standIns } from './stand-ins.ts';
 import { useTool } from './tools.ts';
 
 /** Bump when the code below changes what ends up in the system. */
-const REVISION = 3;
+const REVISION = 4;
 const BUILD_MS_MAX = 3 * 3_600_000;
 /** The unpacked system is traversed twice, and tmpfs lists files in the same order on every machine. */
 const MEMORY = '/dev/shm';
@@ -142,7 +142,7 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
 /** Empty host keys keep the SSH package from generating some, which takes minutes under emulation and would give all boards the same keys. */
 const prepareScript = `mkdir -p "$1/boot/firmware" "$1/etc/ssh"; for kind in rsa ecdsa ed25519; do : > "$1/etc/ssh/ssh_host_\${kind}_key"; : > "$1/etc/ssh/ssh_host_\${kind}_key.pub"; done`;
 
-/** Installs Debian's signed UEFI boot loaders and a BIOS build of GRUB, then removes their packages. */
+/** Installs Debian's signed UEFI boot loaders and a BIOS build of GRUB. The agent renews them from these packages. */
 const grubScript = `set -e
 boot="$1/boot/firmware/EFI/BOOT"; config="$1/boot/firmware/EFI/debian"
 mkdir -p "$boot" "$config" "$1/boot/bios"
@@ -150,8 +150,7 @@ cp "$1/usr/lib/shim/shimx64.efi.signed" "$boot/BOOTX64.EFI"
 cp "$1/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed" "$boot/grubx64.efi"
 cp "$1/usr/lib/grub/i386-pc/boot.img" "$1/boot/bios/boot.img"
 chroot "$1" grub-mkimage --format=i386-pc --output=/boot/bios/core.img --prefix='(hd0,msdos1)/EFI/debian' biosdisk part_msdos fat ext2 normal configfile linux search search_label test echo
-printf '%s\\n' 'search --no-floppy --label --set=root robonet-root' 'linux /vmlinuz root=LABEL=robonet-root rootwait fsck.repair=yes console=ttyS0,115200 console=tty0' 'initrd /initrd.img' 'boot' > "$config/grub.cfg"
-chroot "$1" apt-get --quiet --yes --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin`;
+printf '%s\\n' 'search --no-floppy --label --set=root robonet-root' 'linux /vmlinuz root=LABEL=robonet-root rootwait fsck.repair=yes console=ttyS0,115200 console=tty0' 'initrd /initrd.img' 'boot' > "$config/grub.cfg"`;
 
 /** Removes per-machine files, which each board regenerates. SSH stays off until a seed enables it. */
 const finishScript = `rm -f "$1"/etc/ssh/ssh_host_* "$1"/etc/systemd/system/*.wants/ssh.service "$1/var/lib/systemd/random-seed" "$1/etc/hostname" "$1/etc/resolv.conf"; : > "$1/etc/machine-id"; ln -s ../run/systemd/resolve/stub-resolv.conf "$1/etc/resolv.conf"`;
