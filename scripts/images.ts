@@ -22,6 +22,8 @@ const kinds = [
   'bios',
   'uefi',
   'phone',
+  'undo',
+  'arm-undo',
   'container',
   'debian',
   'apps',
@@ -119,8 +121,8 @@ async function buildImage(recipe: string): Promise<void> {
 async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
   const withImages = async (): Promise<void> => {
-    if (wants('arm64')) await buildImage('raspberry-pi');
-    if (wants(...BOARD_KINDS, 'phone')) await buildImage('mini-pc');
+    if (wants('arm64', 'arm-undo')) await buildImage('raspberry-pi');
+    if (wants(...BOARD_KINDS, 'phone', 'undo')) await buildImage('mini-pc');
     if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
   };
   const withoutImages = async (): Promise<void> => {
@@ -139,7 +141,8 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
   await Promise.all([withImages(), withoutImages()]);
   const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', ...APP_KINDS)) await step('machines', () => runTests(chosen, others));
+  if (wants(...BOARD_KINDS, 'phone', 'undo', 'arm-undo', ...APP_KINDS))
+    await step('machines', () => runTests(chosen, others));
 }
 
 async function main(): Promise<void> {

@@ -13,8 +13,8 @@ import { useTool } from '#provisioner/image/tools.ts';
 import { runChecked } from '../lan/lab/command.ts';
 import { type Waited, waitFor } from '../lan/lab/wait-for.ts';
 
-/** Which computer. `bios` and `uefi` are PCs. */
-export type MachineKind = 'arm64' | 'bios' | 'uefi';
+/** Which computer. All but `arm64` are PCs, and `secure` is UEFI with Secure Boot. */
+export type MachineKind = 'arm64' | 'bios' | 'uefi' | 'secure';
 
 export interface MachineOptions {
   readonly name: string;
@@ -31,13 +31,11 @@ export interface MachineOptions {
   readonly memoryMebibytes?: number;
   /** Default 2. One is cheaper to emulate. */
   readonly processors?: number;
+  /** It restarts by itself, and writes to `disk`, so that an ARM machine boots what is on its card now. */
+  readonly isUnattended?: boolean;
   /** Starts this kernel directly, without a boot loader. The disk is then NVMe, for which Debian's cloud kernel needs no initrd. */
   readonly linux?: { readonly kernel: string; readonly commandLine: string; readonly initrd?: string };
 }
-
-/** Firmware for UEFI, as Debian's ovmf has it. */
-const UEFI = '/usr/share/OVMF/OVMF_CODE_4M.fd';
-const UEFI_VARIABLES = '/usr/share/OVMF/OVMF_VARS_4M.fd';
 
 /** An emulated PC reads the host's time stamp counter, but measures its rate wrongly on a busy host. BogoMIPS is twice its MHz. */
 function tscArguments(): readonly string[] {
@@ -75,12 +73,14 @@ export function hasKvm(kind: MachineKind): boolean {
 }
 
 /** Words for QEMU; what the firmware remembers lies in this folder. */
-export async function uefiFirmware(folder: string): Promise<readonly string[]> {
+export async function uefiFirmware(folder: string, isSecure = false): Promise<readonly string[]> {
+  const part = (name: string): string => `/usr/share/OVMF/OVMF_${name}_4M${isSecure ? '.ms' : ''}.fd`;
   const variables = join(folder, 'variables.fd');
-  await copyFile(UEFI_VARIABLES, variables);
+  if (!existsSync(variables)) await copyFile(part('VARS'), variables);
   return [
+    ...(isSecure ? ['-M', 'smm=on', '-global', 'driver=cfi.pflash01,property=secure,value=on'] : []),
     '-drive',
-    `if=pflash,format=raw,readonly=on,file=${UEFI}`,
+    `if=pflash,format=raw,readonly=on,file=${part('CODE')}`,
     '-drive',
     `if=pflash,format=raw,file=${variables}`,
   ];
@@ -136,7 +136,10 @@ export class Machine {
   }
 
   powerOn(): void {
-    const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux } = this.#options;
+    const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux, disk, isUnattended } = this.#options;
+    const card = isUnattended
+      ? `format=raw,cache=unsafe,file=${disk}`
+      : `format=qcow2,file=${join(this.#folder, 'card.qcow2')}`;
     const isArm = kind === 'arm64';
     // Programs use AVX where they find it, and emulated AVX is slower than plain instructions. Nehalem has none.
     const speed = hasKvm(kind)
@@ -145,6 +148,8 @@ export class Machine {
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES, '-smbios', PATIENCE]),
+      // Lets the chipset's watchdog reset the machine.
+      ...(isUnattended && !isArm ? ['-global', 'ICH9-LPC.noreboot=false'] : []),
       ...speed,
       ...[
         '-smp',
@@ -158,7 +163,7 @@ export class Machine {
         '-no-reboot',
       ],
       ...this.#start,
-      ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', controller],
+      ...['-drive', `if=none,id=card,${card}`, '-device', controller],
       ...[
         '-netdev',
         `tap,id=lan,ifname=${this.#port},script=no,downscript=no`,
@@ -179,6 +184,11 @@ export class Machine {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;
+    child.once('exit', async (code) => {
+      if (!isUnattended || code !== 0) return;
+      this.#start = await this.#firmware();
+      if (this.#process === child) this.powerOn();
+    });
   }
 
   /** Limits the disk to 10 MB/s and 200 IOPS, as a cheap SD card does, until the power is cut. */
@@ -239,7 +249,7 @@ export class Machine {
       `the screen of ${this.#options.name} shows ${String(text)}`,
       { withinMs, everyMs: 250, evidence: () => this.evidence() },
       () => {
-        if (this.#process?.exitCode !== null && this.#process !== null)
+        if (!this.#options.isUnattended && this.#process?.exitCode !== null && this.#process !== null)
           throw new Error(`QEMU ended with ${String(this.#process.exitCode)}`);
         return text.exec(this.console.slice(since)) ?? undefined;
       },
@@ -263,7 +273,7 @@ export class Machine {
       return ['-kernel', linux.kernel, ...initrd, '-append', linux.commandLine, '-vga', 'none'];
     }
     if (kind === 'bios') return [];
-    if (kind === 'uefi') return uefiFirmware(this.#folder);
+    if (kind !== 'arm64') return uefiFirmware(this.#folder, kind === 'secure');
     const partition = fatOf(disk, (await partitionsOf(disk)).fatAt);
     const text = (name: string): Promise<string> => useTool(['mtype', '-i', partition, `::/${name}`]);
     const config = await text('config.txt');

@@ -1,7 +1,6 @@
-/** Podman's images, its installation, and commands that run once in a container. The agent has no capabilities, so units run them. */
+/** Podman's images, and commands that run once in a container. The agent has no capabilities, so units run them. */
 import { hash, randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { type ExecOptions, IMAGE_REPOSITORY, localImage } from './containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
@@ -44,10 +43,6 @@ export async function runAsRoot(
   );
   if (code === 0) return stdout;
   throw new Error(stderr.trim().split('\n').at(-1) || `${description} ended with code ${String(code)}`);
-}
-
-export async function installPodman(): Promise<void> {
-  await runAsRoot('installation of Podman', ['/bin/sh', '-c', INSTALL_PODMAN], 30 * MINUTE);
 }
 
 /** Services that start together share one list. */

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { MachineFolders, Port } from '../machine/machine.ts';
 import { type Mechanism, type MissingMechanism, strictMechanism } from '../sandbox/strict/mechanism.ts';
@@ -66,13 +67,14 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     followNameServers: QUERY_MS,
     upgradeFirewalls: QUERY_MS,
   },
-  linux: (folders) => linuxServiceManager(new Drivers(folders)),
+  linux: (folders) => linuxServiceManager(folders),
 };
 
 const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 const podman = (): Promise<typeof Podman> => import('./podman.ts');
 
-function linuxServiceManager(drivers: Drivers): ServiceManager {
+function linuxServiceManager(folders: MachineFolders): ServiceManager {
+  const drivers = new Drivers(folders);
   // Each change of a service waits for the one before, also if that has passed its deadline.
   const changes = new KeyedLock();
   const stop = async (name: string): Promise<void> => (await drivers.of(name)).stop(name);
@@ -113,7 +115,7 @@ function linuxServiceManager(drivers: Drivers): ServiceManager {
     close: () => drivers.close(),
 
     isInstalled: () => hasSystemd() && PODMAN_FILES.every((paths) => paths.some((path) => existsSync(path))),
-    install: async () => (await podman()).installPodman(),
+    install: async () => (await import('../system/packages.ts')).PACKAGES.linux(folders).install(PODMAN_PACKAGES),
     images: async () => (await podman()).loadedImages(),
     load: async (layout, digest) => (await podman()).loadImage(layout, digest),
     build: async (order) => (await import('./image-build.ts')).buildImage(PODMAN_STORAGE, order),

@@ -15,5 +15,6 @@ export const api: Examples = {
 
 export const peer: Examples = {
   'autoupdate.progress': {},
+  'autoupdate.protection': {},
   'autoupdate.update-here': example({ run: 'now' }, { fails: /no approved schedule/ }),
 };

@@ -17,7 +17,6 @@ const AS_AGENT = 'nsenter -m -t $(systemctl show -P MainPID robonet) setpriv --b
 
 /** The files that may name a hidden path. */
 const HANDLED = {
-  '/lib/modules': ['node-update.ts'],
   '/proc/1/environ': ['machine.ts'],
   '/dev/kmsg': ['logs.ts', 'log-formats.ts'],
   '/var/tmp/': ['public-file.ts'],
@@ -35,7 +34,7 @@ test('the agent names no path that its own unit hides, unless that is handled', 
     .filter(({ path }) => !/^\/dev\/(?:fd|std)/.test(path));
   const host = lan.host('a');
   await found(host);
-  const stdin = uses.map(({ path }) => `${path}\n`).join('');
+  const stdin = [...uses, { path: '/lib/modules' }].map(({ path }) => `${path}\n`).join('');
   const probe = async (prefix) =>
     new Set((await host.check(['sh', '-c', `${prefix} sh -c "$0"`, PROBE], { stdin })).split('\n'));
   const hidden = [...(await probe('')).difference(await probe(AS_AGENT))].map((line) => line.split(' ')[0]);

@@ -25,6 +25,7 @@ import { FakeNetwork } from './fakes/network.ts';
 import { FakeTime } from './fakes/time.ts';
 import { FakeDisks } from './fakes/disks.ts';
 import type { FakeHost, VolumeFiles } from './fakes/host.ts';
+import { FakeSystem } from './fakes/system.ts';
 import { simulateWorkers } from './fakes/workers.ts';
 import { FakeVolumeDisk } from './fakes/volume-disk.ts';
 import { FakeWorkloads } from './fakes/workloads.ts';
@@ -57,6 +58,7 @@ export class SimMachine implements NetworkHost, FakeHost {
   readonly network = new FakeNetwork(this);
   readonly time = new FakeTime(this);
   readonly workloads: FakeWorkloads<AppProgram>;
+  readonly system: FakeSystem;
   readonly callFaults = new Set<CallFault>();
   /** restic fails on their volumes. */
   readonly unreadableApps = new Set<string>();
@@ -85,6 +87,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     this.#rng = rng.fork(this.name);
     this.wallOffsetMs = Math.round(SKEW_MS_MAX * this.#rng.next());
     this.#history = history;
+    this.system = new FakeSystem(this, this.#rng);
     simulateWorkers();
     const startProgram = (context): AppProgram => {
       const program = new AppProgram(this, context);
@@ -143,7 +146,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     for (const folder of ['/run', '/tmp', '/mnt']) rmSync(join(this.root, folder), { recursive: true, force: true });
     for (const folder of [FOLDERS.runDirectory, '/tmp']) mkdirSync(join(this.root, folder), { recursive: true });
     stageFacts(this.root, { '/proc/sys/kernel/random/boot_id': `boot-${this.#processCount}\n` });
-    this.startAgent();
+    if (this.system.boot()) this.startAgent();
   }
 
   powerCut(): void {
@@ -306,7 +309,7 @@ export class SimMachine implements NetworkHost, FakeHost {
         probe: (binding) => ready('probe').then(() => sockets.probe(binding)),
       };
     }
-    const fake = this.workloads.open(port);
+    const fake = this.workloads.open(port) ?? this.system.open(port);
     if (fake === undefined) this.#history.fail('only-ports', `${port.name} has no fake`);
     return fake!;
   }

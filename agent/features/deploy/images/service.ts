@@ -9,10 +9,10 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Builds } from './builds.ts';
 import { LocalBuilder } from './local-builder.ts';
-import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { REMOTE_KEYS } from '#mesh/admission/remote.ts';
 import { sendOwnBlob } from './remote-blobs.ts';
+import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { Collector } from './collector.ts';
 import { bundle } from './contract.ts';
 import { Library, objectOf } from './library.ts';
@@ -20,9 +20,6 @@ import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { LocalImages } from './local-images.ts';
 import { readAll } from './manifests.ts';
 import { TagChecks } from './tag-checks.ts';
-
-/** Two at once would fail on apt's locks. */
-const installations = new Semaphore(1);
 
 export function start(platform: Platform): Service<'images'> {
   const { authority, health, store } = platform;
@@ -130,7 +127,8 @@ export function start(platform: Platform): Service<'images'> {
 async function setUp(platform: Platform): Promise<string> {
   const engine = platform.workloads.containers;
   const wasThere = engine.isInstalled() && missingSupport() === null && hasRestic();
-  if (!wasThere) await installations.run(() => engine.install());
+  // After a power cut, the programs may be unpacked but not configured.
+  await (wasThere ? platform.machine.use(PACKAGES).repair() : engine.install());
   platform.announce({ skills: containerSkills(engine) });
   return wasThere ? 'Podman was already installed' : 'Podman is installed';
 }

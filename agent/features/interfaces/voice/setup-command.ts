@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { localClient } from '#agent/cli/connection.ts';
+import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -80,24 +81,19 @@ async function install(packages: readonly string[], { output, signal }: VerbCont
     throw failure('this system has no apt', 'Install them with your package manager, or attach a Wyoming server.');
   if (process.getuid?.() !== 0) throw failure('that needs root', 'Run this command again with sudo.');
   output.note(`Installing ${packages.join(', ')}...`);
-  for (const args of [['update'], ['install', '-y', '--no-install-recommends', ...packages]]) {
-    const child = spawn('apt-get', ['-q', '-o', 'DPkg::Lock::Timeout=600', ...args], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-    });
-    let log = '';
-    child.stdout.on('data', (chunk: Buffer) => output.noteRaw(chunk.toString()));
-    child.stderr.on('data', (chunk: Buffer) => {
-      log += chunk.toString();
-    });
-    const [code] = (await once(child, 'close', { signal })) as [number | null];
-    // Old package lists may still be enough.
-    if (code !== 0 && args[0] === 'install')
-      throw failure(
-        `apt failed: ${log.trim().split('\n').at(-1)}`,
-        'Check the connection to the package mirror, then run this again.',
-      );
-  }
+  const script = `${APT_FUNCTIONS}in_turn install_packages --no-install-recommends "$@"`;
+  const child = spawn('/bin/sh', ['-euc', script, 'sh', ...packages], { stdio: ['ignore', 'pipe', 'pipe'] });
+  let log = '';
+  child.stdout.on('data', (chunk: Buffer) => output.noteRaw(chunk.toString()));
+  child.stderr.on('data', (chunk: Buffer) => {
+    log += chunk.toString();
+  });
+  const [code] = (await once(child, 'close', { signal })) as [number | null];
+  if (code !== 0)
+    throw failure(
+      `apt failed: ${log.trim().split('\n').at(-1)}`,
+      'Check the connection to the package mirror, then run this again.',
+    );
 }
 
 async function checkSpeech(client: AgentClient, hasEngines: boolean, signal: AbortSignal): Promise<string> {

@@ -6,7 +6,9 @@ import { text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { PLACING_FUNCTIONS } from '#agent/features/work/actions/public/placing-script.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
 import {
@@ -19,16 +21,6 @@ import {
 import { isSummaryOf } from './manifest-text.ts';
 
 const MEMORY_BYTES = 1024 * 1024 * 1024;
-
-/** Prints the installed packages and those that they provide. */
-const LIST_PACKAGES = `command -v apt-get >/dev/null || { echo 'it has no apt' >&2; exit 1; }
-dpkg-query -W -f '\${db:Status-Status} \${Package}, \${Provides}\\n' | sed -n 's/^installed //p'`;
-
-/** dpkg first finishes an installation that was interrupted. A package list that cannot be refreshed may still do. needrestart would restart the agent. */
-const INSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C.UTF-8; exec >/dev/null </dev/null
-dpkg --force-confdef --force-confold --configure -a
-apt-get -q update 2>&1
-apt-get -q -y -o DPkg::Lock::Timeout=600 -o APT::Cmd::Pattern-Only=true -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold install --no-remove -- "$@"`;
 
 /** Prints one line for each path: `absent`, `is DIGEST MODE USER UID GROUP GID`, or why it cannot be written. */
 const DESCRIBE = `${PLACING_FUNCTIONS}
@@ -49,6 +41,12 @@ install_file "$2" "$3" replace cat`;
 /** A written file may be a unit. */
 const RESTART =
   'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
+
+const failureOf =
+  (step: string) =>
+  (cause: unknown): never => {
+    throw new Fault('RN-ACT-003', `${step}: ${messageOf(cause)}`, { cause });
+  };
 
 export function start(platform: Platform): Service<'apply'> {
   const { authority, workloads, state } = platform;
@@ -81,18 +79,12 @@ export function start(platform: Platform): Service<'apply'> {
     const [code, output, errors] = await Promise.all([run.exited, text(run.stdout), text(run.stderr)]);
     if (code === 0) return output;
     const lines = `${output}${errors}`.trim().split('\n');
-    throw new Fault(
-      'RN-ACT-003',
-      `${name}: ${(lines.find((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`,
-    );
+    throw new Fault('RN-ACT-003', `${name}: ${lines.at(-1) || run.describeExit()}`);
   };
 
-  const missingOf = async (packages: readonly string[]): Promise<string[]> => {
-    if (packages.length === 0) return [];
-    const listing = await asRoot('list of packages', LIST_PACKAGES, [], LIMITS.compareMsMax);
-    const installed = new Set(listing.split(/[,\n]/).map((entry) => entry.trim().split(' ')[0]));
-    return packages.filter((name) => !installed.has(name));
-  };
+  const apt = platform.machine.use(PACKAGES);
+  const missingOf = (packages: readonly string[]): Promise<string[]> =>
+    apt.missing(packages).catch(failureOf('list of packages'));
 
   /** It looks as root, so only an admin learns anything about a path that no apply file has written. */
   const compare = async ({ packages, files: wanted }: MachineState, isAdmin: boolean): Promise<MachineDifference> => {
@@ -118,7 +110,12 @@ export function start(platform: Platform): Service<'apply'> {
   };
 
   const provide = async ({ packages, files }: Manifest): Promise<void> => {
-    if (packages.length > 0) await asRoot('installation of packages', INSTALL, packages, LIMITS.installMsMax);
+    if (packages.length > 0) {
+      const name = 'installation of packages';
+      await workloads
+        .track({ kind: 'action', name }, apt.install(packages, { asConfigured: true }))
+        .catch(failureOf(name));
+    }
     const missing = await missingOf(packages);
     if (missing.length > 0) throw new Fault('RN-ACT-003', `apt did not install ${missing.join(', ')}`);
     if (files.length === 0) return;

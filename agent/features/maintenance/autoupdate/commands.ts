@@ -39,13 +39,13 @@ const verbs: readonly VerbSpec[] = [
     name: 'nodes',
     summary: "update the nodes' packages on a schedule",
     description:
-      'One node at a time moves its services away, updates, reboots if needed, and is checked. The first failure ends the run.',
+      'One node at a time moves its services away, updates, reboots if needed, and is checked. A card undoes an update that fails. The first failure ends the run.',
     options: [
       { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
       { flags: '--all', text: 'all nodes that do not sleep (the default of a new schedule)', conflicts: ['on'] },
       {
         flags: '--reboots <when>',
-        text: 'whether a node may reboot (a new schedule: needed)',
+        text: 'whether a node may reboot, other than to undo an update (a new schedule: needed)',
         choices: ['needed', 'never'],
       },
       ...scheduleOptions('Sundays at 02:00'),

@@ -122,7 +122,15 @@ export const contract = {
       forRemote: true,
       touches: 'unprotected',
       input: z.object({}),
-      output: nodeProgress.nullable(),
+      output: nodeProgress.extend({ run: z.string().optional() }).nullable(),
+    },
+    'autoupdate.protection': {
+      summary: 'How this node would undo a failed update of packages, or why it has no room for that.',
+      access: 'read',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: z.object({ can: z.boolean(), text: z.string().max(500) }),
     },
     'autoupdate.update-here': {
       summary: "Begin this node's update, if its approved schedule allows it, or report on it.",
@@ -134,20 +142,24 @@ export const contract = {
   },
   errors,
   events: {
+    PACKAGE_UPDATE_FAILED: 'an update of packages failed or was undone on this node, possibly at a later boot',
     AUTOUPDATE_FAILED: 'an unattended update of packages failed on this node, and no further node was updated',
   },
 } as const satisfies Contract;
+
+/** This node's update, for its operation. */
+export interface OwnUpdate {
+  readonly progress: NodeProgress | null;
+  readonly preparation: 'downloading' | 'copying' | undefined;
+  advance(signal: AbortSignal): Promise<void>;
+  fail(text: string): void;
+}
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     autoupdate: typeof contract;
   }
   interface Provided {
-    /** This node's update, for its operation. */
-    autoupdate: {
-      readonly progress: NodeProgress | null;
-      advance(signal: AbortSignal): Promise<void>;
-      fail(text: string): void;
-    };
+    autoupdate: OwnUpdate;
   }
 }

@@ -13,7 +13,9 @@ export const autoupdate: Feature = {
   operationKinds: () => import('./operations.ts'),
   undoable: [{ prefix: 'trusted/apps/', what: 'update schedules' }],
   service: () => import('./service.ts'),
-  background: ({ store }, wake) => {
+  wire: { 'turn.package-update': 'work', 'turn.package-update.after': 'work' },
+  background: ({ store, state }, wake) => {
+    if (state.file({ name: 'node-update.json', isCache: true }).isInUse) wake();
     const check = (): void => {
       if (store.local.list('', { limit: 1 }).entries.length > 0) wake();
     };

@@ -10,7 +10,15 @@ export const AUTOUPDATE_LIMITS = {
   drainMs: 2 * MINUTE,
   /** Time for the services that were healthy before a node's update to be healthy again. */
   recoveryMs: 10 * MINUTE,
-  /** A node may be unreachable this long, as for its reboot. */
+  /** Time for a card's network, peers and Podman to work again; then its update is undone. */
+  systemMs: 5 * MINUTE,
+  /** Time between the checks of an updated card. */
+  checkMs: 15 * SECOND,
+  /** How often an update is repeated after the machine stopped during its installation or checks. */
+  interruptionsMax: 2,
+  /** A node that has begun its update may be unreachable this long, as for an undo. */
+  undoMsMax: 75 * MINUTE,
+  /** A node may be unreachable this long before its update. */
   absenceMs: 15 * MINUTE,
   /** Unexpected errors in a row from one node that end a run. */
   unexpectedErrorsMax: 5,

@@ -33,18 +33,18 @@ async function updateNode(
   run: string,
   signal: AbortSignal,
 ): Promise<{ readonly isDone: boolean; readonly text: string }> {
-  let answeredAt = clock.mono();
+  let deadline = clock.mono() + LIMITS.absenceMs;
   let unexpectedErrors = 0;
   for (;;) {
     try {
       const { phase, text } = await rpc.call(node, 'autoupdate.update-here', { run }, { signal });
       if (phase === 'done' || phase === 'failed') return { isDone: phase === 'done', text };
-      answeredAt = clock.mono();
+      deadline = clock.mono() + LIMITS.undoMsMax;
     } catch (error) {
       if (!isFault(error)) throw error;
       unexpectedErrors = error.code === 'RN-CLI-002' ? unexpectedErrors + 1 : 0;
       const isRefused = error.code === 'RN-AUTOUPDATE-001' || unexpectedErrors >= LIMITS.unexpectedErrorsMax;
-      const isFinal = isRefused || clock.mono() - answeredAt > LIMITS.absenceMs;
+      const isFinal = isRefused || clock.mono() > deadline;
       if (isFinal) return { isDone: false, text: error.message };
     }
     await clock.sleep(LIMITS.pollMs, { signal });

@@ -1,15 +1,12 @@
 import { expect, test, vi } from 'vitest';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { writeWords } from '#mesh/approvals/word-args.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
 import { operations } from './operations.ts';
-
-// The node has apt, and its packages need a reboot.
-vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: () => true }));
-vi.mock('#agent/platform/workloads/root-script.ts', () => ({ runAsRoot: vi.fn(async () => '6.1\n') }));
+import { takeTurn } from './ordered-update.ts';
 
 const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
 const DUE = 10 * DAY + 2 * HOUR;
@@ -21,7 +18,13 @@ function request({ policy = POLICY, now = DUE, saved, other = null, offline }) {
     clock: { wall: () => now },
     rpc: { call: async (node) => (node === offline ? Promise.reject(new Error('unreachable')) : other) },
     api: { call: async () => [] },
-    state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
+    state: {
+      file: ({ name }) => ({
+        readJson: () => ({ value: name === 'trial.json' ? undefined : saved }),
+        writeJson: vi.fn(),
+      }),
+    },
+    machine: { use: vi.fn() },
     authority: { ofAgent: vi.fn() },
     use: () => ({ start: vi.fn() }),
   };
@@ -41,6 +44,7 @@ test.each([
   ['at another time', { now: DUE - HOUR }, 'allows no update now'],
   ['twice for one scheduled time', { now: DUE + HOUR, saved: { phase: 'done', slot: DUE } }, 'allows no update now'],
   ['while a voter is offline', { policy: { ...POLICY, on: ['a'] }, offline: 'c' }, 'unreachable'],
+  ['that has failed elsewhere', { other: { phase: 'failed', run: 'run' } }, 'it failed on b'],
   ["during another node's", { other: { phase: 'installing' } }, 'b is still being updated'],
 ])('a node refuses an update %s', async (_, given, message) => {
   await expect(request(given)).rejects.toThrow(message);
@@ -73,24 +77,38 @@ test.each([
   ['fails if a service does not return', { breaksAt: 'reboot' }, ['drain', 'update-packages', 'reboot', 'failed']],
 ])('a node %s', async (_, { mayReboot = true, folder, breaksAt }, expected) => {
   const steps = new Set();
-  const saved = { at: 0, phase: 'draining', text: '', mayReboot, healthy: ['db'], kernels: [] };
+  const saved = { at: 0, phase: 'draining', text: '', mayReboot, healthy: ['db'], hasUpdates: true, boot: 'false' };
   const sleep = vi.fn();
-  const perform = (action) => {
-    steps.add(action);
-    if (action === 'update-packages') runAsRoot.mockResolvedValueOnce('6.1\n6.2\n');
-    return action;
+  const ports = {
+    upgrade: async () => steps.add('update-packages'),
+    needsReboot: () => true,
+    bootId: () => String(steps.has('reboot')),
   };
   const update = new NodeUpdate({
     members: { self: () => nodes[0], online: () => nodes },
     clock: { mono: () => sleep.mock.calls.length * HOUR, sleep },
     api: { call: () => [{ name: 'db', state: steps.has(breaksAt) ? 'degraded' : 'healthy' }] },
-    workloads: { holdings: () => [{ kind: 'service', name: 'db', folder, blocks: !steps.has('drain') }] },
+    workloads: {
+      track: (_identity, work) => work,
+      holdings: () => [{ kind: 'service', name: 'db', folder, blocks: !steps.has('drain') }],
+    },
     announce: ({ skills }) => skills.length > 0 && steps.add('drain'),
-    use: () => ({ perform }),
-    state: { file: () => ({ readJson: () => ({ value: saved }), writeJson: vi.fn() }) },
+    machine: { use: () => ports },
+    use: () => ({ reboot: async () => void steps.add('reboot') }),
+    state: {
+      file: ({ name }) => ({
+        readJson: () => ({ value: name === 'trial.json' ? undefined : saved }),
+        writeJson: vi.fn(),
+      }),
+    },
   });
   const [{ nextStep }] = operations;
-  while (nextStep({}, update.progress).kind === 'step') await update.advance(new AbortController().signal);
+  while (nextStep({}, update).kind === 'step') await update.advance(new AbortController().signal);
   expect([...steps, update.progress.phase]).toEqual(expected);
-  expect(update.progress.text.includes('a new kernel')).toBe(breaksAt === undefined);
+  expect(update.progress.text.includes('a reboot is required')).toBe(!mayReboot);
 });
+
+test.each(['openssh-server-', 'g++-', '--now', '/etc/x', 'a b', 'a;reboot', '$(id)', '', 'ä'])(
+  'an approved update takes %j for no package',
+  (word) => expect(takeTurn({}, {}, writeWords([word]))).rejects.toThrow(/is not/),
+);

@@ -1,32 +1,18 @@
-/** This node's update: drain, install, reboot if needed, check. Each phase is saved, so the next agent continues it. */
-import { advise, remedy } from '#agent/platform/health/remedy.ts';
-import { existsSync } from 'node:fs';
-import * as z from 'zod';
+/** This node's update of packages, scheduled or ordered. Each phase is saved, so the next agent continues it. */
 import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
-import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
+import { hasEnded, problemOf, savedState, type State } from './node-state.ts';
+import { NodeSteps } from './node-steps.ts';
 import { nodeUpdate } from './operations.ts';
 import { isCovered, mustBeOnline, type NodePolicy, type Records } from './records.ts';
-
-const savedState = nodeProgress.extend({
-  run: z.string(),
-  /** The scheduled time that this update has used up. */
-  slot: z.number(),
-  mayReboot: z.boolean(),
-  /** The services that were healthy, and the kernels that were installed, before the update. */
-  healthy: z.array(z.string()),
-  kernels: z.array(z.string()),
-  isDrained: z.boolean(),
-});
-type State = z.infer<typeof savedState>;
-
-export const hasEnded = ({ phase }: NodeProgress): boolean => phase === 'done' || phase === 'failed';
+import { SystemTrial } from './system-trial.ts';
 
 /** The recent time after `used` at which the policy allows an update. Any member can ask for one, so the node checks. */
 export function openSlot({ cron, timezone, setAt }: NodePolicy, used: number, now: number): number | undefined {
@@ -35,26 +21,31 @@ export function openSlot({ cron, timezone, setAt }: NodePolicy, used: number, no
   return slot <= now + LIMITS.clockSkewMs ? Math.max(slot, now) : undefined;
 }
 
-/** `ProtectKernelModules` hides the folder from the agent. */
-async function installedKernels(): Promise<string[]> {
-  const listing = await runAsRoot({ script: '[ ! -d "$1" ] || ls "$1"', words: ['/lib/modules'] });
-  return listing.split('\n').filter((name) => name !== '');
-}
-
 export class NodeUpdate {
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #file: StateFile;
+  readonly #trial: SystemTrial;
+  readonly #steps: NodeSteps;
+  /** Steps and reviews both judge the system. */
+  readonly #oneAtATime = new Semaphore(1);
   #state: State | undefined;
-  /** The phase that an earlier run of the agent had begun. */
-  readonly #resumed: State | undefined;
 
   constructor(platform: Platform, records: Records) {
     this.#platform = platform;
     this.#records = records;
     this.#file = platform.state.file({ name: 'node-update.json', isCache: true });
     this.#state = this.#file.readJson((json) => savedState.parse(json)).value ?? undefined;
-    this.#resumed = this.#state;
+    this.#trial = new SystemTrial(platform);
+    this.#steps = new NodeSteps(platform, this.#trial);
+  }
+
+  get run(): string | undefined {
+    return this.#state?.run;
+  }
+
+  get preparation(): State['preparation'] {
+    return this.#state?.preparation;
   }
 
   get progress(): NodeProgress | null {
@@ -79,57 +70,78 @@ export class NodeUpdate {
     for (const { aid, name } of others) {
       const theirs = await rpc.call(aid, 'autoupdate.progress', {});
       if (theirs !== null && !hasEnded(theirs)) throw stopped(`${name} is still being updated`);
+      // A repeated run asks the nodes in another order if the voters have changed.
+      if (theirs?.phase === 'failed' && theirs.run === run) throw stopped(`it failed on ${name}: ${theirs.text}`);
     }
     const healthy = await this.#healthyServices();
     const meanwhile = begun();
     if (meanwhile !== null) return meanwhile;
-    const at = clock.wall();
-    const slot = openSlot(policy, this.#state?.slot ?? 0, at);
+    const slot = openSlot(policy, this.#state?.slot ?? 0, clock.wall());
     if (slot === undefined)
       throw stopped('its schedule allows no update now; `robonet auto-update nodes --now` starts one');
-    const state: State = {
-      run,
-      slot,
-      at,
-      phase: 'draining',
-      text: '',
-      mayReboot: policy.mayReboot,
-      healthy,
-      kernels: [],
-      isDrained: false,
-    };
-    this.#save(state);
-    await this.#start(state);
-    return nodeProgress.parse(state);
+    return this.#begin({ run, slot, mayReboot: policy.mayReboot, healthy });
+  }
+
+  /** The same for an approved `update-packages`, which reboots only to undo itself. */
+  async order(run: string, packages: readonly string[]): Promise<NodeProgress> {
+    const state = this.#state;
+    if (state?.run === run && state.packages !== undefined) return state;
+    if (state !== undefined && !hasEnded(state)) throw stopped('another update of its packages is under way');
+    return this.#begin({ run, slot: state?.slot ?? 0, mayReboot: false, healthy: [], packages: [...packages] });
   }
 
   problems(): readonly Problem[] {
     const policy = this.#records.nodePolicy.local.get('nodes')?.value;
-    if (this.#state?.phase !== 'failed' || policy === undefined || policy.setAt > this.#state.slot) return [];
-    const text = `the unattended update of packages failed: ${this.#state.text}`;
-    return [
-      {
-        code: 'AUTOUPDATE_FAILED',
-        severity: 'warning',
-        text,
-        ...advise`Remove the cause, then run ${remedy('repairs', 'auto-update nodes --now', ['autoupdate.schedule-nodes', {}], { role: 'admin-key' })}.`,
-      },
-    ];
+    const problem = this.#state && problemOf(this.#state, policy, this.#platform.members.self().name);
+    return problem === undefined ? [] : [problem];
   }
 
   /** Performs the present phase. */
-  async advance(signal: AbortSignal): Promise<void> {
+  advance(signal: AbortSignal): Promise<void> {
+    return this.#oneAtATime.run(async () => {
+      const state = this.#state;
+      if (state === undefined || hasEnded(state)) return;
+      const change = await this.#steps
+        .perform(state, signal)
+        .catch((error: unknown) => ({ phase: 'failed', text: messageOf(error) }) as const);
+      signal.throwIfAborted();
+      this.#save({ ...state, ...change });
+      await this.#trial.endIfRejected();
+    });
+  }
+
+  /** Judges the system after a cancelled update, and in the first boot after one that has ended. */
+  async review(): Promise<void> {
+    const { machine, signal } = this.#platform;
     const state = this.#state;
-    if (state === undefined || hasEnded(state)) return;
-    const change = await this.#step(state, state === this.#resumed, signal).catch(
-      (error: unknown) => ({ phase: 'failed', text: messageOf(error) }) as const,
-    );
-    signal.throwIfAborted();
-    this.#save({ ...state, ...change });
+    if (state === undefined || !hasEnded(state) || machine.use(PACKAGES).isUpgrading()) return;
+    await this.#oneAtATime.run(async () => {
+      const rejection = await this.#trial.judge(signal);
+      if (rejection === undefined || this.#state !== state) return;
+      // Its schedule may have changed since, so it is reported like an ordered update.
+      this.#save({ ...state, phase: 'failed', text: rejection.text, preparation: undefined, packages: [] });
+      await this.#trial.endIfRejected();
+    });
   }
 
   fail(text: string): void {
     if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
+  }
+
+  async #begin(given: Pick<State, 'healthy' | 'mayReboot' | 'packages' | 'run' | 'slot'>): Promise<NodeProgress> {
+    const state: State = {
+      ...given,
+      at: this.#platform.clock.wall(),
+      phase: 'draining',
+      preparation: 'downloading',
+      text: '',
+      isDrained: false,
+      interruptions: 0,
+      hasUpdates: true,
+    };
+    this.#save(state);
+    await this.#start(state);
+    return nodeProgress.parse(state);
   }
 
   async #start({ run }: State): Promise<void> {
@@ -146,80 +158,15 @@ export class NodeUpdate {
     }
   }
 
-  async #step(state: State, isResumed: boolean, signal: AbortSignal): Promise<Partial<State>> {
-    const { phase, mayReboot, kernels, healthy } = state;
-    if (phase === 'draining') {
-      if (!existsSync('/usr/bin/apt-get')) return { phase: 'done', text: 'skipped, because it has no apt' };
-      return { phase: 'installing', kernels: await installedKernels(), isDrained: await this.#drain(healthy, signal) };
-    }
-    this.#setDrained(state.isDrained && phase !== 'checking');
-    if (phase === 'checking') {
-      await this.#awaitHealthy(healthy, signal);
-      return { phase: 'done' };
-    }
-    const actions = await this.#platform.use('actions');
-    if (phase === 'rebooting')
-      return { phase: 'checking', text: `${state.text}; ${await actions.perform('reboot', isResumed)}` };
-    const text = await actions.perform('update-packages', isResumed);
-    // A new kernel creates that file only if unattended-upgrades is installed.
-    const hasNewKernel = (await installedKernels()).some((kernel) => !kernels.includes(kernel));
-    const needsReboot = hasNewKernel || existsSync('/run/reboot-required');
-    return {
-      phase: needsReboot && mayReboot ? 'rebooting' : 'checking',
-      text: hasNewKernel ? `${text}; a new kernel needs a reboot` : text,
-    };
-  }
-
-  /** Returns false if the workloads stay, because they have nowhere to go or one would leave its data behind. */
-  async #drain(healthy: readonly string[], signal: AbortSignal): Promise<boolean> {
-    const { workloads, members, clock } = this.#platform;
-    const { aid } = members.self();
-    const holdings = await workloads.holdings(aid);
-    const wouldMove = (name: string): boolean => holdings.some((each) => each.name === name && each.blocks);
-    const leavesData = holdings.some(
-      ({ kind, name, folder }) => kind === 'service' && folder !== undefined && wouldMove(name),
-    );
-    if (leavesData || members.online().length === 1) return false;
-    this.#setDrained(true);
-    let fewest = Infinity;
-    let deadline = Infinity;
-    while (fewest > 0 && clock.mono() < deadline) {
-      await clock.sleep(LIMITS.pollMs, { signal });
-      const remaining = (await workloads.holdings(aid)).filter(({ blocks }) => blocks).length;
-      if (remaining < fewest) deadline = clock.mono() + LIMITS.drainMs;
-      fewest = Math.min(fewest, remaining);
-    }
-    await this.#awaitHealthy(healthy, signal);
-    return true;
-  }
-
-  async #awaitHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
-    const { api, clock } = this.#platform;
-    const deadline = clock.mono() + LIMITS.recoveryMs;
-    for (;;) {
-      await clock.sleep(LIMITS.pollMs, { signal });
-      const unhealthy = (await api.call('services.list', {})).filter(
-        ({ name, state }) => names.includes(name) && state !== 'healthy',
-      );
-      if (unhealthy.length === 0) return;
-      if (clock.mono() > deadline)
-        throw stopped(`service ${unhealthy.map(({ name }) => name).join(', ')} is no longer healthy`);
-    }
-  }
-
   async #healthyServices(): Promise<string[]> {
     return (await this.#platform.api.call('services.list', {}))
       .filter(({ state }) => state === 'healthy')
       .map(({ name }) => name);
   }
 
-  #setDrained(isDrained: boolean): void {
-    this.#platform.announce({ skills: isDrained ? [MAINTENANCE_SKILL] : [] });
-  }
-
   #save(state: State): void {
     this.#file.writeJson(state);
     this.#state = state;
-    if (hasEnded(state)) this.#setDrained(false);
+    if (hasEnded(state)) this.#steps.setDrained(false);
   }
 }

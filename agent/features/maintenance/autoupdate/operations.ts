@@ -1,22 +1,24 @@
-/** A node's unattended update as an operation. It reboots the node, and a mesh of one or two then has no quorum, so it is local. */
+/** A node's update of packages as an operation. It reboots the node, and a mesh of one or two then has no quorum, so it is local. */
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
-import { HOUR } from '#core/time/time.ts';
-import type { NodeProgress } from './contract.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
+import type { OwnUpdate } from './contract.ts';
 import { stopped } from './errors.ts';
 
 const input = z.object({ node: z.string(), name: z.string(), run: z.string() });
 type Input = z.output<typeof input>;
 
 const STEPS = {
+  downloading: 'downloading packages',
+  copying: 'copying its system',
   draining: 'moving its apps away',
   installing: 'installing packages',
   rebooting: 'rebooting',
-  checking: 'checking its apps',
+  checking: 'checking its network and apps',
 } as const;
 
-/** It only continues what the node has accepted under an approved schedule. */
+/** It only continues what the node has accepted under an approved schedule or request. */
 export const nodeUpdate: OperationKind<Input> = {
   name: 'autoupdate.node',
   input,
@@ -25,19 +27,20 @@ export const nodeUpdate: OperationKind<Input> = {
   reportsItself: true,
   endsOnFailure: true,
   patienceMs: 2 * HOUR,
+  settleMs: 20 * SECOND,
   title: ({ name }) => `updating the packages of ${name}`,
   locks: ({ node }) => [nodeLock(node)],
   runsOn: ({ node }) => node,
   permits: () => false,
 };
 
-const steps: OperationSteps<Input, NodeProgress | null, 'advance'> = {
+const steps: OperationSteps<Input, Pick<OwnUpdate, 'preparation' | 'progress'>, 'advance'> = {
   kind: nodeUpdate,
-  observe: async ({ platform }) => (await platform.use('autoupdate')).progress,
-  nextStep(_input, progress) {
+  observe: ({ platform }) => platform.use('autoupdate'),
+  nextStep(_input, { progress, preparation }) {
     if (progress === null || progress.phase === 'done') return { kind: 'done', result: progress?.text };
     if (progress.phase === 'failed') return { kind: 'stop', fault: stopped(progress.text) };
-    return { kind: 'step', step: 'advance', text: STEPS[progress.phase] };
+    return { kind: 'step', step: 'advance', text: STEPS[preparation ?? progress.phase] };
   },
   perform: async (_step, { platform, signal }) => (await platform.use('autoupdate')).advance(signal),
   onCancel: async (_input, platform) => (await platform.use('autoupdate')).fail('it was cancelled'),

@@ -1,14 +1,16 @@
 /** Each schedule is a saved workflow with one step, and an approval for what that step may do. */
 import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
-import type { Overview, Scheduled } from './contract.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { nodeProgress, type Overview, type Scheduled } from './contract.ts';
 import { stopped } from './errors.ts';
-import { isCovered, mustBeOnline, NODES_KEY, type Records, UNCHECKED } from './records.ts';
+import { isCovered, mustBeOnline, type NodePolicy, NODES_KEY, type Records, UNCHECKED } from './records.ts';
 import { describePolicy } from './request-text.ts';
 
 const APP_PREFIX = `${AUTO_UPDATE_PREFIX}app-`;
@@ -85,6 +87,7 @@ export class Schedules {
     const on = input.on?.map((node) => members.find(node).aid) ?? before?.on ?? [];
     const policy = { ...trigger, on, mayReboot: input.mayReboot ?? before?.mayReboot ?? true, setAt: clock.wall() };
     const description = describePolicy(policy, (node) => members.get(node)?.name ?? node);
+    const protections = await this.#protections(policy);
     // The step's own node reboots too. A retry continues the run, and repeats no node's update.
     const update = {
       call: 'autoupdate.run-nodes',
@@ -105,7 +108,24 @@ export class Schedules {
       .list()
       .filter((node) => mustBeOnline(policy, node) && node.liveness !== 'up')
       .map(({ name }) => `${name} is offline, and no node is updated until it is back.`);
-    return { ...saved, warnings, request };
+    return { ...saved, warnings: [...protections, ...warnings], request };
+  }
+
+  /** One sentence for each kind of protection. Throws if a node has no room for its own. */
+  async #protections(policy: NodePolicy): Promise<string[]> {
+    const { members, rpc } = this.#platform;
+    const ask = async ({ aid, name }: NodeView): Promise<{ name: string; text: string }> => {
+      const plan = await rpc
+        .call(aid, 'autoupdate.protection', {})
+        .catch(ifUnsupported({ can: true, text: 'a failed update is not undone until its agent is updated' }))
+        .catch(ignoreFault);
+      if (plan?.can === false)
+        throw stopped(`${name}: ${plan.text}`, 'Free that space, or leave the node out with --on.');
+      return { name, text: plan?.text ?? 'it did not say whether a failed update is undone' };
+    };
+    const covered = members.online().filter((node) => isCovered(policy, node));
+    const groups = Map.groupBy(await Promise.all(covered.map(ask)), ({ text }) => text);
+    return [...groups].map(([text, nodes]) => `${nodes.map(({ name }) => name).join(', ')}: ${text}.`);
   }
 
   async list(): Promise<Overview> {
@@ -137,6 +157,7 @@ export class Schedules {
         node: name,
         last: await rpc
           .call(aid, 'autoupdate.progress', {})
+          .then((last) => last && nodeProgress.parse(last))
           .catch((error: unknown) => (isFault(error) ? null : Promise.reject(error))),
       })),
     );

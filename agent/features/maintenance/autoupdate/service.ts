@@ -1,8 +1,11 @@
-import type { Platform, Service } from '#agent/platform/feature.ts';
+import { planProtection } from '#agent/features/work/actions/public/update-plan.ts';
+import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
+import { SYSTEM_LIMITS } from '#agent/platform/system/limits.ts';
 import { reportLateFailures, updateApp } from './app-update.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { updateNodes } from './node-rollout.ts';
 import { NodeUpdate } from './node-update.ts';
+import { takeTurn } from './ordered-update.ts';
 import { recordsOf } from './records.ts';
 import { Schedules } from './schedules.ts';
 
@@ -12,7 +15,12 @@ export function start(platform: Platform): Service<'autoupdate'> {
   platform.loop('reviewing unattended updates', { every: LIMITS.reviewMs, leaderOnly: true }, () =>
     reportLateFailures(platform, records),
   );
+  const judging = { every: LIMITS.reviewMs, roundMsMax: SYSTEM_LIMITS.verdictMsMax };
+  platform.loop('checking the updated system', judging, () => own.review());
   return {
+    wire: wireHandlers(['turn.package-update', 'turn.package-update.after'], (_, args) =>
+      takeTurn(platform, own, args),
+    ),
     ready: () => own.resume(),
     provides: own,
     api: {
@@ -30,7 +38,8 @@ export function start(platform: Platform): Service<'autoupdate'> {
       },
     },
     rpc: {
-      'autoupdate.progress': () => own.progress,
+      'autoupdate.progress': () => own.progress && { ...own.progress, run: own.run },
+      'autoupdate.protection': () => planProtection(platform.machine),
       'autoupdate.update-here': ({ run }) => own.request(run),
     },
     problems: () => own.problems(),

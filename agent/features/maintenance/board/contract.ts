@@ -6,6 +6,7 @@ import { interfaceChange, nodeInterfaces } from './public/schemas.ts';
 export const contract = {
   events: {
     INTERFACE_NEEDS_REBOOT: 'a hardware interface was turned on or off, and that takes effect at the next reboot',
+    UNEXPECTED_RESTART: 'a card booted without a shutdown: after a kernel panic, by its watchdog, or after a power cut',
     USB_BRIDGE_UNRELIABLE: "a USB disk's adapter is known to hang a Raspberry Pi 4 while it uses UAS",
   },
   operations: {

@@ -1,7 +1,9 @@
-/** Turns a board's hardware interfaces on and off (docs/reference/devices.md#interfaces). */
+/** Turns a board's hardware interfaces on and off (docs/reference/devices.md#interfaces), and its watchdog on. */
 import type { Feature } from '#agent/platform/feature.ts';
-import { MINUTE } from '#core/time/time.ts';
+import { WATCHDOG } from '#agent/platform/system/watchdog.ts';
+import { HOUR, MINUTE } from '#core/time/time.ts';
 import { commands } from './commands.ts';
+import type { Restarts } from './restarts.ts';
 import { unreliableBridges } from './usb-bridges.ts';
 
 export const board: Feature = {
@@ -18,6 +20,14 @@ export const board: Feature = {
       const { facts } = await platform.use('hardware');
       if (unreliableBridges(facts).length > 0) wake();
     });
+    if (platform.machine.use(WATCHDOG).isManaged()) {
+      let restarts: Restarts | undefined;
+      platform.loop('turning on the watchdog', { every: HOUR, startNow: true }, async () => {
+        const { enableWatchdog, reportRestarts } = await import('./restarts.ts');
+        restarts ??= await enableWatchdog(platform);
+        reportRestarts(platform, restarts);
+      });
+    }
     return undefined;
   },
   backup: "the settings belong to one board's system",

@@ -96,10 +96,10 @@ describe('a verb that changes machines', () => {
         { ...cellar!, result: 'failed', why: 'no space left' },
       ],
     });
-    const { code, err } = await robonet('update-packages', '--all');
+    const { code, err } = await robonet('restart-service', 'nginx', '--all');
     expect([code, err]).toEqual([1, expect.stringContaining('stopped, cellar failed: no space left; done on attic')]);
     outcome = commandOf({ phase: 'vetoed' });
-    expect((await agent.robonet(['update-packages', '--all'])).code).toBe(77);
+    expect((await agent.robonet(['restart-service', 'nginx', '--all'])).code).toBe(77);
   });
 
   it('names what has not come back', async () => {

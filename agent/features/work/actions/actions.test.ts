@@ -1,17 +1,19 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { StagingArea } from '#agent/features/work/files/staging-area.ts';
 import { Transfers } from '#agent/features/work/files/transfers.ts';
+import { powerThrough } from '#agent/platform/system/power.ts';
 import { textOf } from '#core/bytes/bytes.ts';
 import { writeWords } from '#mesh/approvals/word-args.ts';
 import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
-import { type Machine, type ProcessResult, thisMachine } from './machine.ts';
+import type { Machine, ProcessResult } from './machine.ts';
 import { quorumFault } from './power.ts';
+import { packageRollout } from './public/package-rollout.ts';
 import { ACTIONS } from './public/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'actions-'));
@@ -30,22 +32,21 @@ const statusOf = (...nodes: readonly object[]) =>
 const alone = statusOf(voter('attic', 'up', true));
 
 /** A machine that answers by the program that is run. */
-function machineOf(
-  answers: (command: readonly string[]) => ProcessResult,
-  more: Partial<Machine> = {},
-): { readonly actions: Actions; readonly ran: string[] } {
+function machineOf(answers: (command: readonly string[]) => ProcessResult): {
+  readonly actions: Actions;
+  readonly ran: string[];
+} {
   const ran: string[] = [];
   const machine: Machine = {
     hasSystemd: true,
-    boot: 'boot-1',
     run: async (command) => (ran.push(command.join(' ')), answers(command)),
-    ...more,
   };
+  const run = (command) => machine.run(command).then(({ code, text }) => ({ code, stderr: text }));
   return {
     actions: new Actions({
       mesh: { status: () => alone, record: () => undefined },
       stateDirectory: folder,
-      runDirectory: folder,
+      ports: { use: () => ({ ...powerThrough(run, true), bootId: () => 'boot-1' }) },
       staging: new StagingArea(folder),
       transfers: new Transfers(
         { status: () => alone, request: () => Promise.reject(new Error('nobody is there')) },
@@ -71,20 +72,21 @@ describe('the registry', () => {
       });
   });
 
-  it('removes no package under the name of an update', async () => {
-    const { actions, ran } = machineOf(() => ({ code: 0, text: '' }));
-    for (const word of ['openssh-server-', 'g++-'])
-      await expect(act(actions, 'package-update', [word])).rejects.toThrow(/is not/);
-    expect(ran).toEqual([]);
-    expect(await actions.look('update-packages', ['g++', 'libstdc++-12-dev'])).toMatchObject({ can: true });
-    expect(ran[0]).toContain('--no-remove');
+  it('lets a signed update of packages order nothing else', () => {
+    const signed = { nodes: [{ aid: 'a' }], packages: ['curl'] };
+    const permits = (change) =>
+      packageRollout.permits(signed, {
+        method: 'act',
+        input: { action: 'update-packages', words: ['curl'], on: ['a'], ...change },
+      });
+    expect(permits({})).toBe(true);
+    expect([{ action: 'restart-service' }, { words: [] }, { on: [] }, { on: ['a', 'b'] }].filter(permits)).toEqual([]);
   });
 
   it('lets no word be an option, a path or a shell', async () => {
     const { actions, ran } = machineOf(() => ({ code: 0, text: '' }));
     for (const word of ['--now', '/etc/x', 'a b', 'a;reboot', '$(id)', '', 'ä'])
-      for (const operation of ['service-restart', 'package-update'])
-        await expect(act(actions, operation, [word])).rejects.toThrow(/is not/);
+      await expect(act(actions, 'service-restart', [word])).rejects.toThrow(/is not/);
     await expect(act(actions, 'service-restart')).rejects.toThrow('takes <service>');
     await expect(act(actions, 'service-restart', ['nginx', 'ssh'])).rejects.toThrow(
       'takes one <service>, not 2 arguments',
@@ -181,53 +183,5 @@ describe('Q-24: restarting a service', () => {
     await expect(act(actions, 'service-restart', ['nginx'])).rejects.toThrow(
       'nginx.service started and then stopped: running, exit-code',
     );
-  });
-});
-
-describe('installing updates', () => {
-  /** A real shell does the work, and a script stands in for apt. */
-  const withApt = (script: string): Actions => {
-    const bin = mkdtempSync(join(folder, 'bin-'));
-    writeFileSync(join(bin, 'apt-get'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const real = thisMachine();
-    const run: Machine['run'] = (command, timeoutMs) =>
-      real.run(['env', `PATH=${bin}:/usr/bin:/bin`, ...command], timeoutMs);
-    return machineOf(() => ({ code: 0, text: '' }), { hasSystemd: false, run }).actions;
-  };
-
-  it('is done when the package manager has ended well, with how many there were', async () => {
-    const actions = withApt('[ "$2" = update ] || { echo "$@" >&2; echo "2 upgraded, 0 newly installed"; }');
-    expect(await act(actions, 'package-update', ['openssl'])).toMatch(/^2 packages updated/);
-    // Another run of the agent finds the same.
-    expect(await act(actions, 'package-update', ['openssl'], true)).toMatch(/^2 packages updated/);
-  });
-
-  it('counts no updates in advance without package lists', async () => {
-    const lookWith = (script) => withApt(script).look('update-packages', []);
-    expect(await lookWith('echo "0 upgraded"')).toEqual({ can: true, text: expect.stringContaining('unknown') });
-    expect(await lookWith('[ "$1" != indextargets ] || echo Packages')).toEqual({
-      can: true,
-      text: '0 updates available',
-    });
-  });
-
-  it('fails when the package lists cannot be fetched, and names what is kept back', async () => {
-    await expect(
-      act(withApt('case "$*" in *Error-Mode=any) echo "E: Failed to fetch"; exit 100;; esac'), 'package-update', []),
-    ).rejects.toThrow('Failed to fetch');
-    const holding = withApt(
-      'case "$*" in *--with-new-pkgs) printf "The following packages have been kept back:\\n  a b\\n  c\\n0 upgraded\\n";; esac',
-    );
-    expect(await act(holding, 'package-update', [])).toMatch(/^0 packages updated; 3 kept back: a, b, c/);
-  });
-
-  it('fails with the words of the package manager, or when it was ended', async () => {
-    await expect(
-      act(withApt('echo "E: Unable to locate package x"; echo more; exit 100'), 'package-update', ['x']),
-    ).rejects.toThrow('apt exited with code 100: E: Unable to locate package x');
-    rmSync(join(folder, 'packages'), { recursive: true });
-    mkdirSync(join(folder, 'packages'));
-    writeFileSync(join(folder, 'packages', 'pid'), '4194300');
-    await expect(act(withApt(''), 'package-update', [], true)).rejects.toThrow('the package update was interrupted');
   });
 });

@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
+import type { Machine as Ports } from '#agent/platform/machine/machine.ts';
+import { POWER } from '#agent/platform/system/power.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -11,11 +13,11 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { copyFolder } from './copying.ts';
 import { type Machine, thisMachine } from './machine.ts';
 import { placeFile } from './placing.ts';
-import { updatePackages } from './packages.ts';
 import type { Performer, Ready } from './performer.ts';
 import { reboot, shutdown, shutDownWithMesh } from './power.ts';
 import { wordsFault } from './public/orderable.ts';
-import { type ActionName, actionOf, ACTIONS } from './public/registry.ts';
+import { actionOf, OWN_ACTIONS, type OwnAction } from './public/registry.ts';
+import { planUpdate } from './public/update-plan.ts';
 import { restartService } from './services.ts';
 
 /** Asks for an action's preview. Requires T2, because a preview reveals weak points. */
@@ -27,7 +29,7 @@ const ready = z.strictObject({ can: z.boolean(), text: z.string().max(500) });
 export interface ActionsOptions {
   readonly mesh: Pick<MeshNode, 'status' | 'record' | 'highRiskRequest'>;
   readonly stateDirectory: string;
-  readonly runDirectory: string;
+  readonly ports: Ports;
   readonly staging: StagingArea;
   readonly transfers: Transfers;
   /** The node's named folders and their paths. */
@@ -36,25 +38,19 @@ export interface ActionsOptions {
 }
 
 export class Actions {
-  readonly #performers: Readonly<Record<ActionName, Performer>>;
+  readonly #performers: Readonly<Record<OwnAction['name'], Performer>>;
+  readonly #ports: Ports;
   readonly #shutDownWithMesh: () => string;
 
-  constructor({
-    mesh,
-    stateDirectory,
-    runDirectory,
-    staging,
-    transfers,
-    folders,
-    machine = thisMachine(),
-  }: ActionsOptions) {
+  constructor({ mesh, stateDirectory, ports, staging, transfers, folders, machine = thisMachine() }: ActionsOptions) {
+    const power = ports.use(POWER);
+    this.#ports = ports;
     const placer = placeFile(machine, staging);
-    this.#shutDownWithMesh = () => shutDownWithMesh(machine, mesh);
+    this.#shutDownWithMesh = () => shutDownWithMesh(power, mesh);
     this.#performers = {
-      reboot: reboot(machine, mesh, join(stateDirectory, 'reboot')),
-      shutdown: shutdown(machine, mesh),
+      reboot: reboot(power, mesh, join(stateDirectory, 'reboot')),
+      shutdown: shutdown(power, mesh),
       'restart-service': restartService(machine),
-      'update-packages': updatePackages(machine, join(runDirectory, 'packages')),
       'put-file': placer,
       'copy-folder': copyFolder({ mesh, folders, transfers, staging, placer }),
     };
@@ -62,7 +58,7 @@ export class Actions {
 
   /** Runs this node's step, after the node has verified the approval. */
   async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
-    const action = ACTIONS.find((one) => one.operation === operation);
+    const action = OWN_ACTIONS.find((one) => one.operation === operation);
     if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
     const words = readWords(args);
     const fault =
@@ -75,7 +71,7 @@ export class Actions {
     return utf8(await this.perform(action.name, words, isAfter, from));
   }
 
-  perform(name: ActionName, words: readonly string[], isAfter: boolean, from: string): Promise<string> {
+  perform(name: OwnAction['name'], words: readonly string[], isAfter: boolean, from: string): Promise<string> {
     const performer = this.#performers[name];
     return isAfter && performer.after !== undefined ? performer.after() : performer.act(words, from);
   }
@@ -85,6 +81,7 @@ export class Actions {
     const action = actionOf(name);
     const fault = action === undefined ? `its agent does not support ${name}` : wordsFault(action, words);
     if (action === undefined || fault !== undefined) return { can: false, text: fault ?? '' };
+    if (action.name === 'update-packages') return planUpdate(this.#ports, words);
     return this.#performers[action.name].look(words);
   }
 

@@ -6,7 +6,7 @@ import type { ActAnswer } from './public/request.ts';
 /** For a feature that has verified an approval of its own. */
 export interface LocalActions {
   /** With `isResumed`, it reports on the action that an earlier agent started. */
-  perform(action: 'update-packages' | 'reboot', isResumed: boolean): Promise<string>;
+  reboot(isResumed: boolean): Promise<string>;
 }
 
 export const contract = {

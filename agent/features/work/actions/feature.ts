@@ -1,19 +1,20 @@
 /** Approved changes to machines, such as reboots. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { ACTIONS } from './public/registry.ts';
+import { OWN_ACTIONS } from './public/registry.ts';
 
 export const actions: Feature = {
   name: 'actions',
-  requires: ['approvals', 'files', 'status'],
+  requires: ['approvals', 'files', 'operations', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
+  operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   wire: {
     'action.look': 'work',
     ...Object.fromEntries(
-      ACTIONS.flatMap(({ operation }) => [`turn.${operation}`, `turn.${operation}.after`]).map((name) => [
+      OWN_ACTIONS.flatMap(({ operation }) => [`turn.${operation}`, `turn.${operation}.after`]).map((name) => [
         name,
         'work',
       ]),

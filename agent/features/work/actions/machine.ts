@@ -1,8 +1,7 @@
-/** The machine as actions see it: running programs, and identifying the current boot. */
+/** The machine as actions see it: running programs. */
 import { existsSync } from 'node:fs';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Millis } from '#core/time/time.ts';
-import { bootOfMachine, startTimeOf } from '#mesh/driver/state-lock.ts';
 
 /** How a program ended. */
 export interface ProcessResult {
@@ -13,7 +12,6 @@ export interface ProcessResult {
 
 export interface Machine {
   readonly hasSystemd: boolean;
-  readonly boot: string;
   /** Runs a program to completion, without a shell. */
   run(command: readonly string[], timeoutMs: Millis): Promise<ProcessResult>;
 }
@@ -21,8 +19,6 @@ export interface Machine {
 export function thisMachine(): Machine {
   return {
     hasSystemd: existsSync('/run/systemd/system'),
-    // A container shares its host's kernel but has its own process 1.
-    boot: `${bootOfMachine()} ${startTimeOf(1) ?? ''}`,
     run: async (command, timeoutMs) => {
       const { code, stdout, stderr } = await outputOf(command, timeoutMs);
       return {

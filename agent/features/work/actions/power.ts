@@ -1,5 +1,6 @@
 /** Reboots or shuts down this machine. A voter goes down only if the quorum survives. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import type { Power, PowerAction } from '#agent/platform/system/power.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -10,11 +11,9 @@ import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
-import { lastLine, type Machine } from './machine.ts';
 import { pause, type Performer, type Ready } from './performer.ts';
 
 const POLL_MS = SECOND / 2;
-const COMMAND_MS_MAX = 60 * SECOND;
 /** How long a machine waits for its outcome to reach the log before it powers off. */
 const TOLD_MS_MAX = 30 * SECOND;
 
@@ -44,10 +43,10 @@ async function quorumStays(mesh: Mesh): Promise<void> {
   }
 }
 
-async function look({ run, hasSystemd }: Machine, program: 'reboot' | 'poweroff', mesh: Mesh): Promise<Ready> {
-  const { code } = await run(['sh', '-c', `command -v "$1"`, 'sh', hasSystemd ? 'systemctl' : program], COMMAND_MS_MAX);
-  if (code !== 0) return { can: false, text: `${hasSystemd ? 'systemctl' : program} is not installed` };
-  const up = formatDuration(Number(readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * SECOND);
+async function look(power: Power, action: PowerAction, mesh: Mesh): Promise<Ready> {
+  const missing = await power.missingProgram(action);
+  if (missing !== undefined) return { can: false, text: `${missing} is not installed` };
+  const up = formatDuration(power.uptimeMs());
   const { nodes } = mesh.status();
   const isOnlyVoter = nodes.some(({ self, voter }) => self && voter) && nodes.filter(({ voter }) => voter).length === 1;
   return {
@@ -57,25 +56,18 @@ async function look({ run, hasSystemd }: Machine, program: 'reboot' | 'poweroff'
 }
 
 /** `note` is a file that survives the reboot. */
-export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
+export function reboot(power: Power, mesh: Mesh, note: string): Performer {
   return {
-    look: () => look(machine, 'reboot', mesh),
+    look: () => look(power, 'reboot', mesh),
     act: async () => {
       await quorumStays(mesh);
-      replaceFile(note, utf8(machine.boot), 0o600);
-      const { code, text } = await machine.run(
-        machine.hasSystemd ? ['systemctl', 'reboot'] : ['reboot'],
-        COMMAND_MS_MAX,
-      );
-      // A null exit code means that the reboot itself killed the command.
-      const isTold = code === 0 || code === null;
-      if (isTold) await pause(LIMITS.downMsMax);
+      replaceFile(note, utf8(power.bootId()), 0o600);
+      const refusal = await power.request('reboot').then(() => undefined, messageOf);
+      if (refusal === undefined) await pause(LIMITS.downMsMax);
       rmSync(note, { force: true });
       throw new Fault(
         'RN-ACT-003',
-        isTold
-          ? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested`
-          : lastLine(text),
+        refusal ?? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested`,
       );
     },
     after: () => {
@@ -83,7 +75,7 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
       rmSync(note, { force: true });
       if (before === null)
         return Promise.reject(new Fault('RN-ACT-003', 'the agent stopped before it could request the reboot'));
-      if (before === machine.boot)
+      if (before === power.bootId())
         return Promise.reject(new Fault('RN-ACT-003', 'the agent restarted, but the machine did not reboot'));
       return Promise.resolve('rebooted');
     },
@@ -91,12 +83,12 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
 }
 
 /** The node reports first, because it cannot once it is off. */
-export function shutdown(machine: Machine, mesh: Mesh): Performer {
+export function shutdown(power: Power, mesh: Mesh): Performer {
   return {
-    look: () => look(machine, 'poweroff', mesh),
+    look: () => look(power, 'poweroff', mesh),
     act: async () => {
       await quorumStays(mesh);
-      return powerOffAfter(machine, mesh, async () => {
+      return powerOffAfter(power, mesh, async () => {
         const deadline = systemClock.mono() + TOLD_MS_MAX;
         do await pause(POLL_MS);
         while (unreportedShutdown(mesh) !== undefined && systemClock.mono() < deadline);
@@ -106,10 +98,10 @@ export function shutdown(machine: Machine, mesh: Mesh): Performer {
 }
 
 /** Stays on until every target has reported, so that the log keeps its quorum. If the request is cancelled, no node powers off. */
-export function shutDownWithMesh(machine: Machine, mesh: Mesh & Pick<MeshNode, 'highRiskRequest'>): string {
+export function shutDownWithMesh(power: Power, mesh: Mesh & Pick<MeshNode, 'highRiskRequest'>): string {
   const id = unreportedShutdown(mesh);
   if (id === undefined) throw new Fault('RN-ACT-003', 'the shutdown is no longer pending');
-  return powerOffAfter(machine, mesh, async () => {
+  return powerOffAfter(power, mesh, async () => {
     const deadline = systemClock.mono() + LIMITS.patienceMs;
     while (mesh.highRiskRequest(id).phase === 'certified' && systemClock.mono() < deadline) await pause(POLL_MS);
     if (mesh.highRiskRequest(id).phase !== 'done')
@@ -128,14 +120,10 @@ function unreportedShutdown(mesh: Mesh): string | undefined {
   )?.id;
 }
 
-function powerOffAfter(machine: Machine, mesh: Mesh, wait: () => Promise<void>): string {
+function powerOffAfter(power: Power, mesh: Mesh, wait: () => Promise<void>): string {
   const powerOff = async (): Promise<void> => {
     await wait();
-    const { code, text } = await machine.run(
-      machine.hasSystemd ? ['systemctl', 'poweroff'] : ['poweroff'],
-      COMMAND_MS_MAX,
-    );
-    if (code !== 0 && code !== null) throw new Fault('RN-ACT-003', lastLine(text));
+    await power.request('poweroff');
   };
   powerOff().catch((error: unknown) => {
     mesh.record({

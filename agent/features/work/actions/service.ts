@@ -1,25 +1,25 @@
 import type { Platform, Service, WireHandler } from '#agent/platform/feature.ts';
 import { Actions } from './actions.ts';
 import { order } from './order.ts';
-import { ACTIONS } from './public/registry.ts';
+import { OWN_ACTIONS } from './public/registry.ts';
 
 export async function start({
   node,
   settings,
   stateDirectory,
-  runDirectory,
+  machine,
   use,
   workloads,
 }: Platform): Promise<Service<'actions'>> {
   const actions = new Actions({
     mesh: node,
     stateDirectory,
-    runDirectory,
+    ports: machine,
     folders: settings.folders,
     ...(await use('files')),
   });
   const wire: Record<string, WireHandler> = { 'action.look': (body) => actions.answer(body) };
-  for (const { operation, name } of ACTIONS) {
+  for (const { operation, name } of OWN_ACTIONS) {
     wire[`turn.${operation}`] = (args, from) =>
       workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), false, from));
     wire[`turn.${operation}.after`] = (args, from) =>
@@ -29,8 +29,11 @@ export async function start({
     api: { act: (request) => order(node, actions, request) },
     wire,
     provides: {
-      perform: (name, isResumed) =>
-        workloads.track({ kind: 'action', name }, actions.perform(name, [], isResumed, node.ownStatus().self.aid)),
+      reboot: (isResumed) =>
+        workloads.track(
+          { kind: 'action', name: 'reboot' },
+          actions.perform('reboot', [], isResumed, node.ownStatus().self.aid),
+        ),
     },
   };
 }

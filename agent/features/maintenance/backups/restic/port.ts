@@ -5,10 +5,10 @@ import { Duplex, PassThrough } from 'node:stream';
 import { hasRestic } from '#agent/features/deploy/volumes/public/support.ts';
 import { PartReader } from '#agent/platform/codec/parts-stream.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
-import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
+import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { startRootUnit } from '#agent/platform/workloads/root-unit.ts';
 import { HOUR } from '#core/time/time.ts';
-import { INSTALL_PACKAGE, RUN_RESTIC } from '../shell/scripts.ts';
+import { RUN_RESTIC } from '../shell/scripts.ts';
 import { messageOf, readResponse, type Request, SESSION_PASSWORD } from './tunnel.ts';
 
 export interface Source {
@@ -49,10 +49,10 @@ export const RESTIC: Port<Restic> = {
   name: 'restic',
   // restic renews its lock every five minutes, so these do not limit the length of a run.
   deadlines: { install: HOUR, backUp: HOUR, prune: HOUR },
-  linux: () => ({
+  linux: (folders) => ({
     isInstalled: hasRestic,
     install: async () => {
-      await runAsRoot({ script: INSTALL_PACKAGE, words: ['restic'] });
+      if (!hasRestic()) await PACKAGES.linux(folders).install(['restic']);
     },
     backUp: ({ path, node, parent, isFullReadDue, excludes, marker }, connection) => {
       const literal = path.replaceAll(/[*?[\\]/g, String.raw`\$&`);

@@ -2,4 +2,3 @@ import { shellScript } from '#agent/platform/machine/shell-script.ts';
 
 export const READ_BACKUP = shellScript(import.meta.url, 'read-backup.sh');
 export const RUN_RESTIC = shellScript(import.meta.url, 'restic.sh');
-export const INSTALL_PACKAGE = shellScript(import.meta.url, 'install-package.sh');

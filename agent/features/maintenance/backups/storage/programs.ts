@@ -2,10 +2,10 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
+import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';
-import { INSTALL_PACKAGE } from '../shell/scripts.ts';
 import { errors } from './errors.ts';
 
 const execute = promisify(execFile);
@@ -39,9 +39,11 @@ export async function startRclone(words: readonly string[], env: Environment): P
 
 /** For a scheduled run, which has root's rights. */
 export async function installRclone(): Promise<void> {
-  await execute('/bin/sh', ['-c', INSTALL_PACKAGE, 'sh', 'rclone', 'ca-certificates']).catch((cause: unknown) => {
-    throw new Fault(errors['RN-BACKUP-006'], 'rclone is not installed, and apt could not install it', { cause });
-  });
+  await execute('/bin/sh', ['-euc', `${APT_FUNCTIONS}require rclone rclone ca-certificates`]).catch(
+    (cause: unknown) => {
+      throw new Fault(errors['RN-BACKUP-006'], 'rclone is not installed, and apt could not install it', { cause });
+    },
+  );
 }
 
 /** Empty if the host is unknown. The names in the file may be hashed, so OpenSSH looks them up. */

@@ -7,15 +7,6 @@ fail() {
   exit 1
 }
 
-# require PROGRAM PACKAGE
-require() {
-  command -v "$1" >/dev/null && return
-  export DEBIAN_FRONTEND=noninteractive
-  apt-get -q update >/dev/null 2>&1 </dev/null || true
-  apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends --no-remove "$2" >/dev/null 2>&1 </dev/null ||
-    fail "the package $2 is missing, and apt could not install it"
-}
-
 # Only in a private namespace. Podman's path then leads to the system disk, without the containers' mounts.
 uncover_storage() {
   for point in $(findmnt -rno TARGET | grep -E "^$STORAGE(/|\$)" | sort -r); do umount --lazy "$point" 2>/dev/null || true; done

@@ -1,8 +1,9 @@
 import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
 
 const script = (file: string): string => shellScript(import.meta.url, 'functions.sh', file);
 
 export const LIST = script('list.sh');
-export const FORMAT = script('format.sh');
+export const FORMAT = APT_FUNCTIONS + script('format.sh');
 export const MOUNT = script('mount.sh');
-export const FOLDERS = script('folders.sh');
+export const FOLDERS = APT_FUNCTIONS + script('folders.sh');

@@ -11,8 +11,6 @@ export const ACTION_LIMITS = {
   /** How long a service restart may take, and how long the service must then stay up. */
   serviceMsMax: 3 * MINUTE,
   steadyMs: 2 * SECOND,
-  /** How long a package update may take on one machine. */
-  packagesMsMax: 45 * MINUTE,
   /** How long `robonet` waits for progress from the current target before reporting it. */
   patienceMs: 15 * MINUTE,
 } as const;

@@ -54,7 +54,7 @@ export const ACTIONS = [
       wordsMax: 40,
     },
     needs: 'apt',
-    done: 'the package manager exits without error',
+    done: 'apt exits without error and, on a card, its network, peers and apps work as before; otherwise a card reboots to undo the update',
   },
   {
     name: 'put-file',
@@ -90,6 +90,10 @@ export const ACTIONS = [
 ] as const satisfies readonly Action[];
 
 export type ActionName = (typeof ACTIONS)[number]['name'];
+
+/** The feature `autoupdate` performs the updates of packages. */
+export type OwnAction = Exclude<(typeof ACTIONS)[number], { name: 'update-packages' }>;
+export const OWN_ACTIONS: readonly OwnAction[] = ACTIONS.filter((action) => action.name !== 'update-packages');
 
 export function actionOf(name: string): (Action & { readonly name: ActionName }) | undefined {
   return ACTIONS.find((action) => action.name === name);

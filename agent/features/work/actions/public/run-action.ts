@@ -1,9 +1,13 @@
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { ActAnswer, ActRequest } from './request.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
+import { doneRequests, packageRollout } from './package-rollout.ts';
 import { actionOf } from './registry.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved, outlook, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import { operate } from '#agent/features/cluster/operations/public/command.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -11,6 +15,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
+import type { CommandView } from '#mesh/ledger/command-view.ts';
 
 const POLL_MS = 500;
 /** How long a machine may stay online after reporting that it is shutting down. */
@@ -83,6 +88,10 @@ export async function carryOut(
   context: VerbContext,
 ): Promise<ExitCode> {
   const { output, signal } = context;
+  if (plan.action === 'update-packages') {
+    const command = await rollOutPackages(client, request, plan, context).catch(ifUnsupported(undefined));
+    if (command !== undefined) return sayOutcomes(plan, command, [], context);
+  }
   const on = plan.targets.map(({ aid }) => aid);
   const { self } = await client.call('status', {}, { signal });
   // Not interruptible: Ctrl-C needs the request's id to cancel it.
@@ -107,6 +116,35 @@ export async function carryOut(
     plan.action === 'shutdown' && !(plan.wholeMesh === true && on.includes(self.aid))
       ? await stillThere(client, on, context)
       : [];
+  return sayOutcomes(plan, command, stays, context);
+}
+
+/** Returns the operation's last request, with the targets and outcomes of them all. */
+async function rollOutPackages(
+  client: AgentClient,
+  { words, reason }: Pick<ActRequest, 'reason' | 'words'>,
+  { targets }: ActAnswer,
+  context: VerbContext,
+): Promise<CommandView> {
+  const { admins = 1 } = await client.call('policy', {});
+  const signsForAll = admins <= 1 && (await currentAdmin(client, context)) !== null;
+  const nodes = targets.map(({ aid, name }) => ({ aid, name }));
+  const input = { nodes, packages: [...words], reason, nodesPerRequest: signsForAll ? 1 : nodes.length };
+  const requests = doneRequests.parse(await operate(client, packageRollout, input, context));
+  const commands = await Promise.all(requests.map((request) => client.call('request', { request })));
+  return commands.reduce((earlier, command) => ({
+    ...command,
+    targets: [...earlier.targets, ...command.targets],
+    outcomes: [...earlier.outcomes, ...command.outcomes],
+  }));
+}
+
+function sayOutcomes(
+  plan: ActAnswer,
+  command: CommandView,
+  stays: readonly string[],
+  { output }: VerbContext,
+): ExitCode {
   output.document('action', { action: plan.action, command, stays });
   output.line(...command.outcomes.map(({ name, why }) => printable(`${name}: ${why === '' ? 'done' : why}`)));
   for (const name of stays) output.note(`${output.notePalette.bad('still online')} ${printable(name)}`);

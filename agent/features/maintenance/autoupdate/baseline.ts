@@ -1,0 +1,73 @@
+/** What works on this node before a system update, and what of that has stopped working. */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { SYSTEM_PARTS, SYSTEM_UNDO, type SystemPart } from '#agent/platform/system/undo.ts';
+import type { Millis } from '#core/time/time.ts';
+import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
+
+export const baseline = z.object({
+  parts: z.array(z.enum(SYSTEM_PARTS)),
+  /** The identities of the other members that were online. */
+  peers: z.array(z.string()),
+  /** The services that were healthy here. */
+  apps: z.array(z.string()),
+});
+export type Baseline = z.infer<typeof baseline>;
+
+export interface Regression {
+  readonly text: string;
+  /** How long after the start of the checks it may last. */
+  readonly graceMs: Millis;
+}
+
+const FAILURES: Readonly<Record<SystemPart, string>> = {
+  address: 'the node had no network address',
+  router: 'the node could not reach its router',
+  dns: 'the node could not resolve names',
+  containers: 'Podman could not start a container',
+};
+
+export async function peersAndApps({ members, api }: Platform): Promise<Omit<Baseline, 'parts'>> {
+  const self = members.self().aid;
+  const peers = members.online().filter(({ aid, capabilities }) => aid !== self && capabilities?.sleeps !== true);
+  const apps = (await api.call('services.list', {})).filter(({ replicas }) =>
+    replicas.some(({ aid, state }) => aid === self && state === 'healthy'),
+  );
+  return { peers: peers.map(({ aid }) => aid), apps: apps.map(({ name }) => name) };
+}
+
+export async function takeBaseline(platform: Platform): Promise<Baseline> {
+  const system = platform.machine.use(SYSTEM_UNDO);
+  const parts: SystemPart[] = [];
+  for (const part of SYSTEM_PARTS) if (await system.works(part)) parts.push(part);
+  return { parts, ...(await peersAndApps(platform)) };
+}
+
+/** Causes come before their effects. */
+export async function firstRegression(platform: Platform, before: Baseline): Promise<Regression | undefined> {
+  const { machine, members } = platform;
+  for (const part of before.parts)
+    if (!(await machine.use(SYSTEM_UNDO).works(part))) return { text: FAILURES[part], graceMs: LIMITS.systemMs };
+  const hadPeers = members.list().some(({ aid, liveness }) => before.peers.includes(aid) && liveness !== 'left');
+  if (hadPeers && members.online().every(({ self }) => self))
+    return { text: 'the node could reach no other member', graceMs: LIMITS.systemMs };
+  const app = await failedApp(platform, before.apps);
+  return app === undefined ? undefined : { text: `${app} was no longer healthy`, graceMs: LIMITS.recoveryMs };
+}
+
+/** An app that was stopped or removed since, or that another node runs now, says nothing about this system. */
+async function failedApp({ api, members, workloads }: Platform, names: readonly string[]): Promise<string | undefined> {
+  if (names.length === 0) return undefined;
+  for (const { name, state, replicas } of await api.call('services.list', {})) {
+    if (!names.includes(name)) continue;
+    const own = replicas.find(({ aid }) => aid === members.self().aid);
+    if (own === undefined) {
+      if (state !== 'healthy' && replicas.length === 0) return name;
+      continue;
+    }
+    // The list may still show what was true before the reboot.
+    const process = await workloads.services.inspect(name);
+    if (own.state !== 'healthy' || process === undefined || process.pid === 0) return name;
+  }
+  return undefined;
+}

@@ -1,0 +1,59 @@
+/** The saved state of this node's latest update of packages, and how it is reported. */
+import * as z from 'zod';
+import type { Problem } from '#agent/platform/feature.ts';
+import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { baseline } from './baseline.ts';
+import { type NodeProgress, nodeProgress } from './contract.ts';
+import type { NodePolicy } from './records.ts';
+
+export const savedState = nodeProgress.extend({
+  /** The part of the phase `draining` that comes first. Agents of release 0.4 accept no further phase. */
+  preparation: z.enum(['downloading', 'copying']).optional(),
+  run: z.string(),
+  /** The last scheduled time that an update has used up. */
+  slot: z.number(),
+  mayReboot: z.boolean(),
+  /** The arguments of `update-packages`. Absent in a scheduled update. */
+  packages: z.array(z.string()).optional(),
+  /** The services that must be healthy afterwards, on any node. */
+  healthy: z.array(z.string()),
+  /** Only a card has one. */
+  before: baseline.optional(),
+  isDrained: z.boolean(),
+  /** The boot in which the packages were downloaded. */
+  boot: z.string().optional(),
+  /** How often a boot has interrupted the installation or the checks. */
+  interruptions: z.int().default(0),
+  hasUpdates: z.boolean().default(true),
+  /** It ends the update once the system has been judged. */
+  failure: z.string().optional(),
+});
+export type State = z.infer<typeof savedState>;
+
+export const hasEnded = ({ phase }: NodeProgress): boolean => phase === 'done' || phase === 'failed';
+
+export function problemOf(state: State, policy: NodePolicy | undefined, node: string): Problem | undefined {
+  if (state.phase !== 'failed') return undefined;
+  const { packages, text, slot, preparation } = state;
+  if (packages === undefined) {
+    if (policy === undefined || policy.setAt > slot) return undefined;
+    const again = remedy('repairs', 'auto-update nodes --now', ['autoupdate.schedule-nodes', {}], {
+      role: 'admin-key',
+    });
+    return {
+      code: 'AUTOUPDATE_FAILED',
+      severity: 'warning',
+      text: `the unattended update of packages failed: ${text}`,
+      ...advise`Remove the cause or wait for corrected packages, then run ${again}.`,
+    };
+  }
+  const input = { action: 'update-packages', on: [node] };
+  const again = remedy('repairs', `update-packages --on ${node}`, ['act', input], { role: 'admin-key' });
+  return {
+    code: 'PACKAGE_UPDATE_FAILED',
+    // A mesh without internet could never clear a warning about its download.
+    severity: preparation === 'downloading' ? 'notice' : 'warning',
+    text: `the update of packages failed: ${text}`,
+    ...advise`Remove the cause or wait for corrected packages, then run ${again}.`,
+  };
+}

@@ -1,0 +1,43 @@
+/** The port that reboots this machine and turns it off. */
+import { readFileSync } from 'node:fs';
+import { type Millis, MINUTE, SECOND } from '#core/time/time.ts';
+import { bootOfMachine, startTimeOf } from '#mesh/driver/state-lock.ts';
+import type { Port } from '../machine/machine.ts';
+import { outputOf } from '../sandbox/execution.ts';
+import { hasSystemd, scriptError } from '../workloads/root-unit.ts';
+
+export type PowerAction = 'reboot' | 'poweroff';
+
+export interface Power {
+  /** Differs after each boot. */
+  bootId(): string;
+  uptimeMs(): Millis;
+  /** The name of the program that the action lacks. */
+  missingProgram(action: PowerAction): Promise<string | undefined>;
+  /** Resolves once the system has accepted it. */
+  request(action: PowerAction): Promise<void>;
+}
+
+export function powerThrough(run: typeof outputOf, isSystemd: boolean): Power {
+  return {
+    // A container shares its host's kernel but has its own process 1.
+    bootId: () => `${bootOfMachine()} ${startTimeOf(1) ?? ''}`,
+    uptimeMs: () => Number(readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * SECOND,
+    missingProgram: async (action) => {
+      const program = isSystemd ? 'systemctl' : action;
+      const { code } = await run(['sh', '-c', 'command -v "$1"', 'sh', program], MINUTE);
+      return code === 0 ? undefined : program;
+    },
+    request: async (action) => {
+      const { code, stderr } = await run(isSystemd ? ['systemctl', action] : [action], MINUTE);
+      // Without a code, the shutdown itself has killed the command.
+      if (code !== 0 && code !== null) throw scriptError(stderr, `exited with code ${String(code)}`);
+    },
+  };
+}
+
+export const POWER: Port<Power> = {
+  name: 'the init system',
+  deadlines: { missingProgram: 2 * MINUTE, request: 2 * MINUTE },
+  linux: () => powerThrough(outputOf, hasSystemd()),
+};

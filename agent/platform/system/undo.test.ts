@@ -1,0 +1,61 @@
+/** The real scripts and rsync, on a small tree. test/images boots them. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { SYSTEM_SCRIPT } from './shell/scripts.ts';
+
+const SYSTEM = 'usr/bin/podman etc/hosts etc/systemd/system/robonet.service var/lib/dpkg/status';
+const KERNEL = 'boot/vmlinuz usr/lib/modules/6/a';
+const DATA = `var/lib/robonet/log usr/local/bin/robonet usr/bin/robonet etc/robonet/config.yaml etc/pihole/db home/a
+  var/lib/containers/a etc/systemd/network/05-robonet.network var/lib/systemd/timesync/clock boot/firmware/robonet.yaml`.replace(
+  '\n',
+  '',
+);
+const WRITE = 'write() { text=$1; shift; for file; do mkdir -p "${file%/*}"; echo $text >"$file"; done; }';
+
+/** A system whose update has changed every file. */
+function updated(kind, state) {
+  const root = mkdtempSync(join(tmpdir(), 'undo-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const sh = (script) => {
+    const words = ['-eus', root, kind, 'eval', script];
+    const input = `sync() { :; }; ${WRITE}\n${SYSTEM_SCRIPT}`;
+    return String(execFileSync('sh', words, { cwd: root, input, stdio: 'pipe' })).trim();
+  };
+  sh(`write old ${SYSTEM} ${KERNEL} ${DATA} etc/motd etc/gone/a
+    rules /etc/pihole | put $KEPT/rules; echo /var/lib/robonet/log >$KEPT/judge; copy_system
+    write newer ${SYSTEM} ${KERNEL} ${DATA} usr/bin/added; set_state ${state}
+    [ ${state} = installing ] || record_files`);
+  return { sh, contents: (files) => sh(`sort -u ${files}`) };
+}
+
+test.each([
+  ['pc', 'installing', '', 'interrupted'],
+  ['pc', 'trial', '', 'undone'],
+  ['pc', 'pending', 'fallback', 'undone'],
+  ['pi-os', 'undoing', '', 'reboot\nundone'],
+])("%s, %s: the system returns, and neither the agent nor apps' data", (kind, state, word, outcome) => {
+  const { sh, contents } = updated(kind, state);
+  expect(sh(`at_boot ${word}; state; [ ! -e usr/bin/added ]`)).toBe(outcome);
+  expect([SYSTEM, DATA, KERNEL].map(contents)).toEqual(['old', 'newer', kind === 'pc' ? 'old' : 'newer']);
+  sh('write later usr/bin/podman; at_boot fallback');
+  expect(contents('usr/bin/podman')).toBe('later');
+});
+
+test('what has changed since the update stays, also if the undo is repeated', () => {
+  const { sh, contents } = updated('pc', 'pending');
+  const later = `etc/motd 'usr/share/my notes/a b'`;
+  expect(sh(`write later ${later}; rm -r etc/gone; at_boot`)).toBe('trial');
+  expect(sh('at_boot; write torn etc/hosts; set_state undoing; at_boot; state; [ ! -e etc/gone ]')).toBe('undone');
+  expect([SYSTEM, later].map(contents)).toEqual(['old', 'later']);
+});
+
+test.each(['rm var/lib/robonet/log', 'write more var/lib/dpkg/status'])('a boot is no trial after %s', (change) => {
+  expect(updated('pc', 'pending').sh(`${change}; at_boot; state`)).toBe('none');
+});
+
+test('a failed undo is not called done', () => {
+  expect(updated('pc', 'trial').sh('rm $KEPT/rules; at_boot; state')).toBe('stuck');
+});

@@ -1,0 +1,32 @@
+/** The port to the hardware watchdog. */
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import type { Port } from '../machine/machine.ts';
+import { cardKind } from './card-kind.ts';
+import { SYSTEM_LIMITS as LIMITS } from './limits.ts';
+
+/** `unknown`: a power cut, or a reset that the hardware does not report. */
+export const RESTART_CAUSES = ['panic', 'watchdog', 'unknown'] as const;
+export type RestartCause = (typeof RESTART_CAUSES)[number];
+
+export interface Watchdog {
+  /** Only on a card. */
+  isManaged(): boolean;
+  /** Returns what ended the previous boot, unless that was a shutdown. */
+  enable(): Promise<RestartCause | undefined>;
+}
+
+export const WATCHDOG: Port<Watchdog> = {
+  name: 'the watchdog',
+  deadlines: { enable: 4 * MINUTE },
+  linux: (folders) => ({
+    isManaged: () => cardKind(folders) !== 'other',
+    enable: async () => {
+      const kind = cardKind(folders);
+      if (kind === 'other') return undefined;
+      const { runAsRoot } = await import('../workloads/root-script.ts');
+      const { WATCHDOG_SCRIPT } = await import('./shell/scripts.ts');
+      const output = await runAsRoot({ script: WATCHDOG_SCRIPT, words: [kind, String(LIMITS.watchdogMs / SECOND)] });
+      return RESTART_CAUSES.find((cause) => cause === output.trim());
+    },
+  }),
+};

@@ -1,0 +1,141 @@
+/** A mesh of the lab host `laptop` and the QEMU machine `attic`, which runs an image, with a package repository on the LAN. */
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { partitionsOf } from '#provisioner/image/partitions.ts';
+import { indexPackages, PACKAGE_FUNCTION } from '../kit/debian-packages.ts';
+import { runChecked, startCommand } from '../lan/lab/command.ts';
+import type { Host } from '../lan/lab/host/host.ts';
+import type { Lab } from '../lan/lab/lab.ts';
+import { waitFor } from '../lan/lab/wait-for.ts';
+import { cardsFrom } from '../lan/stage/card.ts';
+import { imageWithoutPrograms } from '../lan/stage/container-image.ts';
+import { found } from '../lan/stage/mesh.ts';
+import { laptopPrograms } from '../lan/stage/programs.ts';
+import { imageOf, serveAddresses } from './boards.ts';
+import { FOR_EMULATION, Machine, type MachineKind } from './machine.ts';
+
+/** For one step without KVM. */
+export const STEP_MS = 2_400_000;
+const REPOSITORY = '10.77.0.1:8000';
+
+/** It writes a random record at its first start, and serves it. It runs its node's Perl, and so fits any processor. */
+const SERVER = `use IO::Socket::INET;
+system('cat /proc/sys/kernel/random/uuid >/data/record; sync /data/record') unless -s '/data/record';
+my $server = IO::Socket::INET->new(LocalPort => 8080, Listen => 9, ReuseAddr => 1);
+$SIG{PIPE} = 'IGNORE';
+while (my $client = $server->accept) { sysread($client, $_, 9999); print $client "HTTP/1.0 200 OK\\r\\n\\r\\n", qx(cat /data/record) }`;
+const WEB = {
+  image: 'localhost/notes:1',
+  command: ['perl', '-e', SERVER.replaceAll('$', '$$$$')],
+  ports: ['8080:8080'],
+  volumes: ['data:/data', '/usr:/usr:ro'],
+};
+
+/** Grows a disk file to 6 GiB, and runs a script in its mounted system's top folder. `shared` is its `mnt`. */
+export async function onDisk(disk: string, shared: string, script: string): Promise<string> {
+  const { fatAt, rootAt } = await partitionsOf(disk);
+  const whole = `${PACKAGE_FUNCTION}
+truncate -s 6G ${disk}; echo ', +' | sfdisk -q -N 2 ${disk}
+device=$(losetup -f --show -o ${rootAt} ${disk}); trap 'losetup -d $device' EXIT
+resize2fs -f $device >/dev/null; mkdir -p ${disk}.root; mount $device ${disk}.root; cd ${disk}.root
+mount -t proc proc proc; mount --rbind /dev dev; mount -t tmpfs run run; mount --bind ${shared} mnt
+fat=${disk}@@${fatAt}
+${script}
+sync -f .`;
+  return (await runChecked(['unshare', '--mount', 'sh', '-ec', whole], { timeoutMs: STEP_MS })).stdout;
+}
+
+/** The first-boot check would reject these changes. Most of the system is copied here, to spare the emulator. */
+const prepareCard = (kind: MachineKind, alteration: string): string => `touch etc/robonet-checked
+rm -f etc/apt/sources.list.d/*; echo 'deb [trusted=yes] http://${REPOSITORY} ./' >etc/apt/sources.list
+echo 'Acquire::http::Proxy "DIRECT";' >etc/apt/apt.conf.d/zz-lan
+(cd mnt; package sample 1 true); chroot . dpkg -i /mnt/sample.deb
+${alteration}
+mkdir -p var/lib/robonet-system/copy; rsync -aH --exclude=/usr/local usr boot var/lib/robonet-system/copy
+[ ${kind} = arm64 ] || {
+  mtype -i $fat ::/EFI/debian/grub.cfg | sed 's/ console=tty0/ loglevel=5 systemd.show_status=error ${FOR_EMULATION}/' >run/grub.cfg
+  mcopy -o -i $fat run/grub.cfg ::/EFI/debian/
+}`;
+
+export class CardMesh {
+  machine!: Machine;
+  laptop!: Host;
+  address = '';
+  /** What the app holds. */
+  record = '';
+  #folder = '';
+  #version = 1;
+  readonly #servers = [];
+
+  /** `alteration` is a script for `onDisk`, which can add packages to `mnt`. Call `close` also if this fails. */
+  async start(lab: Lab, kind: MachineKind, alteration = ''): Promise<void> {
+    const folder = await mkdtemp('/var/tmp/robonet-card-');
+    this.#folder = folder;
+    const repository = join(folder, 'repository');
+    await mkdir(repository);
+    this.laptop = await lab.addHost({ name: 'laptop', ownsKey: true, programs: laptopPrograms() });
+    await found(this.laptop);
+    this.#servers.push(await serveAddresses(lab.bridge, folder));
+    const httpd = ['busybox', 'httpd', '-f', '-p', REPOSITORY, '-h', repository];
+    this.#servers.push(await startCommand(httpd, { timeoutMs: 10 * STEP_MS }));
+    const image = imageOf(kind === 'arm64' ? 'robonet-raspberry-pi' : 'robonet-mini-pc');
+    const key = this.laptop.path('/root/.ssh/id_ed25519.pub');
+    const [disk] = await cardsFrom(this.laptop, image, folder, ['--name', 'attic', '--ssh-key', key]);
+    await onDisk(disk, repository, prepareCard(kind, alteration));
+    const hardware = { mac: '3c:d9:2b:00:00:05', cardSize: '6G', processors: 1, memoryMebibytes: 2_048 };
+    const options = { name: 'attic', kind, disk, bridge: lab.bridge, isUnattended: true, ...hardware };
+    this.machine = await Machine.make(options, join(folder, 'attic'));
+    this.machine.powerOn();
+    await this.eventually('robonet nodes | grep -E "attic.* online"');
+    this.address = (await readFile(join(folder, 'leases'), 'utf8')).split(' ')[2];
+  }
+
+  async deploy(): Promise<void> {
+    const architecture = this.machine.arch.replace('x64', 'amd64');
+    await this.sh('cat >notes.tar', await imageWithoutPrograms({ name: WEB.image, text: '', architecture }));
+    await this.sh(
+      'mkdir notes; cat >notes/compose.yaml',
+      JSON.stringify({ services: { web: WEB }, volumes: { data: {} } }),
+    );
+    await this.eventually('robonet image push notes.tar; robonet app up notes --on attic --yes');
+    this.record = await this.readRecord();
+  }
+
+  /** Waits until the mesh knows the app to be healthy. */
+  readRecord(): Promise<string> {
+    return this.eventually(`curl -fsS -m 20 http://${this.address}:8080 | grep .; robonet app list --check >&2`);
+  }
+
+  /** Offers the next version of the package `sample`, whose installation runs this script. Returns that version. */
+  async publish(script: string): Promise<string> {
+    const version = String(++this.#version);
+    const repository = join(this.#folder, 'repository');
+    await runChecked(['sh', '-ec', `${PACKAGE_FUNCTION}; cd ${repository}; package sample ${version} "$0"`, script]);
+    await indexPackages(repository);
+    return version;
+  }
+
+  /** Runs a script on the laptop. */
+  async sh(script: string, stdin: string | Uint8Array = ''): Promise<string> {
+    const argv = ['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script];
+    const output = (await this.laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
+    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${script}\n${output}\n`);
+    return output;
+  }
+
+  /** Runs a script on the card, as root. */
+  onCard(script: string): Promise<string> {
+    return this.sh(`ssh -o StrictHostKeyChecking=accept-new -o ConnectTimeout=120 root@${this.address} sh -e`, script);
+  }
+
+  async eventually(script: string): Promise<string> {
+    const options = { withinMs: STEP_MS, everyMs: 10_000, evidence: () => this.machine.evidence() };
+    return (await waitFor(script, options, () => this.sh(script))).value;
+  }
+
+  async close(): Promise<void> {
+    await this.machine?.remove();
+    for (const { child } of this.#servers) child.kill();
+    await rm(this.#folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,195 @@
+/** Updates of the nodes' packages, their undo, and the watchdog. */
+import assert from 'node:assert/strict';
+import { MINUTE } from '#core/time/time.ts';
+import type { Update } from '../fakes/system.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import { joinAsRemote } from '../remote-device.ts';
+import type { Scenario, World } from '../world.ts';
+
+const SCHEDULED = 'auto-update nodes --now --yes';
+const ORDERED = 'update-packages --all';
+const KERNEL = { name: 'linux', needsReboot: true };
+
+async function setUp(world: World, nodes: number, apps: number, update: Update) {
+  await Owner.setUp(world, nodes, apps);
+  if (nodes === 2) {
+    await world.must('voters add b');
+    await sleep(10_000);
+  }
+  // A node that is updated or undone cannot serve.
+  world.faults.begin(world.machines);
+  world.network.cuts.add((...ends) => ends.some((end) => end.system?.isBroken('network')));
+  for (const { system, callFaults } of world.machines) {
+    Object.assign(system, { protection: 'full', repository: [update] });
+    const failsToStart = (name) => name === 'services.start' && system.isBroken('apps');
+    callFaults.add((name) => (failsToStart(name) ? Promise.reject(new Error('crun failed')) : undefined));
+  }
+  return world.machines[0];
+}
+
+const installedCounts = (world: World) => world.machines.map(({ system }) => system.installed.length);
+const status = async (world: World) => (await world.robonet('status --verbose')).out.replaceAll(/\s+/g, ' ');
+
+async function expectStatus(world: World, text: RegExp): Promise<void> {
+  await world.until(async () => text.test(await status(world)), 3 * MINUTE, 10_000);
+  assert.match(await status(world), text);
+}
+
+async function expectDone(world: World): Promise<void> {
+  const isDone = ({ kind, state }) => kind === 'autoupdate.node' && state === 'done';
+  const count = async () => (await world.terminal()?.api('operations.list'))?.filter(isDone).length;
+  assert(
+    await world.until(async () => (await count()) === world.machines.length, 20 * MINUTE, 5_000),
+    await status(world),
+  );
+  assert.deepEqual(new Set(installedCounts(world)), new Set([1]));
+  assert(world.machines.every(({ system }) => !system.isHalfInstalled));
+}
+
+async function expectUndone(world: World, reason: string): Promise<void> {
+  const wasUndone = () => world.machines.some(({ system }) => ['undone', 'interrupted'].includes(system.state));
+  assert(await world.until(wasUndone, 40 * MINUTE), await status(world));
+  await expectStatus(world, new RegExp(`it was undone, because ${reason}`));
+  const boots = () => world.machines.map(({ system }) => system.boots);
+  const before = boots();
+  await sleep(MINUTE);
+  assert.deepEqual(boots(), before);
+  assert.deepEqual(new Set(installedCounts(world)), new Set([0]));
+  assert(world.machines.every(({ system }) => system.state === 'none'));
+  assert(await world.until(() => world.apps.every((app) => world.serves(app))));
+}
+
+function undoes(line: string, nodes: number, update: Partial<Update>, reason: string): Scenario {
+  return async (world) => {
+    await setUp(world, nodes, Number(update.breaks === 'apps'), { ...KERNEL, ...update });
+    void world.robonet(line);
+    await expectUndone(world, reason);
+    assert.equal(world.machines.filter(({ system }) => system.boots > 1).length, 1, 'the rollout went on');
+  };
+}
+
+function outlastsCuts(line: string) {
+  return async (world: World, nodes: number): Promise<void> => {
+    await setUp(world, nodes, 0, KERNEL);
+    const confirm = line === ORDERED ? line : async () => void world.robonet(line);
+    const { operation } = await interrupted(world, confirm);
+    assert.deepEqual([operation.state, operation.error], ['done', null]);
+    await expectDone(world);
+  };
+}
+
+function outlastsCutInDpkg(protection): Scenario {
+  return async (world) => {
+    const a = await setUp(world, 1, 0, KERNEL);
+    a.system.protection = protection;
+    void world.robonet(ORDERED);
+    assert(await world.until(() => a.system.isHalfInstalled));
+    a.powerCut();
+    a.powerOn();
+    await expectDone(world);
+  };
+}
+
+export const scenarios: Record<string, Scenario> = {
+  ...onEachSize('autoupdate.node', outlastsCuts(SCHEDULED)),
+  ...onEachSize('actions.update-packages', outlastsCuts(ORDERED), { quick: 1 }),
+  'a card repeats an installation that a power cut interrupted': outlastsCutInDpkg('full'),
+  'another machine finishes an installation that a power cut interrupted': outlastsCutInDpkg('none'),
+  'a kernel that panics is undone': undoes(SCHEDULED, 1, { breaks: 'kernel' }, 'the updated system did not start'),
+  'a system without its agent is undone': undoes(SCHEDULED, 1, { breaks: 'agent' }, 'the updated system did not start'),
+  'a package that fails is undone': undoes(ORDERED, 2, { breaks: 'dpkg', needsReboot: false }, 'apt exited'),
+  'a lost link is undone': undoes(SCHEDULED, 2, { breaks: 'network' }, 'the node could reach no other member'),
+  'a voter that loses its links at once is undone (long)': undoes(
+    ORDERED,
+    3,
+    { breaks: 'network', needsReboot: false },
+    'the node could reach no',
+  ),
+  'a broken Podman is undone (long)': undoes(SCHEDULED, 3, { breaks: 'containers' }, 'Podman could not'),
+  'a broken app is undone': undoes(SCHEDULED, 1, { breaks: 'apps' }, 'app1 was no longer healthy'),
+
+  async 'a good update stays, with its apps (long)'(world) {
+    await setUp(world, 3, 1, KERNEL);
+    void world.robonet(SCHEDULED);
+    await expectDone(world);
+    assert(world.machines.every(({ system }) => system.boots === 2 && system.state === 'none'));
+    assert(await world.until(() => world.serves(world.apps[0])));
+  },
+
+  async 'an update without a reboot is judged again at the next boot'(world) {
+    const a = await setUp(world, 1, 0, { ...KERNEL, breaks: 'address' });
+    assert.equal(await world.must(ORDERED), 'a: 1 package updated; a reboot is required\n');
+    await world.skip(60 * MINUTE);
+    await sleep(MINUTE);
+    assert.equal(a.system.boots, 1);
+    void world.robonet('reboot --on a');
+    await expectUndone(world, 'the node had no network address');
+    a.system.repository = [KERNEL];
+    await world.must(ORDERED);
+    await expectStatus(world, /^(?!.*undone)/);
+  },
+
+  async 'a remote device is updated in both ways (long)'(world) {
+    await setUp(world, 1, 0, KERNEL);
+    const device = await world.addMachine();
+    await joinAsRemote(world, device);
+    Object.assign(device.system, { protection: 'full', repository: [KERNEL] });
+    await sleep(10_000);
+    void world.robonet(SCHEDULED);
+    await expectDone(world);
+    await sleep(MINUTE);
+    device.system.repository = [{ name: 'curl' }];
+    assert.equal(await world.must('update-packages --on b'), 'b: 1 package updated\n');
+  },
+
+  async 'a cancelled update is still judged (long)'(world) {
+    const a = await setUp(world, 1, 0, { name: 'crun', breaks: 'containers' });
+    void world.robonet(ORDERED);
+    assert(await world.until(() => a.system.isHalfInstalled));
+    for (const { id, state } of await a.api('operations.list'))
+      if (state === 'running') await a.api('operations.cancel', { id });
+    await expectUndone(world, 'Podman could not');
+  },
+
+  async "the plan states each node's protection, and refuses without room"(world) {
+    const a = await setUp(world, 2, 0, KERNEL);
+    world.machines[1].system.protection = 'none';
+    for (const line of [ORDERED, SCHEDULED]) {
+      const { out, err } = await world.robonet(`${line} --dry-run`);
+      assert.match(out + err, /a: .*is undone with a reboot/);
+      assert.match(out + err, /b: .*is not undone/);
+    }
+    await world.must('auto-update nodes --yes');
+    a.system.missingBytes = 2 ** 28;
+    for (const line of ['update-packages --on a', SCHEDULED, 'workflow run auto-update-nodes']) {
+      const { code, out, err } = await world.robonet(line);
+      assert.notEqual(code, 0);
+      assert.match(out + err, /no room to undo an update; free 256/);
+    }
+    assert.deepEqual(a.system.installed, []);
+    a.system.missingBytes = 0;
+    const { command } = JSON.parse(await world.must(`${ORDERED} --json`));
+    assert.deepEqual(
+      command.outcomes.map(({ name }) => name),
+      ['b', 'a'],
+    );
+  },
+
+  async 'a hung card restarts, and status says so'(world) {
+    const a = await setUp(world, 1, 0, KERNEL);
+    const restartAgent = async () => {
+      await a.stopAgent();
+      a.startAgent();
+      await sleep(10_000);
+    };
+    await restartAgent();
+    assert.doesNotMatch(await status(world), /watchdog/);
+    a.system.hang();
+    assert(await world.until(() => a.agent !== undefined, 6 * MINUTE));
+    await expectStatus(world, /its watchdog restarted it/);
+    await restartAgent();
+    await expectStatus(world, /its watchdog restarted it \(on /);
+  },
+};
