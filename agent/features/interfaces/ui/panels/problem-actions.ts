@@ -20,7 +20,7 @@ type Button<Method extends keyof Api> = (
   api: ApiCaller,
 ) => Omit<Action<Method>, 'method'> | Action | undefined;
 
-const reboot = z.object({ action: z.literal('reboot'), on: z.tuple([z.string().min(1)]) });
+const nodeAction = z.object({ action: z.enum(['reboot', 'update-packages']), on: z.tuple([z.string().min(1)]) });
 const start = z.object({ kind: z.literal('start') });
 const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
@@ -170,8 +170,15 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     confirm: `Let ${node} take work again?`,
   }),
   act: (_, input) => {
-    const node = reboot.safeParse(input).data?.on[0];
-    if (node === undefined) return undefined;
+    const { data } = nodeAction.safeParse(input);
+    if (data === undefined) return undefined;
+    const [node] = data.on;
+    if (data.action === 'update-packages')
+      return {
+        label: 'Update again',
+        input: { ...data, words: [] },
+        confirm: `Update all packages of ${node}? It may reboot to undo a failure.`,
+      };
     const confirm = `Reboot ${node}? Its apps and tasks are interrupted.`;
     return { label: `Reboot ${node}`, input: { action: 'reboot', words: [], on: [node] }, confirm };
   },
