@@ -82,6 +82,7 @@ declare module '#core/node/command-line/invocation.ts' {
     renew: true;
     repeatable: true;
     replace: true;
+    reportOnly: true;
     request: true;
     restart: true;
     restored: true;

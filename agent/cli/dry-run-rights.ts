@@ -10,7 +10,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'access.verify': 'node verify',
   approve: 'approve',
   'approvals.request':
-    'image setup, node prepare, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
+    'image setup, node interfaces, node prepare, task grant, task revoke, drill kill-leader, drill split, drill slow-disk, reboot, shutdown, restart-service, update-packages',
   'backups.record': 'backup run, backup drill, backup key, store backup, store drill, store recovery-key',
   blink: 'blink',
   'config.change': 'config set, config unset, config rollback, node label, node rename, node restore',
@@ -62,6 +62,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'time.set': 'node time set',
   'ui.add-device': 'ui confirm',
   'ui.reserve': 'ui reserve',
+  'update.start': 'update start, update cancel, update follow',
   'voice.configure': 'voice phrase add, voice phrase remove',
   'volumes.recover': 'volume recover',
   'volumes.take-over-from': 'node take-over',

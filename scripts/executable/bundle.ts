@@ -117,7 +117,13 @@ function renamed(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string
 }
 
 function identity(version: string, id: string): Record<string, string> {
-  return { ROBONET_VERSION: JSON.stringify(version), ROBONET_BUILD: JSON.stringify(id) };
+  // `npm run release` sets it, also for the builds that `npm pack` starts.
+  const publisher = process.env['ROBONET_PUBLISHER'] ?? null;
+  return {
+    ROBONET_VERSION: JSON.stringify(version),
+    ROBONET_BUILD: JSON.stringify(id),
+    ROBONET_PUBLISHER: JSON.stringify(publisher),
+  };
 }
 
 /** The package folders that a list of bundled files came from, sorted. */

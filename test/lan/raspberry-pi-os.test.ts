@@ -3,6 +3,7 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
+import { writePiOsZip } from '#scripts/release/pi-os-zip.ts';
 import { IMAGER_CARD, STOCK_CARD, writeBootFolder } from '#test/kit/raspberry-pi-os.ts';
 import { cloudInitTree } from './lab/base-tree.ts';
 import { runChecked } from './lab/command.ts';
@@ -46,6 +47,10 @@ async function powerOn(
   const laptop = lan.host('laptop');
   const folder = writeBootFolder(laptop.path(`/media/${name}`), card);
   await laptop.check(['provision', 'image', '--personalise', `/media/${name}`, '--agents', '/root', ...options]);
+  return startFrom(name, folder, system);
+}
+
+async function startFrom(name: string, folder: string, system = {}): Promise<Host> {
   const insertCard = async (root: string) => {
     await cp(folder, join(root, 'boot/firmware'), { recursive: true });
     await runChecked(['chroot', root, '/usr/sbin/groupadd', '--system', 'tss']);
@@ -210,3 +215,20 @@ test('a card with a set-up code starts a mesh, also after a reboot, and installs
   );
   await until('the other programs are installed', () => board.check(['sh', '-ec', 'btrfs version; restic version']));
 }, 900_000);
+
+test("a release's ZIP makes a node of Imager's card, whose settings stay", async () => {
+  const laptop = lan.host('laptop');
+  const folder = writeBootFolder(laptop.path('/media/zip'), IMAGER_CARD);
+  writePiOsZip(`${robonetProgram()}.gz`, laptop.path('/root/card.zip'));
+  await runChecked(['busybox', 'unzip', '-n', laptop.path('/root/card.zip'), '-d', folder]);
+  const board = await startFrom('zip', folder);
+  const evidence = () => board.check(['journalctl', '-u', 'robonet*', '-u', 'cloud-*', '-n', '50']);
+  await waitFor(
+    'the agent is installed',
+    { withinMs: 120_000, evidence },
+    () => !board.has('/boot/firmware/robonet-setup.sh'),
+  );
+  const [, hostname] = /^hostname: (.+)/m.exec(IMAGER_CARD['user-data']);
+  expect(await board.readFile('/run/robonet/issue')).toContain(`it waits to be set up at http://${hostname}.local`);
+  expect(await board.readFile('/boot/firmware/cmdline.txt')).toContain('cgroup_enable=memory');
+}, 300_000);

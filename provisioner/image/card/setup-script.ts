@@ -2,6 +2,7 @@
  * The script that installs the agent on Raspberry Pi OS. cloud-init's `runcmd` would be too late: it waits for multi-user.target, which
  * the first-user dialog can block for ever, and it runs only once. `bootcmd` runs early at every boot, and starts this as a service.
  */
+import { HOST_SETTINGS } from '#provisioner/plan/host-settings.ts';
 import { executablePath } from '#provisioner/target/paths.ts';
 
 export const SETUP_NAME = 'robonet-setup.sh';
@@ -16,11 +17,15 @@ export interface SetupOptions {
   /** Two capital letters. The radio stays blocked until a country is set. */
   readonly wifiCountry: string | undefined;
   readonly enableSsh: boolean;
+  /** For a card whose cmdline.txt nobody has edited. It takes effect at the next boot. */
+  readonly enableMemoryController?: boolean;
 }
 
 export const ENABLE_SSH = "systemctl enable --now --no-block ssh || echo 'warning: SSH was not enabled'";
 
-export function setupScript({ wifiCountry, enableSsh }: SetupOptions): string {
+const ENABLE_MEMORY_CONTROLLER = `(${HOST_SETTINGS['memory-controller'].script}) || echo 'warning: apps get no memory limits'`;
+
+export function setupScript({ wifiCountry, enableSsh, enableMemoryController = false }: SetupOptions): string {
   const optional = [
     ...(wifiCountry === undefined
       ? []
@@ -28,6 +33,7 @@ export function setupScript({ wifiCountry, enableSsh }: SetupOptions): string {
           `timeout 120 raspi-config nonint do_wifi_country ${wifiCountry} || echo 'warning: Wi-Fi may still be blocked'`,
         ]),
     ...(enableSsh ? [ENABLE_SSH] : []),
+    ...(enableMemoryController ? [ENABLE_MEMORY_CONTROLLER] : []),
   ];
   return `#!/bin/sh
 # Installs the roboNet agent, then removes itself. Log: journalctl -u robonet-setup

@@ -8,6 +8,16 @@ import { robonetProgram } from './programs.ts';
 /** A change of the executable: every occurrence of one text. */
 export type Change = readonly [from: string, to: string];
 
+export function changed(bytes: Buffer, changes: readonly Change[]): Buffer {
+  for (const [from, to] of changes) {
+    if (from.length !== to.length) throw new Error(`${from} and ${to} are not equally long`);
+    let count = 0;
+    for (let at = bytes.indexOf(from); at >= 0; at = bytes.indexOf(from, at + 1)) count += bytes.write(to, at);
+    if (count === 0) throw new Error(`the executable has no ${from} in it`);
+  }
+  return bytes;
+}
+
 export class Publisher {
   readonly #place: () => string;
   readonly #arch: string;
@@ -38,13 +48,7 @@ export class Publisher {
     alter: (bytes: Buffer) => void = () => undefined,
     comment = `robonet ${name}`,
   ): Promise<void> {
-    const bytes = await readFile(robonetProgram(this.#arch));
-    for (const [from, to] of changes) {
-      if (from.length !== to.length) throw new Error(`${from} and ${to} are not equally long`);
-      let count = 0;
-      for (let at = bytes.indexOf(from); at >= 0; at = bytes.indexOf(from, at + 1)) count += bytes.write(to, at);
-      if (count === 0) throw new Error(`the executable has no ${from} in it`);
-    }
+    const bytes = changed(await readFile(robonetProgram(this.#arch)), changes);
     alter(bytes);
     await writeFile(join(this.folder, name), name.endsWith('.gz') ? gzipSync(bytes, { level: 1 }) : bytes);
     await runChecked([

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
+import { EXECUTABLE } from '#agent/features/maintenance/update/executable.ts';
 import { BOARD } from '#agent/features/maintenance/board/port.ts';
 import { DIAGNOSTICS } from '#agent/features/maintenance/support/port.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';
@@ -291,9 +292,10 @@ export class SimMachine implements NetworkHost, FakeHost {
 
   #open<Calls extends object>(port: Port<Calls>): Calls {
     if (port === DISKS) return this.drives.connect();
-    if (port === BOARD || port === DIAGNOSTICS) return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
     if (port === NETWORK) return this.network.connect();
     if (port === SYSTEM_TIME) return this.time.connect();
+    if ([BOARD, DIAGNOSTICS, EXECUTABLE].includes(port))
+      return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();
     if (port === BACKUP_DISK) return fakeBackupDisk(this);

@@ -3,7 +3,8 @@ import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { Platform } from '#agent/platform/feature.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
-import { download, isUrl, limitSize } from './sources.ts';
+import { download, limitSize } from '#core/node/download.ts';
+import { isUrl } from './sources.ts';
 
 /** A data URL. Null if the address gives no small image now. */
 export async function iconAt({ state }: Platform, url = ''): Promise<string | null> {
@@ -12,7 +13,10 @@ export async function iconAt({ state }: Platform, url = ''): Promise<string | nu
   const known = file.readJson(String).value;
   if (known !== undefined) return known;
   try {
-    const response = await download(new URL(url), AbortSignal.timeout(LIMITS.iconMsMax));
+    const response = await download(new URL(url), {
+      signal: AbortSignal.timeout(LIMITS.iconMsMax),
+      idleMs: LIMITS.idleMs,
+    });
     const bytes = await buffer(limitSize(response, LIMITS.iconBytesMax));
     const type = /^image\/[\w+.-]+/.exec(response.headers['content-type'] ?? '')?.[0];
     if (type === undefined) return null;

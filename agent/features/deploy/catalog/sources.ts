@@ -1,15 +1,12 @@
 /** Finds the Compose files of a catalogue in a folder, a ZIP file or a download. */
 import { createWriteStream } from 'node:fs';
 import { glob, mkdir, mkdtemp, readFile, rm, stat } from 'node:fs/promises';
-import type { IncomingMessage } from 'node:http';
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { sendOutgoing } from '#core/node/outgoing.ts';
-import { formatBytes } from '#core/terminal/size.ts';
+import { download, limitSize } from '#core/node/download.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 
-const REDIRECTS_MAX = 5;
 const APP_FILE = /(?:^|\/)Apps\/([^/]+)\/docker-compose\.ya?ml$/i;
 
 export interface AppFile {
@@ -53,31 +50,10 @@ export async function* readUrl(url: string, scratch: string, signal: AbortSignal
   const folder = await mkdtemp(join(scratch, 'archive-'));
   try {
     const file = join(folder, 'catalog.zip');
-    await pipeline(limitSize(await download(new URL(url), signal), LIMITS.archiveBytesMax), createWriteStream(file));
+    const response = await download(new URL(url), { signal, idleMs: LIMITS.idleMs });
+    await pipeline(limitSize(response, LIMITS.archiveBytesMax), createWriteStream(file));
     yield* readArchive(file);
   } finally {
     await rm(folder, { recursive: true, force: true });
-  }
-}
-
-export async function download(url: URL, signal: AbortSignal, redirects = 0): Promise<IncomingMessage> {
-  const response = await sendOutgoing(url, { method: 'GET', signal, idleMs: LIMITS.idleMs });
-  const { statusCode, headers } = response;
-  if (statusCode === 200) return response;
-  response.destroy();
-  if (headers.location === undefined || redirects === REDIRECTS_MAX)
-    throw new Error(`the server answered with status ${statusCode}`);
-  const next = new URL(headers.location, url);
-  if (next.protocol !== 'https:' && next.protocol !== url.protocol)
-    throw new Error('it redirects to an insecure address');
-  return download(next, signal, redirects + 1);
-}
-
-export async function* limitSize(chunks: AsyncIterable<Uint8Array>, bytesMax: number): AsyncIterable<Uint8Array> {
-  let length = 0;
-  for await (const chunk of chunks) {
-    length += chunk.length;
-    if (length > bytesMax) throw new Error(`it is larger than ${formatBytes(bytesMax)}`);
-    yield chunk;
   }
 }

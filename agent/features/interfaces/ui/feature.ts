@@ -27,6 +27,7 @@ export const ui: Feature = {
     'services',
     'status',
     'tasks',
+    'update',
     'volumes',
     'disks',
     'voters',

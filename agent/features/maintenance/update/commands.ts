@@ -1,4 +1,5 @@
 /** The update commands. Their handlers load only when they run. */
+import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
@@ -11,7 +12,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'update',
         summary: 'update the agent on this node or all nodes to a signed release',
         description:
-          'Without --file, installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
+          'To update a mesh to a published release, use `robonet update start`. Without a subcommand or --file, this installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
         options: [
           { flags: '--file <file>', text: 'the release executable, optionally gzipped (.gz)' },
           { flags: '--signature <file>', text: 'its minisign signature (default: the same name with .minisig)' },
@@ -63,6 +64,69 @@ export const commands: readonly CommandGroup[] = [
           [EXIT.notPermitted, 'not root; --everywhere: denied, or not approved in time'],
         ],
         run: async (invocation, context) => (await import('./update-command.ts')).updateAgent(invocation, context),
+      },
+    ],
+  },
+  {
+    parent: 'update',
+    commands: [
+      {
+        name: 'start',
+        summary: 'install a published release on every node',
+        description:
+          'One node goes first. A node on which the release fails goes back, and that stops the update. Offline nodes follow when they return.',
+        arguments: [
+          {
+            form: '[source]',
+            text: "the address of a release folder, or its robonet-update.tar (default: the followed address, or this release's)",
+          },
+        ],
+        options: operationOptions,
+        examples: [
+          ['robonet update start --dry-run', 'ask the address for its newest release'],
+          ['robonet update start robonet-update.tar', 'for a mesh without internet'],
+        ],
+        exits: [
+          [EXIT.failed, 'the release failed on a node, or the update was cancelled'],
+          [EXIT.partlyFailed, 'some nodes are offline, or cannot update themselves'],
+          [EXIT.badInput, 'the manifest is altered or older'],
+          notApproved,
+        ],
+        run: async (invocation, context) => (await import('./rollout-command.ts')).startRollout(invocation, context),
+      },
+      {
+        name: 'status',
+        summary: "show each node's version, and the progress of an update",
+        examples: [['robonet update status', 'contacts no server']],
+        exits: [agentSilent],
+        run: async (invocation, context) => (await import('./rollout-command.ts')).showStatus(invocation, context),
+      },
+      {
+        name: 'cancel',
+        summary: 'stop installing a release',
+        options: operationOptions,
+        examples: [['robonet update cancel', 'nodes that have it keep it']],
+        exits: [agentSilent, notApproved],
+        run: async (invocation, context) => (await import('./rollout-command.ts')).cancelRollout(invocation, context),
+      },
+      {
+        name: 'follow',
+        summary: 'install new releases on a schedule, or only report them',
+        arguments: [
+          { form: '[address]', text: "of a release folder (default: the followed address, or this release's)" },
+        ],
+        options: [
+          { flags: '--cron <pattern>', text: 'minute, hour, day, month and weekday (default: Sunday at 05:00)' },
+          { flags: '--report-only', text: 'look once a day, and name a new release in `status`', conflicts: ['cron'] },
+          { flags: '--off', text: 'stop contacting the address', conflicts: ['cron', 'reportOnly'] },
+          ...operationOptions,
+        ],
+        examples: [
+          ['robonet update follow', 'every Sunday'],
+          ['robonet update follow --report-only', 'you decide when'],
+        ],
+        exits: [agentSilent, notApproved],
+        run: async (invocation, context) => (await import('./rollout-command.ts')).followReleases(invocation, context),
       },
     ],
   },

@@ -1,17 +1,34 @@
 /** What the update feature offers to clients and other features. */
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { nodeReference } from '#agent/platform/contract/inputs.ts';
+import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import type { OfferBy } from './offer.ts';
+import {
+  address,
+  channel,
+  DEFAULT_CRON,
+  type Installation,
+  installation,
+  planned,
+  source,
+  updateStatus,
+} from './public/schemas.ts';
 
+const asking = { reason: approvalReason.optional(), dryRun: z.boolean().default(false) };
+const byAdmin = {
+  role: 'admin',
+  risk: 'high',
+  touches: { admin: 'decide on updates of roboNet' },
+  safeguard: 'approval',
+} as const;
 const range = { digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min(0) };
 
 export const contract = {
   streams: {
     'update.download': {
-      summary: 'The release that this node offers, from an offset.',
+      summary: 'The release that this node offers, or an agent of the approved rollout, from an offset.',
       access: 'read',
       forRemote: true,
       touches: 'unprotected',
@@ -19,7 +36,59 @@ export const contract = {
       output: 'bytes',
     },
   },
+  rpc: {
+    'update.install-here': {
+      summary: "Begin this node's turn in the approved rollout, or report on it.",
+      access: 'work',
+      touches: 'unprotected',
+      input: z.object({ rollout: z.string().max(32) }),
+      output: installation,
+    },
+  },
   api: {
+    'update.status': {
+      summary: "The address that the mesh follows, and each node's part in the latest rollout. It contacts no server.",
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing,
+      output: updateStatus,
+    },
+    'update.start': {
+      summary: 'Install a published release on every node. A dry run reads and verifies its manifest.',
+      ...byAdmin,
+      timeline: 'install a release of roboNet',
+      input: z.strictObject({
+        source: source.optional().describe('by default the followed address, or that of this release'),
+        build: z.string().max(64).optional().describe('refuse any other, such as one published after the dry run'),
+        ...asking,
+      }),
+      output: planned.extend({
+        version: z.string(),
+        build: z.string(),
+        nodes: z.array(z.string()).describe('the outdated ones'),
+      }),
+    },
+    'update.cancel': {
+      summary: 'Stop the rollout of a release.',
+      ...byAdmin,
+      timeline: 'cancel the update of roboNet',
+      input: z.strictObject(asking),
+      output: planned,
+    },
+    'update.follow': {
+      summary: 'Look for new releases at an address, and install or report them.',
+      ...byAdmin,
+      timeline: 'change how roboNet is updated',
+      input: z.strictObject({
+        isOff: z.boolean().default(false),
+        url: address.optional(),
+        cron: channel.shape.cron.default(DEFAULT_CRON),
+        timezone: channel.shape.timezone.default('UTC'),
+        ...asking,
+      }),
+      output: planned,
+    },
     'update.download': {
       summary: 'Stream a release from a member.',
       role: 'admin',
@@ -78,6 +147,11 @@ export const contract = {
   events: {
     MESH_UPGRADED: 'the mesh version was raised; older releases can no longer be installed',
     UPGRADE_REQUIRED: 'this agent cannot read the mesh log and has stopped applying it',
+    RELEASE_AVAILABLE: 'the address that the mesh follows has a newer release',
+    RELEASE_CHECK_FAILING: 'the address that the mesh follows has given no valid manifest for most of a day',
+    UPDATE_STOPPED: 'a release failed on one node, so no further node installs it',
+    UPDATE_DELAYED: 'a node has not installed a release within an hour; it keeps trying',
+    UPDATE_SKIPPED: 'a node cannot install a release by itself',
     UPDATE_DONE: 'a new agent release passed its health check',
     UPDATE_RETURNED: 'a new agent release failed to start or to reconnect, and was rolled back',
   },
@@ -86,5 +160,13 @@ export const contract = {
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     update: typeof contract;
+  }
+  interface Provided {
+    /** This node's turn, for its operation. */
+    update: {
+      readonly state: Installation | undefined;
+      advance(signal: AbortSignal): Promise<void>;
+      cancel(): void;
+    };
   }
 }

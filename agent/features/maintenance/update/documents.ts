@@ -4,6 +4,7 @@ import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { party } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 import { offerSchema } from './offer.ts';
+import { updateStatus } from './public/schemas.ts';
 
 const release = z.strictObject({ version: text, build: text });
 
@@ -15,6 +16,9 @@ export const documents = {
     signed: text.nullable().describe("the signature's trusted comment"),
     neighbours: z.array(name).describe('the peers it was downloaded from'),
   }).describe('`update`'),
+  'update-status': documentOf('update-status', updateStatus.shape).describe(
+    '`update status`, `start`, `cancel` and `follow`',
+  ),
   'update-finalize': documentOf('update-finalize', { from: z.int(), to: z.int() }).describe(
     '`update --finalize`: the mesh version before and after',
   ),

@@ -5,15 +5,22 @@ import { hasPendingUpdate } from './pending.ts';
 
 export const update: Feature = {
   name: 'update',
-  requires: ['approvals', 'operations', 'onboarding', 'queries', 'status', 'tasks'],
+  requires: ['approvals', 'operations', 'onboarding', 'objects', 'queries', 'services', 'status', 'tasks', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
-  background: ({ stateDirectory }, wake) => {
+  requestText: () => import('./request-text.ts'),
+  panels: () => import('./panels.ts'),
+  background: ({ stateDirectory, store }, wake) => {
+    const check = (): void => {
+      if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();
+    };
     if (hasPendingUpdate(stateDirectory)) wake();
+    check();
+    return store.onChange('approved/', check);
   },
   remoteWire: ['release.offer?', 'release.read?'],
   wire: {
@@ -22,5 +29,5 @@ export const update: Feature = {
     'turn.agent-push': 'work',
     'turn.agent-push.after': 'work',
   },
-  backup: 'its state belongs to the machines',
+  backup: () => import('./backup.ts'),
 };

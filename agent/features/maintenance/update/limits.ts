@@ -1,8 +1,8 @@
 /** Limits of updates. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 /** Largest executable of a release; more is refused. */
-export const RELEASE_BYTES_MAX = 512 * 1024 * 1024;
+export const RELEASE_BYTES_MAX = 532 * 1024 * 1024;
 /** Largest file with signatures or keys. */
 export const SIGNATURE_BYTES_MAX = 16 * 1024;
 /** Chunks of a release that are requested from a peer concurrently. */
@@ -19,3 +19,19 @@ export const TRIAL_MS_MAX = 2 * MINUTE;
 export const TRIAL_MS_MIN = 5 * SECOND;
 /** How long `robonet update` waits for a trial before ending it. */
 export const UPDATE_MS_MAX = 3 * MINUTE;
+/** The shortest trial in a rollout, which also checks the node's features and apps. */
+export const ROLLOUT_TRIAL_MS_MIN = MINUTE;
+/** Largest manifest of a release. */
+export const MANIFEST_BYTES_MAX = 12 * 1024;
+/** How long the server of a release may stay silent. */
+export const SERVER_SILENCE_MS_MAX = 15 * SECOND;
+/** Nodes that install a release at one time, once a node of their processor type runs it. */
+export const NODES_AT_ONCE = 8;
+/** How long a node may take to install a release before `status` warns. It keeps trying. */
+export const INSTALL_MS_MAX = HOUR;
+/** Between two looks for a release that is only reported. */
+export const CHECK_MS = DAY;
+/** After a look that has failed. */
+export const CHECK_RETRY_MS = 6 * HOUR;
+/** Failed looks in a row before `status` warns. */
+export const CHECK_FAILURES_MAX = 4;

@@ -5,6 +5,7 @@ import { nodeLock, type OperationKind } from '#agent/platform/contract/operation
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { HOUR } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { installSteps } from './rollout/operation.ts';
 
 const input = z.object({
   release: z.object({ version: z.string().max(64), build: z.string().max(64) }),
@@ -44,4 +45,4 @@ const steps: OperationSteps<Input, number, readonly string[], number> = {
   },
 };
 
-export const operations: readonly OperationSteps[] = [steps];
+export const operations: readonly OperationSteps[] = [steps, installSteps];

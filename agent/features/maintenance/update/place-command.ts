@@ -5,12 +5,13 @@ import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { incomingPath, releaseInUse } from './kept.ts';
 import { refuseOlder, signedAt } from './offer.ts';
 import { freshPath, placeRelease } from './place.ts';
-import { takePushed } from './pushed.ts';
+import { noteRefusal, takePushed } from './pushed.ts';
 import { unpackRelease } from './release.ts';
 import { RELEASE_KEY_PATH } from './trusted-keys.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { replaceFile } from '#core/node/disk.ts';
 
 /** If verification fails, nothing changes and the current agent starts. */
@@ -29,6 +30,9 @@ export async function placePushed(): Promise<undefined> {
       throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the approved one`);
     refuseOlder({ ...release, signedAt: signedAt(offer.signature) }, releaseInUse(STATE_DIRECTORY));
     placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to: release, expected });
+  } catch (error) {
+    noteRefusal(STATE_DIRECTORY, messageOf(error));
+    throw error;
   } finally {
     for (const path of [fresh, signatureFile]) await rm(path, { force: true });
   }

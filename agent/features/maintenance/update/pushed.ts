@@ -17,12 +17,16 @@ import type { Expected } from './trial-file.ts';
 /** A file in the state folder that describes the release being installed. */
 const PLACED_NAME = 'pushed';
 
+/** Says why `agent place` did not install the latest release. */
+const REFUSAL_NAME = 'push-refused';
+
 const pushedSchema = z.strictObject({ offer: offerSchema, expected: z.enum(['nothing', 'membership', 'peers']) });
 
 export type Pushed = z.infer<typeof pushedSchema>;
 
 /** Requests installation before the next start. */
 export function leavePushed(stateDirectory: string, pushed: Pushed): void {
+  removeFile(join(stateDirectory, REFUSAL_NAME));
   replaceFile(join(stateDirectory, PUSH_NAME), utf8(JSON.stringify(pushed)));
 }
 
@@ -30,6 +34,15 @@ export function leavePushed(stateDirectory: string, pushed: Pushed): void {
 export function takePushed(stateDirectory: string): Pushed | undefined {
   moveAside(join(stateDirectory, PUSH_NAME), join(stateDirectory, PLACED_NAME));
   return readPlaced(stateDirectory);
+}
+
+export function noteRefusal(stateDirectory: string, reason: string): void {
+  replaceFile(join(stateDirectory, REFUSAL_NAME), utf8(reason.slice(0, 500)));
+}
+
+export function refusalOfPushed(stateDirectory: string): string | undefined {
+  const bytes = readWholeFile(join(stateDirectory, REFUSAL_NAME), SIGNATURE_BYTES_MAX);
+  return bytes && textOf(bytes);
 }
 
 /** Writes the same marker for a release that the user installs. */

@@ -16,6 +16,7 @@ import { readPublicKeys, readSignature, SIGNED_HASH, signatureFault } from '#cor
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { RELEASE_BYTES_MAX, SELF_TEST_MS_MAX, SIGNATURE_BYTES_MAX } from './limits.ts';
+import { trustedKeyText } from './trusted-keys.ts';
 
 const run = promisify(execFile);
 
@@ -80,10 +81,10 @@ async function checkSignature({
   signatureFile,
   keyFile,
 }: ReleaseSource): Promise<VerifiedSignature & { readonly digest: Uint8Array }> {
-  const keyText = textFrom(keyFile, 'RN-AGENT-026');
+  const keyText = trustedKeyText(keyFile);
   const keys = readPublicKeys(keyText);
   if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} contains no minisign key`);
-  const signature = readSignature(textFrom(signatureFile, 'RN-AGENT-023'));
+  const signature = readSignature(signatureText(signatureFile));
   if (typeof signature === 'string') throw new Fault('RN-AGENT-023', `${signatureFile}: ${signature}`);
   const hash = createHash(SIGNED_HASH);
   try {
@@ -99,10 +100,10 @@ async function checkSignature({
   return { digest, comment: signature.comment, keys: keyText };
 }
 
-function textFrom(path: string, code: 'RN-AGENT-023' | 'RN-AGENT-026'): string {
+function signatureText(path: string): string {
   const file = readTextFile(path, SIGNATURE_BYTES_MAX);
   if (file.kind === 'text') return file.text;
-  throw new Fault(code, `${path} cannot be used: ${file.why}`);
+  throw new Fault('RN-AGENT-023', `${path} cannot be used: ${file.why}`);
 }
 
 /** Copies the file durably, decompressing it if necessary. Returns the digest of the bytes read. */

@@ -1,20 +1,48 @@
 /** The update feature inside the running agent. */
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
-import { streamKept } from './kept.ts';
+import { MINUTE, SECOND } from '#core/time/time.ts';
+import { EXECUTABLE } from './executable.ts';
 import { ReleaseExchange } from './release-exchange.ts';
 import { hasPendingUpdate } from './pending.ts';
 import { settleUpdate } from './trial.ts';
 import { beginRolloutStep, finishRolloutStep } from './rollout-step.ts';
+import { checkChannel } from './rollout/checks.ts';
+import { advanceRollout } from './rollout/controller.ts';
+import { Installer } from './rollout/installer.ts';
+import { streamRelease } from './rollout/pass-on.ts';
+import { readRecords } from './rollout/records.ts';
+import { problemsOf, statusOf } from './rollout/report.ts';
+import { requestCancel, requestChannel, requestRollout } from './rollout/requests.ts';
+import { watchTrial } from './rollout/working.ts';
+import { publisher } from './trusted-keys.ts';
 
 const DONE = new Uint8Array(0);
 
-export function start({ node, streams, settings, stateDirectory, fatal, log }: Platform): Service<'update'> {
+export function start(platform: Platform): Service<'update'> {
+  const { node, streams, settings, stateDirectory, store, members, clock, machine, fatal, log } = platform;
   const releases = new ReleaseExchange(node, streams, stateDirectory);
-  const end = (): void => void process.kill(process.pid, 'SIGTERM');
+  const executable = machine.use(EXECUTABLE);
+  const installer = new Installer(platform, releases);
+  const asLeader = {
+    leaderOnly: true,
+    wakeOn: [(wake: () => void): (() => void) => store.onChange('approved/', wake)],
+  };
+  platform.loop('rolling out a release', { every: 5 * SECOND, ...asLeader }, () => advanceRollout(platform));
+  platform.loop('looking for a release', { every: MINUTE, startNow: true, ...asLeader }, () => checkChannel(platform));
   let stopTrial: (() => void) | undefined;
   return {
-    streams: { 'update.download': ({ digest, offset }) => streamKept(stateDirectory, digest, offset) },
+    provides: installer,
+    problems: () => problemsOf(readRecords(store), members.list(), clock.wall()),
+    streams: { 'update.download': (range, { signal }) => streamRelease(platform, range, signal) },
+    rpc: { 'update.install-here': ({ rollout }) => installer.request(rollout) },
     api: {
+      'update.status': () => ({
+        defaultUrl: publisher()?.url ?? null,
+        ...statusOf(readRecords(store), members.list()),
+      }),
+      'update.start': (input, context) => requestRollout(platform, input, context),
+      'update.cancel': (input, { principal }) => requestCancel(platform, input, principal),
+      'update.follow': (input, { principal }) => requestChannel(platform, input, principal),
       'update.download': ({ node: aid, digest, offset }) => releases.download(aid, digest, offset),
       'push-agent': ({ nodes, release }) => node.pushAgent(nodes, release),
       releases: ({ arch }) => releases.offers(arch),
@@ -26,12 +54,13 @@ export function start({ node, streams, settings, stateDirectory, fatal, log }: P
     wire: {
       ...wireHandlers(['release.offer?', 'release.read?'], (name, body) => releases.answer(name, body)),
       'turn.agent-push': (args) =>
-        beginRolloutStep({ node, stateDirectory, releases, end, log }, args).then(() => DONE),
+        beginRolloutStep({ node, stateDirectory, releases, executable, log }, args).then(() => DONE),
       'turn.agent-push.after': (args) => finishRolloutStep({ node, stateDirectory }, args).then(() => DONE),
     },
     ready: () => {
-      if (hasPendingUpdate(stateDirectory))
-        stopTrial = settleUpdate({ node, stateDirectory, clockRate: settings.clock_rate, onFatal: fatal });
+      if (!hasPendingUpdate(stateDirectory)) return;
+      const broken = installer.baseline && watchTrial(platform, installer.baseline);
+      stopTrial = settleUpdate({ node, stateDirectory, clockRate: settings.clock_rate, broken, onFatal: fatal });
     },
     stop: () => stopTrial?.(),
   };

@@ -45,12 +45,14 @@ export interface Progress {
   readonly runsMs: number;
   readonly isMember: boolean;
   readonly peersUp: number;
+  /** What else worked before, and does not now. */
+  readonly broken?: string | null;
 }
 
 /** Whether the trial has passed, is still open, or has timed out. */
 export function judgeTrial(
   expected: Expected,
-  { runsMs, isMember, peersUp }: Progress,
+  { runsMs, isMember, peersUp, broken = null }: Progress,
   { minMs, maxMs }: { readonly minMs: number; readonly maxMs: number },
 ): 'good' | 'open' | { readonly bad: string } {
   const missing =
@@ -58,7 +60,7 @@ export function judgeTrial(
       ? 'it is no longer a member of its mesh'
       : expected === 'peers' && peersUp === 0
         ? 'no member of its mesh responds to it'
-        : null;
+        : broken;
   if (missing === null) return runsMs >= minMs ? 'good' : 'open';
   return runsMs >= maxMs ? { bad: missing } : 'open';
 }

@@ -8,7 +8,7 @@ import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { RETURNED_NAME, TRIAL_NAME } from '#provisioner/plan/gate.ts';
-import { SIGNATURE_BYTES_MAX, TRIAL_MS_MAX, TRIAL_MS_MIN } from './limits.ts';
+import { ROLLOUT_TRIAL_MS_MIN, SIGNATURE_BYTES_MAX, TRIAL_MS_MAX, TRIAL_MS_MIN } from './limits.ts';
 import { forgetPlaced, keepPlaced } from './pushed.ts';
 import { judgeTrial, readTrial, type TrialNote } from './trial-file.ts';
 
@@ -16,6 +16,8 @@ export interface TrialParts {
   readonly node: Pick<MeshNode, 'status' | 'record'>;
   readonly stateDirectory: string;
   readonly clockRate: number;
+  /** In a rollout: what worked on this node before, and does not now. */
+  readonly broken?: (() => string | null) | undefined;
   /** The agent must exit; the previous release starts next. */
   readonly onFatal: (fault: unknown) => void;
 }
@@ -24,7 +26,7 @@ const LOOK_MS = SECOND / 2;
 
 /** Reports a rollback and monitors a trial. Returns a function that stops monitoring. */
 export function settleUpdate(parts: TrialParts): () => void {
-  const { node, stateDirectory, clockRate, onFatal } = parts;
+  const { node, stateDirectory, clockRate, broken, onFatal } = parts;
   const [trialPath, returnedPath] = [TRIAL_NAME, RETURNED_NAME].map((name) => join(stateDirectory, name)) as [
     string,
     string,
@@ -59,8 +61,8 @@ export function settleUpdate(parts: TrialParts): () => void {
       const runsMs = (systemClock.mono() - began) * clockRate;
       const verdict = judgeTrial(
         trial.expected,
-        { runsMs, isMember: state === 'member', peersUp },
-        { minMs: TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
+        { runsMs, isMember: state === 'member', peersUp, broken: broken?.() ?? null },
+        { minMs: broken === undefined ? TRIAL_MS_MIN : ROLLOUT_TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
       );
       if (verdict === 'open') return;
       clearInterval(timer);

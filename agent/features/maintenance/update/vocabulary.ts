@@ -9,7 +9,7 @@ export const vocabulary: Vocabulary = {
   frames: [
     frame({
       method: 'releases',
-      commands: ['update'],
+      commands: ['update', 'update status'],
       examples: ['is there a new release', 'is the agent up to date'],
       nouns: [
         `${ROBONET}, release, version`,
@@ -32,8 +32,13 @@ export const vocabulary: Vocabulary = {
           ]),
         );
         const offered = versions(offers.map(({ node, offer }) => [offer.version, node.name]));
+        const { check } = await api.call('update.status', {});
+        const published =
+          check === null
+            ? 'the mesh does not look on the internet'
+            : (check.error ?? `the newest published release is ${check.version ?? ''}`);
         return {
-          text: `The agent is at ${running}. ${offered === '' ? 'No member offers a release' : `Offered: ${offered}`}; the mesh does not look on the internet.`,
+          text: `The agent is at ${running}. ${offered === '' ? 'No member offers a release' : `Offered: ${offered}`}; ${published}.`,
         };
       },
     }),

@@ -1,5 +1,10 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
+import {
+  cancelUpdateAction,
+  retryUpdateAction,
+  unfollowAction,
+} from '#agent/features/maintenance/update/public/actions.ts';
 import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
 import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
 import { randomBytes } from 'node:crypto';
@@ -233,6 +238,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
           input: { rollBackTo: Number(rollBackTo) },
           confirm: `Return all settings to version ${Number(rollBackTo)}?`,
         },
+  'update.start': (_, input, api) => retryUpdateAction(api, input['source']),
+  'update.cancel': () => cancelUpdateAction,
+  'update.follow': () => unfollowAction,
   'alerts.adopt': () => ({
     label: 'Take over',
     input: {},

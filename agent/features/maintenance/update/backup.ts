@@ -1,0 +1,21 @@
+/** A restored mesh goes on following its releases. */
+import type { StateKind } from '#agent/platform/feature.ts';
+import { type Channel, channel } from './public/schemas.ts';
+import { describeChannel } from './rollout/describe.ts';
+import { readRecords } from './rollout/records.ts';
+
+const followed: StateKind<Channel> = {
+  kind: 'release address',
+  schema: channel,
+  isLast: true,
+  list: ({ store }) => {
+    const value = readRecords(store).channel;
+    return value === undefined ? [] : [{ name: 'of roboNet', value }];
+  },
+  plan: ({ value }, { api, approve }) => ({
+    grants: [`the right to ${describeChannel(value)}`],
+    apply: () => api.call('update.follow', value).then(approve),
+  }),
+};
+
+export const kinds: readonly StateKind[] = [followed];

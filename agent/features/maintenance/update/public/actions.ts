@@ -1,0 +1,52 @@
+/** The page's buttons for releases. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Values } from '#agent/platform/contract/panel.ts';
+import { type Source, source as sourceSchema } from './schemas.ts';
+
+/** Without a source, the dialog asks for an address. Nothing is fetched before the preview. */
+export function startUpdateAction(api: ApiCaller, source: Source | undefined, url = ''): Action {
+  const sourceOf = (values: Values): Source => source ?? { url: values['url']?.trim() ?? '' };
+  return {
+    label: source === undefined ? 'Check for an update' : 'Update roboNet',
+    submit: 'Update',
+    method: 'update.start',
+    input: source === undefined ? {} : { source },
+    fields: source === undefined ? [{ name: 'url', label: 'Address of the release', value: url }] : undefined,
+    async preview(values) {
+      const plan = await api.call('update.start', { source: sourceOf(values), dryRun: true });
+      if (plan.nodes.length === 0) return { steps: [], warnings: [`All nodes already run roboNet ${plan.version}.`] };
+      const safety = 'Apps keep running. If the release fails on a node, that node goes back and the update stops.';
+      return { id: plan.build, steps: [`This will ${plan.description}.`, safety] };
+    },
+    async run({ callApproved, values, plan }) {
+      await callApproved('update.start', { source: sourceOf(values), build: plan });
+      return {
+        message: 'The update has started. You can close this page.',
+        tone: 'active',
+        link: { panel: 'releases' },
+      };
+    },
+  };
+}
+
+/** For a remedy. Any member can report one, so the address is shown before it is contacted. */
+export function retryUpdateAction(api: ApiCaller, input: unknown): Action | undefined {
+  const { data } = sourceSchema.safeParse(input);
+  if (data === undefined) return undefined;
+  const action = 'url' in data ? startUpdateAction(api, undefined, data.url) : startUpdateAction(api, data);
+  return { ...action, label: 'Update roboNet' };
+}
+
+export const cancelUpdateAction: Action = {
+  label: 'Cancel the update',
+  method: 'update.cancel',
+  input: {},
+  confirm: 'Stop installing this release? Nodes that have it keep it.',
+};
+
+export const unfollowAction: Action = {
+  label: 'Stop looking',
+  method: 'update.follow',
+  input: { isOff: true },
+  confirm: 'Stop looking for new releases of roboNet?',
+};

@@ -1,0 +1,133 @@
+/** `robonet update start`, `status`, `cancel` and `follow`. */
+import { createReadStream, statSync } from 'node:fs';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
+import { pad, printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { RELEASE_BYTES_MAX, UPDATE_MS_MAX } from './limits.ts';
+import { ARCHIVE_NAME } from './public/manifest.ts';
+import { type Planned, type Source, type UpdateStatus, UPLOADS } from './public/schemas.ts';
+import { describeChannel } from './rollout/describe.ts';
+
+type Exit = Promise<ExitCode | undefined>;
+type Send = (asking: { readonly dryRun: boolean; readonly reason: string | undefined }) => Promise<Planned>;
+
+const POLL_MS = 2 * SECOND;
+const UPLOADED = UPLOADS + ARCHIVE_NAME;
+
+export async function showStatus(invocation: Invocation, context: VerbContext): Exit {
+  print(await clientFor(invocation).call('update.status', {}, { signal: context.signal }), context);
+  return EXIT.ok;
+}
+
+export async function startRollout(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const patiently = { signal, timeoutMs: 0 };
+  const { source, upload } = sourceOf(invocation.argument(0));
+  if (upload !== undefined) {
+    await client.checkRole('update.start', signal);
+    if (invocation.flag('dryRun')) return sayWould(context, `store ${upload} in the mesh, verify it and install it`);
+    output.note(`Storing it as ${UPLOADED} …`);
+    await client.call('objects.put', { name: UPLOADED }, { ...patiently, body: createReadStream(upload) });
+  }
+  const plan = await client.call('update.start', { source, dryRun: true }, patiently);
+  if (plan.nodes.length === 0 && !invocation.flag('dryRun')) {
+    output.note(`All nodes already run roboNet ${plan.version}.`);
+    return showStatus(invocation, context);
+  }
+  const send: Send = async (asking) =>
+    asking.dryRun ? plan : client.call('update.start', { source, build: plan.build, ...asking }, patiently);
+  if (!(await request(invocation, context, send))) return EXIT.ok;
+  output.note('The mesh goes on after Ctrl-C. `robonet update cancel` stops it.');
+  const status = await waitForRollout(client, context);
+  print(status, context);
+  if (status.rollout?.state === 'incomplete') return EXIT.partlyFailed;
+  return status.rollout?.state === 'done' ? EXIT.ok : EXIT.failed;
+}
+
+export async function cancelRollout(invocation: Invocation, context: VerbContext): Exit {
+  const send: Send = (asking) => clientFor(invocation).call('update.cancel', asking);
+  return (await request(invocation, context, send)) ? showStatus(invocation, context) : EXIT.ok;
+}
+
+export async function followReleases(invocation: Invocation, context: VerbContext): Exit {
+  const input = {
+    isOff: invocation.flag('off'),
+    url: invocation.argument(0),
+    cron: invocation.flag('reportOnly') ? null : invocation.text('cron'),
+    timezone: systemTimeZone(),
+  };
+  const send: Send = (asking) => clientFor(invocation).call('update.follow', { ...input, ...asking });
+  return (await request(invocation, context, send)) ? showStatus(invocation, context) : EXIT.ok;
+}
+
+function sourceOf(word: string | undefined): { readonly source?: Source; readonly upload?: string } {
+  if (word === undefined) return {};
+  if (word.includes('://')) return { source: { url: word } };
+  const local = statSync(word, { throwIfNoEntry: false });
+  if (local?.isFile() === true && local.size <= RELEASE_BYTES_MAX) return { source: { file: UPLOADED }, upload: word };
+  if (local === undefined && word.startsWith(UPLOADS)) return { source: { file: word } };
+  throw new Fault('RN-CLI-001', `${word} is neither an address nor a release's archive`, {
+    next: `Give an address that begins with https:// or http://, or the file ${ARCHIVE_NAME}.`,
+  });
+}
+
+/** False after a dry run. */
+async function request(invocation: Invocation, context: VerbContext, send: Send): Promise<boolean> {
+  const reason = invocation.text('reason');
+  const what = printable((await send({ dryRun: true, reason })).description);
+  if (invocation.flag('dryRun')) {
+    sayWould(context, what);
+    return false;
+  }
+  context.output.note(`About to ${what}.`);
+  if (!invocation.flag('yes')) await confirm(context.signal);
+  await approved(clientFor(invocation), { ...(await send({ dryRun: false, reason })), value: null }, context);
+  return true;
+}
+
+async function waitForRollout(client: AgentClient, { output, signal }: VerbContext): Promise<UpdateStatus> {
+  const told = new Set<string>();
+  for (let answeredAt = systemClock.mono(); ;) {
+    await systemClock.sleep(POLL_MS, { signal });
+    try {
+      const status = await client.call('update.status', {}, { signal });
+      if (status.rollout?.state !== 'running') return status;
+      answeredAt = systemClock.mono();
+      for (const { name, detail } of status.nodes.filter(({ state }) => state === 'updating')) {
+        const line = printable(`${name}: ${detail}`);
+        if (!told.has(line)) output.note(line);
+        told.add(line);
+      }
+    } catch (error) {
+      const mayBeRestarting = isFault(error) && systemClock.mono() - answeredAt < UPDATE_MS_MAX;
+      if (!mayBeRestarting || signal.aborted) throw error;
+    }
+  }
+}
+
+function print(status: UpdateStatus, { output }: VerbContext): void {
+  const { channel, check, rollout, nodes } = status;
+  const width = Math.max(...nodes.map(({ name }) => name.length)) + 2;
+  const lines = [
+    channel === null ? 'The mesh does not look for new releases.' : `The mesh will ${describeChannel(channel)}.`,
+    ...(check === null ? [] : [`Last check: ${check.error ?? `the newest release is ${check.version ?? ''}`}.`]),
+    ...(rollout === null ? [] : [`The update to ${rollout.version} is ${rollout.state}.`]),
+    '',
+    ...nodes.map(({ name, version, state, detail }) =>
+      `${pad(name, width)}${version ?? 'unknown'}  ${rollout === null ? '' : state}  ${detail}`.trimEnd(),
+    ),
+  ];
+  output.document('update-status', status);
+  output.line(...lines.map((line) => printable(line)));
+}

@@ -1,0 +1,58 @@
+/** The leader's look for a new release at the address that the owner has approved. */
+import { randomBytes } from 'node:crypto';
+import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { CHECK_MS, CHECK_RETRY_MS } from '../limits.ts';
+import type { Manifest } from '../public/manifest.ts';
+import type { Channel } from '../public/schemas.ts';
+import { trustedKeys } from '../trusted-keys.ts';
+import { type Check, CHECK_KEY, readRecords, type Rollout, SCHEDULED_KEY } from './records.ts';
+import { type Reading, readManifest } from './source.ts';
+import { isNewer, refuseOlderManifest, verifyManifest } from './verify.ts';
+
+/** Throws unless the source has a signed release that is not older than this agent. */
+export async function draftRollout(reading: Reading): Promise<{ rollout: Rollout; manifest: Manifest }> {
+  const keys = trustedKeys();
+  const signed = await readManifest(reading);
+  const manifest = verifyManifest(signed, keys);
+  refuseOlderManifest(manifest, buildIdentity.version);
+  const id = randomBytes(6).toString('hex');
+  return {
+    manifest,
+    rollout: { id, version: manifest.version, source: reading.source, ...signed, isCancelled: false },
+  };
+}
+
+/** The first look at an address only reports. */
+export function dueAction(
+  { cron, timezone }: Channel,
+  last: Check | undefined,
+  now: number,
+): 'wait' | 'look' | 'install' {
+  const isClockSetBack = last !== undefined && last.at > now + CHECK_RETRY_MS;
+  if (last === undefined || isClockSetBack) return 'look';
+  const isRetryDue = last.failures > 0 && now - last.at >= CHECK_RETRY_MS;
+  if (cron === null) return isRetryDue || now - last.at >= CHECK_MS ? 'look' : 'wait';
+  return isRetryDue || nextAfter({ cron }, last.at, timezone) <= now ? 'install' : 'wait';
+}
+
+export async function checkChannel({ api, store, clock, signal }: Platform): Promise<void> {
+  const { channel, check, latest } = readRecords(store);
+  if (channel === undefined) return;
+  const at = clock.wall();
+  const action = dueAction(channel, check, at);
+  if (action === 'wait') return;
+  const { url } = channel;
+  try {
+    const { rollout } = await draftRollout({ api, source: { url }, signal });
+    // A release that has failed or was cancelled is not tried again unasked.
+    const isNew = latest === undefined || isNewer(rollout.version, latest.version);
+    if (action === 'install' && isNew) await store.put(SCHEDULED_KEY, rollout);
+    await store.put(CHECK_KEY, { url, at, version: rollout.version, error: null, failures: 0 } satisfies Check);
+  } catch (error) {
+    const failure = { error: messageOf(error).slice(0, 500), failures: (check?.failures ?? 0) + 1 };
+    await store.put(CHECK_KEY, { url, at, version: check?.version ?? null, ...failure } satisfies Check);
+  }
+}

@@ -1,0 +1,19 @@
+/** The texts that the requester and the approver both read. Each completes "Would …". */
+import type { Channel, Source } from '../public/schemas.ts';
+import type { Rollout } from './records.ts';
+
+export const describeSource = (source: Source): string => ('url' in source ? source.url : source.file);
+
+export function describeRollout({ version, source, isCancelled }: Rollout): string {
+  return isCancelled
+    ? `stop installing roboNet ${version}; nodes that have it keep it`
+    : `install roboNet ${version} from ${describeSource(source)} on every node, beginning with one`;
+}
+
+export function describeChannel(channel: Channel | null): string {
+  if (channel === null) return 'stop looking for new releases of roboNet';
+  const { url, cron, timezone } = channel;
+  return cron === null
+    ? `look for a new release of roboNet at ${url} once a day, and report it`
+    : `install each new release of roboNet from ${url} at ${JSON.stringify(cron)} (${timezone})`;
+}

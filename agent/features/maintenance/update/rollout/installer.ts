@@ -1,0 +1,160 @@
+/** This node's part of a rollout: it downloads the release, restarts with it, and keeps the outcome. */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
+import { EXECUTABLE } from '../executable.ts';
+import { fetchFirst } from '../fetch.ts';
+import type { Offer } from '../offer.ts';
+import { hasPendingUpdate } from '../pending.ts';
+import { type Installation, installation } from '../public/schemas.ts';
+import type { ReleaseExchange } from '../release-exchange.ts';
+import { whyNotInstalled } from '../rollout-step.ts';
+import { trustedKeys } from '../trusted-keys.ts';
+import { expectedOf } from '../update.ts';
+import { agentInstall } from './operation.ts';
+import { isActive, isOnline, quorumSurvives } from './order.ts';
+import { readRecords, type Rollout } from './records.ts';
+import { isNewer, offerFor, verifyManifest } from './verify.ts';
+import { type Working, working, workingNow } from './working.ts';
+
+const RETRY_MS_MIN = 10 * SECOND;
+
+const saved = installation.extend({ rollout: z.string(), version: z.string(), before: working.optional() });
+type State = z.output<typeof saved>;
+
+export class Installer {
+  readonly #platform: Platform;
+  readonly #releases: ReleaseExchange;
+  readonly #file: StateFile;
+  #state: State | undefined;
+  /** This process has asked for the restart, so the trial has not begun. */
+  #isExiting = false;
+  /** The operation ends with a failed download, so that it does not lock this node while the source is unreachable. */
+  #retry = { at: 0, delayMs: RETRY_MS_MIN };
+
+  constructor(platform: Platform, releases: ReleaseExchange) {
+    this.#platform = platform;
+    this.#releases = releases;
+    this.#file = platform.state.file({ name: 'installation.json', isCache: true });
+    this.#state = this.#file.readJson((json) => saved.parse(json)).value ?? undefined;
+  }
+
+  get state(): Installation | undefined {
+    return this.#state && { phase: this.#state.phase, detail: this.#state.detail };
+  }
+
+  /** What worked before the restart. Undefined unless a rollout's release is on trial. */
+  get baseline(): Working | undefined {
+    return this.#state?.phase === 'restarting' ? this.#state.before : undefined;
+  }
+
+  /** Begins this node's turn, or reports on it. Any member can ask, so the node reads its turn from the store. */
+  async request(id: string): Promise<Installation> {
+    const { authority, clock, members, stateDirectory } = this.#platform;
+    const { version } = this.#ownTurn(id);
+    this.#settle();
+    if (hasPendingUpdate(stateDirectory)) return { phase: 'restarting', detail: 'the new agent is on trial' };
+    if (!isNewer(version, buildIdentity.version)) return { phase: 'done', detail: '' };
+    if (this.#state?.rollout !== id && this.#state?.phase !== 'restarting') {
+      this.#retry = { at: 0, delayMs: RETRY_MS_MIN };
+      this.#save({ rollout: id, version, phase: 'downloading', detail: '' });
+    }
+    const state = installation.parse(this.#state);
+    if (state.phase === 'done') return { phase: 'skipped', detail: 'it was rolled back by hand' };
+    if (state.phase === 'downloading' && clock.mono() >= this.#retry.at) {
+      const { aid: node, name } = members.self();
+      const operations = await this.#platform.use('operations');
+      await operations.start({ kind: agentInstall.name, input: { node, name } }, authority.ofAgent('update'));
+    }
+    return state;
+  }
+
+  /** One step of the operation. */
+  async advance(signal: AbortSignal): Promise<void> {
+    const state = this.#state;
+    if (state?.phase === 'downloading') return this.#install(state, signal);
+    for (this.#settle(); this.#state?.phase === 'restarting'; this.#settle())
+      await this.#platform.clock.sleep(SECOND, { signal });
+  }
+
+  cancel(): void {
+    if (this.#state?.phase === 'downloading')
+      this.#save({ ...this.#state, phase: 'failed', detail: 'it was cancelled' });
+  }
+
+  async #install(state: State, signal: AbortSignal): Promise<void> {
+    const { clock, machine, members, node } = this.#platform;
+    try {
+      const offer = this.#verifiedOffer(this.#ownTurn(state.rollout));
+      await this.#download(offer, signal);
+      const before = await workingNow(this.#platform);
+      // The rollout may have been cancelled or stopped during the download.
+      this.#ownTurn(state.rollout);
+      if (readRecords(this.#platform.store).turns.some(({ phase }) => phase === 'failed'))
+        throw new Fault('RN-AGENT-028', 'the release has failed on another node');
+      if (!quorumSurvives(members.self(), members.list()))
+        throw new Fault('RN-AGENT-028', 'the mesh needs this node while another is offline');
+      signal.throwIfAborted();
+      this.#isExiting = true;
+      this.#save({ ...state, phase: 'restarting', detail: '', before });
+      machine.use(EXECUTABLE).replace({ offer, expected: expectedOf(node.status()) });
+    } catch (error) {
+      this.#isExiting = false;
+      signal.throwIfAborted();
+      const isFinal =
+        isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024', 'RN-AGENT-026', 'RN-AGENT-027'].includes(error.code);
+      const { delayMs } = this.#retry;
+      this.#retry = { at: clock.mono() + delayMs, delayMs: Math.min(2 * delayMs, 6 * HOUR) };
+      if (this.#state?.rollout === state.rollout)
+        this.#save({ ...state, phase: isFinal ? 'skipped' : 'downloading', detail: messageOf(error) });
+      throw new Fault('RN-AGENT-027', messageOf(error), { cause: error, next: 'See `robonet update status`.' });
+    }
+  }
+
+  #ownTurn(id: string): Rollout {
+    const { rollout, turns } = readRecords(this.#platform.store);
+    const { aid } = this.#platform.members.self();
+    const isOwnTurn = turns.some((turn) => turn.node === aid && isActive(turn));
+    if (rollout?.id !== id || !isOwnTurn) throw new Fault('RN-AGENT-028', 'no approved rollout has reached this node');
+    return rollout;
+  }
+
+  #verifiedOffer(rollout: Rollout): Offer {
+    this.#platform.machine.use(EXECUTABLE).checkReplaceable();
+    const keys = trustedKeys();
+    const offer = offerFor(verifyManifest(rollout, keys), process.arch, keys);
+    if (offer?.version !== rollout.version)
+      throw new Fault('RN-AGENT-024', `the manifest has no signed agent ${rollout.version} for ${process.arch}`);
+    return offer;
+  }
+
+  /** From a node that has it. Otherwise a voter, or at last this node, passes it on from the source. */
+  async #download(offer: Offer, signal: AbortSignal): Promise<void> {
+    const { log, members, stateDirectory } = this.#platform;
+    const copies = (await this.#releases.offers(offer.arch)).filter((each) => each.offer.digest === offer.digest);
+    const voters = members.list().filter((node) => node.voter && !node.self && isOnline(node));
+    const holders = [...copies.slice(0, 3).map(({ node }) => node), ...voters, members.self()];
+    const read = this.#releases.download.bind(this.#releases);
+    const note = (text: string): void => log('debug', `fetching release ${offer.version}: ${text}`);
+    await fetchFirst([{ offer, holders }], { read, stateDirectory, note, signal }, () => undefined);
+  }
+
+  /** Records the outcome once the trial after the restart has ended. */
+  #settle(): void {
+    const { node, stateDirectory } = this.#platform;
+    const state = this.#state;
+    if (state?.phase !== 'restarting' || this.#isExiting || hasPendingUpdate(stateDirectory)) return;
+    if (isNewer(state.version, buildIdentity.version))
+      this.#save({ ...state, phase: 'failed', detail: whyNotInstalled(node, stateDirectory) });
+    else this.#save({ ...state, phase: 'done' });
+  }
+
+  #save(state: State): void {
+    this.#state = { ...state, detail: state.detail.slice(0, 500) };
+    this.#file.writeJson(this.#state);
+  }
+}

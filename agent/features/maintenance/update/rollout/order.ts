@@ -1,0 +1,44 @@
+/** Decides which node installs a release next. Pure. */
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { NODES_AT_ONCE } from '../limits.ts';
+import { archOf } from '../rollout-plan.ts';
+import type { Turn } from './records.ts';
+import { isNewer } from './verify.ts';
+
+export const isActive = ({ phase }: Pick<Turn, 'phase'>): boolean => phase === 'downloading' || phase === 'restarting';
+
+export const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+
+/** A node whose version is unknown counts as outdated. */
+export const isOutdated = ({ capabilities }: NodeView, version: string): boolean =>
+  capabilities === null || isNewer(version, capabilities.agentVersion);
+
+/** With one or two voters the mesh pauses during any voter's restart, which the owner's confirmation accepts. */
+export function quorumSurvives(node: NodeView, nodes: readonly NodeView[]): boolean {
+  const voters = nodes.filter(({ voter }) => voter);
+  const others = voters.filter((each) => each.aid !== node.aid && isOnline(each));
+  return !node.voter || voters.length <= 2 || others.length > voters.length / 2;
+}
+
+/** One canary goes first, then one for each further processor type. Voters go one at a time. */
+export function nextNode(version: string, nodes: readonly NodeView[], turns: readonly Turn[]): NodeView | undefined {
+  if (turns.some(({ phase }) => phase === 'failed')) return undefined;
+  const active = nodes.filter(({ aid }) => turns.some((turn) => turn.node === aid && isActive(turn)));
+  const idle = nodes.filter(({ aid }) => !turns.some((turn) => turn.node === aid));
+  const provenTypes = idle.filter((node) => !isOutdated(node, version)).map(archOf);
+  const candidates = idle.filter((node) => isOnline(node) && node.capabilities !== null && isOutdated(node, version));
+  const hasCanary = active.some((node) => !provenTypes.includes(archOf(node)));
+  if (hasCanary || active.filter(isOnline).length >= NODES_AT_ONCE) return undefined;
+  const mayRestart = (node: NodeView): boolean =>
+    !node.voter || (quorumSurvives(node, nodes) && !active.some(({ voter }) => voter));
+  return candidates.filter(mayRestart).toSorted((a, b) => rankOf(a) - rankOf(b))[0];
+}
+
+/** A node that is often away is a poor canary. */
+function rankOf(node: NodeView): number {
+  const { voter, leader, capabilities } = node;
+  if (capabilities?.sleeps === true || isRemote(node)) return 3;
+  if (leader) return 2;
+  return voter ? 1 : 0;
+}

@@ -1,0 +1,82 @@
+/** The feature's keys in the replicated store. */
+import * as z from 'zod';
+import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { type Channel, channel, installation, source } from '../public/schemas.ts';
+
+/** The owner's consent to contact an address, and with a schedule to install what it offers. */
+export const CHANNEL_KEY = 'approved/channel';
+/** The rollout that the owner confirmed or cancelled last. */
+export const CONFIRMED_KEY = 'approved/rollout';
+/** The rollout that the schedule began last. */
+export const SCHEDULED_KEY = 'trusted/rollout';
+export const PROGRESS_KEY = 'trusted/progress';
+export const CHECK_KEY = 'trusted/check';
+
+export const rollout = z.object({
+  /** New for each attempt, so that a node that has failed tries again. */
+  id: z.string().max(32),
+  /** A node installs it only if the signed manifest says the same. */
+  version: z.string().max(64),
+  source,
+  manifest: z.string(),
+  signatures: z.string(),
+  isCancelled: z.boolean(),
+});
+export type Rollout = z.output<typeof rollout>;
+
+const progress = z.object({
+  rollout: z.string(),
+  /** A node is listed before it is asked to install, and until it is done. */
+  turns: z.array(installation.extend({ node: z.string(), since: z.number() })),
+});
+export type Turn = z.output<typeof progress>['turns'][number];
+
+const check = z.object({
+  url: z.string(),
+  at: z.number(),
+  version: z.string().nullable(),
+  error: z.string().nullable(),
+  /** In a row. */
+  failures: z.int(),
+});
+export type Check = z.output<typeof check>;
+
+export interface Records {
+  readonly channel: Channel | undefined;
+  /** Of the present channel. */
+  readonly check: Check | undefined;
+  /** Also if it is cancelled. */
+  readonly latest: Rollout | undefined;
+  /** What the nodes must install. */
+  readonly rollout: Rollout | undefined;
+  /** Of `rollout`. */
+  readonly turns: readonly Turn[];
+  readonly progressRevision: number;
+}
+
+/** From this node's copy. */
+export function readRecords(store: FeatureStore): Records {
+  const followed = store.at('', channel).local.get(CHANNEL_KEY)?.value;
+  const confirmed = store.at('', rollout).local.get(CONFIRMED_KEY);
+  const scheduled = store.at('', rollout).local.get(SCHEDULED_KEY);
+  // Any member can write the scheduled one, so it counts only within what the owner has approved.
+  const isScheduled =
+    scheduled !== undefined &&
+    followed?.cron != null &&
+    'url' in scheduled.value.source &&
+    scheduled.value.source.url === followed.url &&
+    scheduled.value.version !== confirmed?.value.version &&
+    scheduled.revision > (confirmed?.revision ?? 0);
+  const latest = (isScheduled ? scheduled : confirmed)?.value;
+  const wanted = latest?.isCancelled === false ? latest : undefined;
+  const progressed = store.at('', progress).local.get(PROGRESS_KEY);
+  const checked = store.at('', check).local.get(CHECK_KEY)?.value;
+  return {
+    channel: followed,
+    check: checked?.url === followed?.url ? checked : undefined,
+    latest,
+    rollout: wanted,
+    turns: wanted !== undefined && progressed?.value.rollout === wanted.id ? progressed.value.turns : [],
+    progressRevision: progressed?.revision ?? 0,
+  };
+}

@@ -1,0 +1,96 @@
+/** What `update status`, the page and `status` say about releases. It asks no other node. */
+import type { Problem } from '#agent/platform/health/health.ts';
+import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { quoteWord } from '#provisioner/ssh/quoting.ts';
+import { CHECK_FAILURES_MAX, INSTALL_MS_MAX } from '../limits.ts';
+import type { NodeState, Source, UpdateStatus } from '../public/schemas.ts';
+import { describeSource } from './describe.ts';
+import { isActive, isOnline, isOutdated } from './order.ts';
+import type { Records } from './records.ts';
+import { isNewer } from './verify.ts';
+
+export function statusOf(records: Records, members: readonly NodeView[]): Omit<UpdateStatus, 'defaultUrl'> {
+  const { channel = null, check, rollout, turns } = records;
+  const nodes = members.map((node) => stateOf(records, node));
+  const has = (...states: NodeState['state'][]): boolean => nodes.some(({ state }) => states.includes(state));
+  const ended = has('offline', 'skipped') ? 'incomplete' : 'done';
+  const going = has('waiting', 'updating') ? 'running' : ended;
+  const state = turns.some(({ phase }) => phase === 'failed') ? 'stopped' : going;
+  return {
+    channel,
+    check: check === undefined ? null : { at: check.at, version: check.version, error: check.error },
+    rollout: rollout === undefined ? null : { version: rollout.version, source: rollout.source, state },
+    nodes,
+  };
+}
+
+function stateOf({ rollout, turns }: Records, node: NodeView): NodeState {
+  const known = { name: node.name, version: node.capabilities?.agentVersion ?? null, detail: '' };
+  const turn = turns.find((each) => each.node === node.aid);
+  if (turn?.phase === 'failed' || turn?.phase === 'skipped')
+    return { ...known, state: turn.phase, detail: turn.detail };
+  if (turn !== undefined) return { ...known, state: 'updating', detail: turn.detail || turn.phase };
+  if (rollout === undefined || !isOutdated(node, rollout.version)) return { ...known, state: 'current' };
+  return { ...known, state: isOnline(node) ? 'waiting' : 'offline' };
+}
+
+export function problemsOf(records: Records, members: readonly NodeView[], now: number): readonly Problem[] {
+  const problems = [...rolloutProblems(records, members, now), ...channelProblems(records, members)];
+  return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
+}
+
+const BY_ADMIN = { role: 'admin-key' } as const;
+const cancel = remedy('dismisses', 'update cancel', ['update.cancel', {}], BY_ADMIN);
+const start = (source: Source): Remedy =>
+  remedy('repairs', `update start ${quoteWord(describeSource(source))}`, ['update.start', { source }], BY_ADMIN);
+
+function* rolloutProblems({ rollout, turns }: Records, members: readonly NodeView[], now: number): Generator<Problem> {
+  if (rollout === undefined) return;
+  const { version, source } = rollout;
+  const nameOf = (node: string): string => members.find(({ aid }) => aid === node)?.name ?? 'a former member';
+  const advice = advise`Try again with ${start(source)}, or leave this release with ${cancel}.`;
+  const failed = turns.find(({ phase }) => phase === 'failed');
+  const late = turns.find((turn) => isActive(turn) && now - turn.since > INSTALL_MS_MAX);
+  if (failed !== undefined) {
+    const text = `the update to roboNet ${version} has stopped at ${nameOf(failed.node)}: ${failed.detail}`;
+    yield { code: 'UPDATE_STOPPED', severity: 'warning', text, ...advice };
+  } else if (late !== undefined) {
+    const text = `${nameOf(late.node)} is still installing roboNet ${version}: ${late.detail || late.phase}`;
+    yield { code: 'UPDATE_DELAYED', severity: 'warning', trustsClock: true, text, ...advice };
+  }
+  const skipped = turns.filter(({ phase }) => phase === 'skipped');
+  for (const [detail, group] of Map.groupBy(skipped, (turn) => turn.detail))
+    yield {
+      code: 'UPDATE_SKIPPED',
+      severity: 'notice',
+      subject: detail,
+      text: `${group.map(({ node }) => nameOf(node)).join(', ')} did not get roboNet ${version}: ${detail}`,
+      ...advise`Update it as it was installed, or remove the cause and run ${start(source)}.`,
+    };
+}
+
+function* channelProblems({ channel, check, latest }: Records, members: readonly NodeView[]): Generator<Problem> {
+  if (channel === undefined || check === undefined) return;
+  const { url, version, error, failures } = check;
+  if (failures >= CHECK_FAILURES_MAX) {
+    const stop = remedy('dismisses', 'update follow --off', ['update.follow', { isOff: true }], BY_ADMIN);
+    const advice = advise`Check the internet connection and the address, or stop looking with ${stop}.`;
+    yield {
+      code: 'RELEASE_CHECK_FAILING',
+      severity: 'warning',
+      text: `roboNet gets no updates: ${error ?? ''}`,
+      ...advice,
+    };
+  }
+  if (version === null || channel.cron !== null) return;
+  const isUndecided = latest === undefined || isNewer(version, latest.version);
+  if (isUndecided && members.some((node) => node.capabilities !== null && isOutdated(node, version)))
+    yield {
+      code: 'RELEASE_AVAILABLE',
+      severity: 'notice',
+      subject: version,
+      text: `roboNet ${version} is available`,
+      ...advise`Install it with ${start({ url })}.`,
+    };
+}

@@ -1,0 +1,140 @@
+/** These agents run from source, so each restart comes back with the old version, as after a rollback. */
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { eventually, startAgents } from '#test/kit/agents.ts';
+import { maintainerIn } from '#test/kit/release-folder.ts';
+import { EXECUTABLE } from '../executable.ts';
+import { incomingPath } from '../kept.ts';
+import { PROGRESS_KEY, readRecords, SCHEDULED_KEY } from './records.ts';
+import { readFile } from './source.ts';
+
+const top = mkdtempSync(join(tmpdir(), 'rollout-'));
+const { folder, publish, publicKey } = maintainerIn(top);
+const served = (name) => readFileSync(join(folder, name), 'utf8');
+const requests = [];
+const server = createServer(({ url }, response) => {
+  requests.push(url);
+  response.end(served(url));
+}).listen(0, '127.0.0.1');
+await once(server, 'listening');
+const url = `http://127.0.0.1:${server.address().port}`;
+vi.stubGlobal('ROBONET_PUBLISHER', JSON.stringify({ url, keys: [publicKey()], formerKeys: [] }));
+
+const installed = [];
+vi.spyOn(EXECUTABLE, 'linux').mockImplementation(({ stateDirectory }) => ({
+  checkReplaceable: () => undefined,
+  replace: ({ offer }) =>
+    installed.push(`${stateDirectory.split('/').at(-2)}: ${readFileSync(incomingPath(stateDirectory, offer), 'utf8')}`),
+}));
+const mesh = await startAgents(['a', 'b']);
+const [a, b] = mesh.agents;
+beforeEach(() => void installed.splice(0));
+afterAll(async () => {
+  await mesh.stop();
+  server.close();
+  vi.unstubAllGlobals();
+  rmSync(top, { recursive: true });
+});
+
+const update = (...words) => a.robonet(['update', ...words, '--yes']);
+const status = () => a.client.call('update.status', {});
+const codes = () =>
+  a
+    .platform('update')
+    .problems('update')
+    .map(({ code }) => code);
+const scheduled = (fields) => {
+  const signed = { manifest: served('manifest.json'), signatures: served('manifest.json.minisig') };
+  const value = { id: 'own', version: '9.0.0', source: { url }, isCancelled: false, ...signed, ...fields };
+  return b.platform('update').store.put(SCHEDULED_KEY, value);
+};
+
+async function failOnCanary(version) {
+  await eventually(() => expect(installed).toEqual([`b: agent ${version}`]));
+  const { rollout } = readRecords(b.platform('update').store);
+  const early = b.platform('update').rpc.call('a', 'update.install-here', { rollout: rollout.id });
+  await expect(early).rejects.toThrow('no approved rollout has reached this node');
+  await b.stop();
+  await b.start();
+  await eventually(() => expect(codes()).toEqual(['UPDATE_STOPPED']));
+  await sleep(15_000);
+  expect(installed).toHaveLength(1);
+}
+
+test('without consent nothing contacts the address, and a member starts no rollout', async () => {
+  await publish('9.0.0');
+  await expect(b.client.call('update.start', { dryRun: true })).rejects.toThrow('only an admin');
+  await scheduled({});
+  expect(await status()).toMatchObject({ defaultUrl: url, rollout: null });
+  await sleep(15_000);
+  expect([requests, installed]).toEqual([[], []]);
+});
+
+test("an altered manifest and a stranger's are refused, and a former key may sign beside the next", async () => {
+  writeFileSync(join(folder, 'manifest.json'), served('manifest.json').replace('9.0.0', '9.0.1'));
+  expect(await update('start')).toMatchObject({ code: EXIT.badInput, err: expect.stringContaining('modified') });
+  await publish('9.0.0', { keys: ['next'] });
+  expect(await update('start')).toMatchObject({ code: EXIT.badInput, err: expect.stringContaining('trusted key') });
+  await publish('9.0.0', { keys: ['next', 'release'] });
+  expect((await update('start', '--dry-run')).out).toContain('install roboNet 9.0.0');
+  await expect(a.client.call('update.start', { build: 'earlier' })).rejects.toThrow('has changed');
+  expect((await status()).rollout).toBeNull();
+});
+
+test('a download resumes from a server that ignores ranges', async () => {
+  const reading = { source: { url }, signal: new AbortController().signal };
+  expect(await text(readFile(reading, `robonet-linux-${process.arch}.gz`, 6, 100))).toBe('9.0.0');
+});
+
+test('an uploaded release that fails on the canary reaches no other node', async () => {
+  await publish('1.0.0', { keys: ['next', 'release'] });
+  requests.length = 0;
+  const started = update('start', join(folder, 'robonet-update.tar'));
+  await failOnCanary('1.0.0');
+  expect(await started).toMatchObject({ code: EXIT.failed });
+  expect(requests).toEqual([]);
+  await update('cancel');
+  expect(codes()).toEqual([]);
+});
+
+test('a mesh that only reports installs nothing, whatever a member writes', async () => {
+  await publish('9.0.0');
+  await update('follow', '--report-only');
+  await scheduled({});
+  await eventually(() => expect(codes()).toEqual(['RELEASE_AVAILABLE']));
+  expect((await status()).rollout).toBeNull();
+});
+
+test('under a schedule, a member gets no other address, version or signer installed', async () => {
+  await scheduled({ source: { url: `${url}/other` } });
+  await update('follow', '--cron', '0 0 29 2 *');
+  expect((await status()).rollout).toBeNull();
+  await scheduled({ version: '1.0.0' });
+  expect((await status()).rollout, 'it was cancelled').toBeNull();
+  for (const [id, version, keys] of [
+    ['misnamed', '8.0.0', ['release']],
+    ['stranger', '9.0.0', ['next']],
+  ]) {
+    await publish(version, { keys });
+    await scheduled({ id });
+    await eventually(async () => expect((await status()).rollout.state).toBe('incomplete'));
+    expect(installed).toEqual([]);
+  }
+  for (const key of [SCHEDULED_KEY, PROGRESS_KEY]) await a.platform('update').store.delete(key);
+});
+
+test('a schedule installs a new release, and does not repeat one that has failed', async () => {
+  await publish('2.0.0');
+  await update('follow', '--cron', '* * * * *');
+  await sleep(120_000);
+  await failOnCanary('2.0.0');
+  await sleep(150_000);
+  expect(installed).toHaveLength(1);
+});

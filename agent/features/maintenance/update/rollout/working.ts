@@ -1,0 +1,44 @@
+/** What a new release must keep working on its node. */
+import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { SECOND } from '#core/time/time.ts';
+import { hasPendingUpdate } from '../pending.ts';
+
+export const working = z.object({ services: z.array(z.string()), failedFeatures: z.array(z.string()) });
+export type Working = z.output<typeof working>;
+
+interface Observed extends Working {
+  /** Placed on this node, and not healthy. A service that has moved or was stopped is in neither list. */
+  readonly unhealthy: readonly string[];
+}
+
+export async function workingNow(platform: Platform): Promise<Observed> {
+  const { aid } = platform.members.self();
+  const services = platform.featuresInUse().includes('services') ? await platform.api.call('services.list', {}) : [];
+  const own = services.flatMap(({ name, replicas }) =>
+    replicas.filter((replica) => replica.aid === aid).map(({ state }) => ({ name, isHealthy: state === 'healthy' })),
+  );
+  return {
+    services: own.filter(({ isHealthy }) => isHealthy).map(({ name }) => name),
+    unhealthy: own.filter(({ isHealthy }) => !isHealthy).map(({ name }) => name),
+    failedFeatures: platform.problems().flatMap(({ code, text }) => (code === 'FEATURE_FAILED' ? text : [])),
+  };
+}
+
+export function whatIsMissing(before: Working, now: Observed): string | null {
+  const hasNewFailure = now.failedFeatures.length > before.failedFeatures.length;
+  if (hasNewFailure) return now.failedFeatures.join('; ');
+  const broken = now.unhealthy.find((name) => before.services.includes(name));
+  return broken === undefined ? null : `${broken} is no longer healthy`;
+}
+
+/** Compares until the trial ends. The returned function gives the latest finding. */
+export function watchTrial(platform: Platform, before: Working): () => string | null {
+  let finding: string | null = 'its apps could not be checked';
+  const loop = platform.loop('checking the new agent', { every: 5 * SECOND, startNow: true }, async () => {
+    finding = await workingNow(platform).then((now) => whatIsMissing(before, now), messageOf);
+    if (!hasPendingUpdate(platform.stateDirectory)) loop.stop();
+  });
+  return () => finding;
+}

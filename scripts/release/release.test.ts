@@ -1,0 +1,43 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { afterAll, expect, test } from 'vitest';
+import { maintainerIn } from '#test/kit/release-folder.ts';
+import { hostedCatalogue } from './parts.ts';
+
+const top = mkdtempSync(join(tmpdir(), 'release-'));
+afterAll(() => rmSync(top, { recursive: true }));
+const { folder, publish } = maintainerIn(top);
+const files = {
+  [`robonet-linux-${process.arch}.gz`]: gzipSync('#!/bin/sh\necho robonet'),
+  [`provision-linux-${process.arch}`]: '#!/bin/sh\n',
+};
+
+function install() {
+  const prefix = mkdtempSync(join(top, 'my programs'));
+  const { status } = spawnSync('sh', [join(folder, 'install.sh'), '--from', folder, '--prefix', prefix]);
+  return [status, readdirSync(join(prefix, 'bin'))];
+}
+
+test('the script installs both programs, and minisign verifies it and the manifest', async () => {
+  await publish('1.0.0', { files, keys: ['release', 'former'], url: "http://127.0.0.1:1/it's $(exit 9)/" });
+  expect(install()).toEqual([0, ['provision', 'robonet']]);
+  for (const file of ['install.sh', 'manifest.json'])
+    execFileSync('minisign', ['-V', '-p', 'release.pub', '-m', file], { cwd: folder });
+});
+
+test.each(Object.keys(files))('the script installs nothing if %s is altered', async (file) => {
+  await publish('1.0.0', { files });
+  appendFileSync(join(folder, file), gzipSync('\n'));
+  expect(install()).toEqual([65, []]);
+});
+
+test("Imager's catalogue names the image at the release's address", () => {
+  const local = JSON.stringify({ imager: {}, os_list: [{ name: 'roboNet', url: 'file:///build/pi.img.xz' }] });
+  expect(JSON.parse(hostedCatalogue(local, 'http://nas.lan/robonet/'))).toEqual({
+    imager: {},
+    os_list: [{ name: 'roboNet', url: 'http://nas.lan/robonet/pi.img.xz' }],
+  });
+});

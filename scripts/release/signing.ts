@@ -1,0 +1,30 @@
+/** Signs files with the maintainer's minisign keys. minisign asks for a key's password itself. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readPublicKeys } from '#core/node/minisign.ts';
+
+/** `key` is NAME.key or NAME.pub. Returns the key's line in NAME.pub. */
+export function publicKeyOf(key: string): string {
+  const file = `${key.replace(/\.(?:key|pub)$/, '')}.pub`;
+  const lines = existsSync(file) && existsSync(key) ? readFileSync(file, 'utf8').split('\n') : [];
+  const line = lines.find((each) => readPublicKeys(each).length === 1);
+  if (line === undefined)
+    throw new Error(`${key} and ${file} are no key pair; make one with: minisign -G -s release.key -p release.pub`);
+  return line.trim();
+}
+
+/** Returns each file's signatures, and leaves them in FILE.minisig. minisign reads only the first. */
+export function sign(files: readonly string[], keys: readonly string[]): readonly (readonly string[])[] {
+  const byKey = keys.map((key) => {
+    execFileSync('minisign', ['-S', '-s', key, '-m', ...files], { stdio: 'inherit' });
+    return files.map((file) => {
+      execFileSync('minisign', ['-V', '-q', '-P', publicKeyOf(key), '-m', file], { stdio: 'inherit' });
+      return readFileSync(`${file}.minisig`, 'utf8');
+    });
+  });
+  return files.map((file, index) => {
+    const signatures = byKey.flatMap((texts) => texts[index] ?? []);
+    writeFileSync(`${file}.minisig`, signatures.join(''));
+    return signatures;
+  });
+}

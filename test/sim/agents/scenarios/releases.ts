@@ -1,0 +1,111 @@
+/** A published release reaches every node. A machine's executable is its version number here. */
+import assert from 'node:assert/strict';
+import { createPrivateKey, createPublicKey, hash, sign } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { pack } from 'tar-stream';
+import { EXECUTABLE } from '#agent/features/maintenance/update/executable.ts';
+import { trialText } from '#agent/features/maintenance/update/trial-file.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { interrupted, onEachSize } from '../interruption.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
+import { currentProcess } from '../os/processes.ts';
+import { sleep } from '../os/time.ts';
+import { Owner } from '../owner.ts';
+import type { Scenario, World } from '../world.ts';
+
+const ARCHIVE = `${SHARED_FOLDER}/robonet-update.tar`;
+const PKCS8_ED25519 = '302e020100300506032b657004220420';
+
+async function publish(version: string): Promise<void> {
+  const key = createPrivateKey({
+    key: Buffer.from(PKCS8_ED25519 + '07'.repeat(32), 'hex'),
+    format: 'der',
+    type: 'pkcs8',
+  });
+  const line = (form, bytes) => Buffer.concat([Buffer.from(`${form}key-id-1`), bytes]).toString('base64');
+  const signatureOf = (text) => {
+    const signature = sign(null, hash('blake2b512', text, 'buffer'), key);
+    return `untrusted comment: \n${line('ED', signature)}\ntrusted comment: \n${sign(null, signature, key).toString('base64')}\n`;
+  };
+  const publicKey = Buffer.from(createPublicKey(key).export({ format: 'jwk' }).x, 'base64url');
+  globalThis.ROBONET_PUBLISHER = JSON.stringify({ url: '', keys: [line('Ed', publicKey)], formerKeys: [] });
+  const agent = {
+    arch: process.arch,
+    file: 'agent',
+    bytes: 3,
+    digest: hash('blake2b512', 'elf'),
+    signatures: [signatureOf('elf')],
+  };
+  const manifest = JSON.stringify({
+    product: 'robonet',
+    version,
+    build: buildIdentity.build,
+    agents: [agent],
+    files: [],
+  });
+  const archive = pack();
+  for (const [name, text] of Object.entries({
+    'manifest.json': manifest,
+    'manifest.json.minisig': signatureOf(manifest),
+    agent: 'elf',
+  }))
+    archive.entry({ name }, text);
+  archive.finalize();
+  writeFileSync(ARCHIVE, Buffer.concat(await Array.fromAsync(archive)));
+}
+
+/** Returns the function that undoes it. */
+function fakeExecutables(world: World): () => void {
+  const { linux } = EXECUTABLE;
+  const from = { ...buildIdentity };
+  const installed = new Map();
+  const get = () => {
+    const { version = from.version, by } = installed.get(currentProcess().host) ?? {};
+    return by === currentProcess() ? from.version : version;
+  };
+  Object.defineProperty(buildIdentity, 'version', { get });
+  EXECUTABLE.linux = () => ({
+    checkReplaceable: () => undefined,
+    replace({ offer, expected }) {
+      const by = currentProcess();
+      installed.set(by.host, { version: offer.version, by });
+      writeFileSync('/var/lib/robonet/trial', trialText({ from, to: offer, expected }));
+      void world.main.run(async () => {
+        await sleep(1_000);
+        if (by.isKilled) return;
+        const end = world.faults.begin([by.host]);
+        await by.host.stopAgent();
+        by.host.startAgent();
+        await world.until(() => by.host.agent !== undefined);
+        end();
+      });
+    },
+  });
+  return () => {
+    EXECUTABLE.linux = linux;
+    Object.defineProperty(buildIdentity, 'version', { value: from.version, writable: true });
+    delete globalThis.ROBONET_PUBLISHER;
+  };
+}
+
+async function rollOut(world: World, nodes: number): Promise<void> {
+  const undo = fakeExecutables(world);
+  try {
+    await Owner.setUp(world, nodes, 1);
+    await publish('9.0.0');
+    await interrupted(world, `update start ${ARCHIVE} --yes`);
+    const status = () => world.machines[0].api('update.status');
+    await world.until(async () => (await status())?.rollout.state === 'done', 600_000, 5_000);
+    const { rollout, nodes: states } = await status();
+    assert.equal(rollout.state, 'done', JSON.stringify(states));
+    assert.deepEqual(
+      states.map(({ version }) => version),
+      Array(nodes).fill('9.0.0'),
+    );
+    assert(await world.until(() => world.serves(world.apps[0])));
+  } finally {
+    undo();
+  }
+}
+
+export const scenarios: Record<string, Scenario> = onEachSize('update.install', rollOut, { quick: 2 });
