@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { HOUR } from '#core/time/time.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { installSteps } from './rollout/operation.ts';
@@ -27,13 +28,31 @@ export const agentUpdate: OperationKind<Input> = {
     [call['nodes']].flat().every((node) => nodes.includes(String(node))),
 };
 
+interface Observed {
+  readonly done: number;
+  readonly remote: readonly string[];
+}
+
+/** A request lasts an hour, and one download takes ten minutes at 512 kbit/s. */
+const REMOTE_TARGETS_MAX = 3;
+
+function nextBatch(nodes: readonly string[], { done, remote }: Observed): readonly string[] {
+  const batch = nodes.slice(done, done + APPROVAL_LIMITS.targetsMax);
+  const excess = batch.filter((node) => remote.includes(node))[REMOTE_TARGETS_MAX];
+  return excess === undefined ? batch : batch.slice(0, batch.indexOf(excess));
+}
+
 /** The checkpoint counts the nodes that are done. A node that has the release does nothing when it is asked again. */
-const steps: OperationSteps<Input, number, readonly string[], number> = {
+const steps: OperationSteps<Input, Observed, readonly string[], number> = {
   kind: agentUpdate,
   checkpoint: z.int().min(0),
-  observe: ({ checkpoint = 0 }) => checkpoint,
-  nextStep({ nodes }, done) {
-    const batch = nodes.slice(done, done + APPROVAL_LIMITS.targetsMax);
+  observe: ({ checkpoint = 0, platform }) => {
+const devices = platform.members.list().filter(isRemote);
+return { done: checkpoint, remote: devices.map(({ aid }) => aid) };
+},
+  nextStep({ nodes }, observed) {
+    const { done } = observed;
+    const batch = nextBatch(nodes, observed);
     const text = `updating nodes ${done + 1} to ${done + batch.length} of ${nodes.length}, one at a time`;
     return batch.length === 0 ? { kind: 'done' } : { kind: 'step', step: batch, text };
   },
