@@ -47,9 +47,9 @@ const steps: OperationSteps<Input, Observed, readonly string[], number> = {
   kind: agentUpdate,
   checkpoint: z.int().min(0),
   observe: ({ checkpoint = 0, platform }) => {
-const devices = platform.members.list().filter(isRemote);
-return { done: checkpoint, remote: devices.map(({ aid }) => aid) };
-},
+    const devices = platform.members.list().filter(isRemote);
+    return { done: checkpoint, remote: devices.map(({ aid }) => aid) };
+  },
   nextStep({ nodes }, observed) {
     const { done } = observed;
     const batch = nextBatch(nodes, observed);

@@ -22,7 +22,11 @@ volumes: {data: {}}
 `;
 
 /** Starts the deployment of a large image to a node that keeps no copy of the store. */
-async function deploying(world: World, role: 'remote' | 'gateway', link: Partial<SiteLink> = {}) {
+async function deploying(
+  world: World,
+  role: 'remote' | 'gateway',
+  { isUpdate = false, ...link }: Partial<SiteLink> & { isUpdate?: boolean } = {},
+) {
   const owner = await Owner.setUp(world, role === 'remote' ? 1 : 3, 0);
   const { sites } = world.network;
   const { host, port } = sites.forward(world.machines[0]!);
@@ -38,10 +42,13 @@ async function deploying(world: World, role: 'remote' | 'gateway', link: Partial
   await sleep(45_000);
   await owner.pushImage('localhost/large:1', 'large', randomBytes(LAYER_BYTES));
   mkdirSync(FOLDER);
+  const line = `app up ${FOLDER} --on ${device.name} --yes`;
+  writeFileSync(`${FOLDER}/compose.yaml`, COMPOSE.replace('large', 'tiny'));
+  if (isUpdate) await world.must(line);
   writeFileSync(`${FOLDER}/compose.yaml`, COMPOSE);
   site.bytes = 0;
   world.patienceMs = 1_800_000;
-  return { device, site, command: world.robonet(`app up ${FOLDER} --on ${device.name} --yes`) };
+  return { device, site, command: world.robonet(line) };
 }
 
 async function succeeds(command) {
@@ -63,8 +70,8 @@ function assertCarried(world: World, { bytes }: Site, factor: number): void {
 }
 
 export const scenarios: Record<string, Scenario> = {
-  async 'an image crosses a link that is down 10 s in every 30'(world) {
-    const { site, command } = await deploying(world, 'remote');
+  async 'an update crosses a link that is down 10 s in every 30'(world) {
+    const { site, command } = await deploying(world, 'remote', { isUpdate: true });
     interruptRegularly(site);
     assert.match(await succeeds(command), /fetching localhost\/large:1, \d\.\d of 3\.8 MiB/);
     assertCarried(world, site, 1.2);
@@ -94,7 +101,7 @@ export const scenarios: Record<string, Scenario> = {
     await succeeds(command);
   },
 
-  async 'a gateway on a slow link does not ask every holder for each chunk'(world) {
+  async 'a gateway on a slow link does not ask every holder for each chunk (long)'(world) {
     const { site, command } = await deploying(world, 'gateway', { roundTripMs: 20 });
     await succeeds(command);
     assertCarried(world, site, 1.8);

@@ -17,6 +17,8 @@ interface Known {
 
 export class RemoteReports {
   readonly #known = new Map<string, Known>();
+  /** By node, its last response, and when it first missed one since. */
+  readonly #responses = new Map<string, { readonly report: NodeReport; missedAt?: number }>();
 
   /** `work` differs whenever the device has restarted or has other assignments. */
   get(node: string, work: string, ageMsMax: number, ask: () => Known['report']): Known['report'] {
@@ -31,7 +33,7 @@ export class RemoteReports {
     const report = ask().then((response) => {
       known.isMissing = response === undefined;
       if (known.answeredAt === Infinity) known.answeredAt = systemClock.mono();
-      return response;
+      return this.#bridged(node, response);
     });
     report.catch(() => this.expire(node));
     const known: Known = { work, changedAt, report, answeredAt: Infinity, isMissing: true };
@@ -42,5 +44,14 @@ export class RemoteReports {
   expire(node: string): void {
     const known = this.#known.get(node);
     if (known !== undefined) known.answeredAt = -Infinity;
+  }
+
+  /** A short outage of its link must not make a device unavailable for an update. */
+  #bridged(node: string, report: NodeReport | undefined): NodeReport | undefined {
+    if (report !== undefined) this.#responses.set(node, { report });
+    const last = this.#responses.get(node);
+    if (report !== undefined || last === undefined) return report;
+    last.missedAt ??= systemClock.mono();
+    return systemClock.mono() - last.missedAt < LIMITS.remoteOutageMsMax ? last.report : undefined;
   }
 }

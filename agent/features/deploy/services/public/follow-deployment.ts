@@ -39,6 +39,7 @@ export async function followDeployment(
   const shown = new Set<string>();
   let signed: string | null = null;
   let progressAt = systemClock.mono();
+  let viewedAt = -Infinity;
   try {
     for (let delayMs = FIRST_POLL_MS; ; delayMs = Math.min(POLL_MS, 2 * delayMs)) {
       await systemClock.sleep(delayMs, { signal });
@@ -60,7 +61,11 @@ export async function followDeployment(
       if (request !== null && request !== signed) await approve(request);
       signed = request;
       if (isPreparing || news.length > 0) progressAt = systemClock.mono();
-      if (phase === 'done' || (await hasSettled(client, deployment, systemClock.mono() - progressAt, context))) return;
+      if (phase === 'done') return;
+      // A view of the service asks every node, also over a link that a download needs.
+      if (deployment.unplaced === undefined && systemClock.mono() - viewedAt < LIMITS.startupGraceMs) continue;
+      if (await hasSettled(client, deployment, systemClock.mono() - progressAt, context)) return;
+      viewedAt = systemClock.mono();
     }
   } catch (error) {
     if (signal.aborted) await client.call('services.cancel', { id }).catch(() => false);

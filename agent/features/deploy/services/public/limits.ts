@@ -39,6 +39,8 @@ export const SERVICE_LIMITS = {
   responseMsMax: 3 * SECOND,
   /** The same for a call to a remote device. */
   remoteResponseMsMax: 10 * SECOND,
+  /** While a remote device is online but does not respond, its last report stands for this long. */
+  remoteOutageMsMax: MINUTE,
   /** The leader asks an idle remote device for its replicas this often, besides when that announces a change. */
   remoteReportMsMax: 15 * MINUTE,
   /** The longest pause between a node's attempts to fetch a new version of its own app. */
