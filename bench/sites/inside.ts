@@ -104,12 +104,15 @@ try {
   const isIdle = parts.includes('idle');
   const home = await setUpHome(lab, isIdle ? 'full' : 'light', parts);
   if (!isIdle) await pushVersion(home.laptop, '2', layer);
-  await Promise.all(home.devices.map((device) => measure(home, device)));
+  const measurements = home.devices.map((device) => measure(home, device));
+  // If one part fails, the other still prints its figures.
+  await Promise.all(measurements.map((each) => each.catch(console.error)));
+  await Promise.all(measurements);
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } catch (error) {
   console.error(error, await lab.evidence());
   process.exitCode = 1;
 }
 await lab.down();
-// After a failure, the other parts would go on waiting.
+// A failed part would go on waiting for its device.
 process.exit();

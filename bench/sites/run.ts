@@ -1,10 +1,23 @@
 /** Remote devices behind address translation, on links of 512 kbit/s with a round trip of 300 ms. */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
+import { SECOND } from '#core/time/time.ts';
+import { stagedUpdate } from '#test/sim/agents/fleet.ts';
 import { type Figures, figureTable, PARTS, type Settings } from './figures.ts';
 
 /** Each list has a mesh of its own, so that the deployments of one do not count as the other's idle traffic. */
 const LABS = [['idle'], ['layer', 'outages']];
+
+async function measureFleet(sizes: readonly (10 | 100)[]): Promise<Figures> {
+  const figures: Figures = {};
+  for (const devices of sizes) {
+    const { completed, virtualMs, idleBytesPerDay } = await stagedUpdate(devices);
+    figures[`${devices} simulated devices: complete a staged update`] = completed;
+    figures[`${devices} simulated devices: its duration, s`] = virtualMs / SECOND;
+    figures[`${devices} simulated devices: MB a day of an idle one`] = idleBytesPerDay / 1e6;
+  }
+  return figures;
+}
 
 export async function run({
   brief,
@@ -21,6 +34,10 @@ export async function run({
     return chosen.length === 0 ? {} : measuredInLab('bench/sites/inside.ts', JSON.stringify(settings));
   };
   const figures: Figures = {};
-  Object.assign(figures, ...(await Promise.all(LABS.map(measure))));
+  // The labs mostly wait for their links, which leaves a core to the simulator.
+  const fleet = parts.includes('fleet') ? [measureFleet(brief ? [10] : [10, 100])] : [];
+  const measurements = [...LABS.map(measure), ...fleet];
+  await Promise.allSettled(measurements);
+  Object.assign(figures, ...(await Promise.all(measurements)));
   return { figures, table: `\nDevices at other sites\n\n${figureTable(figures)}\n` };
 }
