@@ -55,7 +55,10 @@ const isolated = globSync([...unitFiles, ...simulatorFiles], { cwd: import.meta.
 /** A project with its own `exclude` ignores the option `--exclude`, so `scripts/test.ts` sets this. */
 const skipped = process.env['ROBONET_SKIP_LONG_TESTS'] === '1' ? ['**/*.long.test.ts'] : [];
 const unit = {
-  setupFiles: process.env['ROBONET_MUTATE'] === '1' ? ['scripts/mutate/setup.ts'] : [],
+  setupFiles: [
+    'test/kit/own-processes.ts',
+    ...(process.env['ROBONET_MUTATE'] === '1' ? ['scripts/mutate/setup.ts'] : []),
+  ],
   // Tests of `provision --found` must not touch the developer's own operator key.
   env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
   // These only end a test that hangs. Four workers on two slow cores need over a minute for some.

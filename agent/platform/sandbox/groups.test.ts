@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SandboxCommand } from './sandbox.ts';
 import { groupPlaces } from './group-places.ts';
 import { cgroupSandbox } from './cgroup-sandbox.ts';
+import { SPARE_UID } from '#test/kit/own-processes.ts';
 import { userSandbox } from './user-sandbox.ts';
 
 describe('control groups of version 2 are made (K-7)', () => {
@@ -59,8 +60,9 @@ describe.runIf(places.length > 0)('a command in a control group of this machine 
     input: false,
     attempt: 1,
   };
-  // One for all: it knows which user is still being cleaned up behind. Not those of sandboxes.test.ts, nor of any agent.
-  const inner = userSandbox(62_300);
+  // One for all: it knows which user is still being cleaned up behind. Not those of sandbox.test.ts, nor of any agent.
+  const firstUid = SPARE_UID + 100;
+  const inner = userSandbox(firstUid);
   const run = (script: string, where = places): string => {
     const confined = cgroupSandbox(inner, where)({ ...order, command: ['sh', '-c', script] });
     const [program = '', ...words] = confined.argv;
@@ -92,7 +94,10 @@ describe.runIf(places.length > 0)('a command in a control group of this machine 
     mkdirSync(old);
     const leave = places.map(({ folder }) => `echo 0 > '${folder}/cgroup.procs';`).join(' ');
     const out = run(`setsid sleep 100 >/dev/null 2>&1 & ${leave} id -u; grep -c ${ours} /proc/self/cgroup`);
-    expect(out.split('\n')).toEqual([expect.stringMatching(/^623\d\d$/), String(places.length), '']);
+    const [uid, ...rest] = out.split('\n');
+    expect(Number(uid)).toBeGreaterThanOrEqual(firstUid);
+    expect(Number(uid)).toBeLessThan(firstUid + 100);
+    expect(rest).toEqual([String(places.length), '']);
     await expect
       .poll(() => places.flatMap(({ folder }) => readdirSync(folder).filter((name) => name.startsWith(ours))), {
         timeout: 30_000,

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { SPARE_UID } from '#test/kit/own-processes.ts';
 import { userSandbox } from './user-sandbox.ts';
 import { systemdSandbox } from './systemd-sandbox.ts';
 import type { SandboxCommand } from './sandbox.ts';
@@ -17,8 +18,8 @@ const order: SandboxCommand = {
   attempt: 1,
 };
 
-/** That of the latest sandbox. No agent on this machine takes these: to end all that a user runs also ends what runs in containers. */
-let user = 62_220;
+/** That of the latest sandbox. */
+let user = SPARE_UID;
 
 /** Each with another user: the clean-up behind one command must not end the next. */
 function freshSandbox(): ReturnType<typeof userSandbox> {

@@ -23,9 +23,16 @@ const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
 export async function openUserSandbox(): Promise<Sandbox> {
   let range = 0;
   while (range < RANGES - 1 && !(await claim(range))) range += 1;
-  const first = DYNAMIC_UIDS.first + range * USERS;
+  const first = firstUid() + range * USERS;
   endProcesses((user) => user >= first && user < first + USERS);
   return userSandbox(first);
+}
+
+/** Tests move the ranges: a claim holds in one network namespace, but a kill also reaches the tasks of agents in containers. */
+function firstUid(): number {
+  const first = Number(process.env['ROBONET_FIRST_TASK_UID'] ?? DYNAMIC_UIDS.first);
+  if (Number.isInteger(first) && first >= DYNAMIC_UIDS.first && first < 2 ** 31) return first;
+  throw new Error(`ROBONET_FIRST_TASK_UID must be a uid from ${String(DYNAMIC_UIDS.first)}; unset it`);
 }
 
 /** The kernel frees an abstract socket when its process ends, however it ends. */
