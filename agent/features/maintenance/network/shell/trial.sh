@@ -34,7 +34,7 @@ reload() {
       ;;
     wpa_supplicant)
       if [ -e "/etc/wpa_supplicant/wpa_supplicant-$link.conf" ]; then
-        systemctl -q enable "wpa_supplicant@$link"
+        systemctl -q enable --no-reload "wpa_supplicant@$link"
         sync /etc/systemd/system/multi-user.target.wants
         systemctl restart "wpa_supplicant@$link"
       else
