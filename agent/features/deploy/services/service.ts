@@ -51,6 +51,7 @@ import { DiskStops } from './records/disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -95,6 +96,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     volumes.connect().finally(follow),
   );
   const onChange = (): void => {
+    // A remote device leaves the rest to its rounds, because a fleet changes often.
+    if (isRemote(members.self())) return void health.loop('placing apps').run(() => local.sync());
     scheduling.wake();
     publisher.sync();
     handover.observe(local.report());

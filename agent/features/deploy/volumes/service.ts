@@ -42,6 +42,7 @@ import { parseSnapshot } from './snapshots.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { lostChangesOf } from './lost-changes.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;
@@ -62,11 +63,15 @@ export function start(platform: Platform): Service<'volumes'> {
   const problems = new Problems(parts, local, sizes);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   let replan: (() => void) | undefined;
+  // On a remote device, nearly all changes concern other devices, and no failover is waiting.
+  const onChange = (): void => {
+    if (!isRemote(members.self())) round();
+  };
   // Listeners run in this order, so a round has the plan for the new record.
   const subscriptions = [
     store.onChange(KEYS.sets, () => replan?.()),
-    store.onChange(KEYS.sets, round),
-    members.onChange(round),
+    store.onChange(KEYS.sets, onChange),
+    members.onChange(onChange),
   ];
   platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
   platform.loop('watching the disk of volumes', { every: LIMITS.roundMs }, () => pool.watchProgress());

@@ -5,6 +5,7 @@ import { GlobalApp } from '../global-app.ts';
 import { now, sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 
 async function joinDevices(world: World, count: number) {
   const { sites } = world.network;
@@ -12,10 +13,10 @@ async function joinDevices(world: World, count: number) {
   const { host, port } = sites.forward(home);
   const devices = await Promise.all(Array.from({ length: count }, () => world.addMachine()));
   const links = devices.map((device) => sites.add([device]));
-  for (const device of devices) {
+  await forEachLimited(devices, 16, async (device) => {
     const token = (await world.must('invite --remote', home)).trim().split('\n').at(-1);
     await device.api('join', { mode: 'token', token, peers: [`${host}:${port}`] });
-  }
+  });
   return { devices, links };
 }
 

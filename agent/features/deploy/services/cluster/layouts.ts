@@ -21,7 +21,7 @@ import { portsOf, isGlobal } from '../public/versions.ts';
 import type { Records } from '../records/records.ts';
 import { hasVolumes, type VolumeLink } from '../data/volume-link.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
-import { mayRunOwn } from '#agent/platform/peers/remote.ts';
+import { mayRunOwn, isRemote } from '#agent/platform/peers/remote.ts';
 
 export interface Placed {
   readonly cluster: Cluster;
@@ -61,7 +61,13 @@ export class Layouts {
       revision,
       node.credentials.commitIndex(),
       Math.floor(clock.mono() / LIMITS.layoutMs),
-      members.list().map((each) => [each.aid, each.liveness, each.access?.rights, each.capabilities, each.conditions]),
+      this.#relevant(members.list()).map((each) => [
+        each.aid,
+        each.liveness,
+        each.access?.rights,
+        each.capabilities,
+        each.conditions,
+      ]),
       Array.from(states.values(), ({ copies }) => copies),
     ]);
     if (this.#last?.inputs !== inputs) this.#last = { revision, inputs, placed: this.#place(states) };
@@ -82,6 +88,11 @@ export class Layouts {
   rank(name: string, spec: ServiceSpec): readonly string[] {
     const { hosts, apps } = this.cluster();
     return rank(hosts, this.#appOf(name, { ...spec, replicas: 1 }), new Load(apps)).map(({ id }) => id);
+  }
+
+  /** Nothing moves between remote devices, so each leaves out the rest of its fleet. */
+  #relevant(members: readonly NodeView[]): readonly NodeView[] {
+    return isRemote(this.#platform.members.self()) ? members.filter((node) => node.self || !isRemote(node)) : members;
   }
 
   #place(states: ReadonlyMap<string, VolumeState>): Placed {
@@ -113,7 +124,7 @@ export class Layouts {
     }
     for (const service of this.#unfitSince.keys()) if (!states.has(service)) this.#unfitSince.delete(service);
 
-    const online = this.#platform.members.online().toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    const online = this.#relevant(this.#platform.members.online()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const cluster = { hosts: online.flatMap((member) => hostOf(member) ?? []), apps: [...apps.values()] };
     const layouts = place(cluster);
     const plans = new Map<string, VolumePlan>();
@@ -123,7 +134,7 @@ export class Layouts {
   }
 
   #appOf(name: string, spec: ServiceSpec): App {
-    const online = this.#platform.members.online();
+    const online = this.#relevant(this.#platform.members.online());
     const { replicas, memoryBytes = LIMITS.unmeasuredMemoryBytes } = this.#records.placementOf(name);
     return {
       name,
