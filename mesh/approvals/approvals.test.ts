@@ -472,6 +472,12 @@ describe('a voter’s own check', () => {
     expect(judge(bar, THREE, ['dee'], { personElsewhere: true, initiatorHeld: true }).says).toBe('refuse');
   });
 
+  test('no person can give a remote device a vote', () => {
+    const vote = requestOf('ada', { ...restartOf('dee'), operation: 'voter-add' });
+    expect(judge(vote, THREE, ['dee'], { personElsewhere: true }).says).toBe('approve');
+    expect(judge(vote, THREE, ['dee'], { personElsewhere: true, isRemote: () => true }).says).toBe('refuse');
+  });
+
   test('Q-15: who is gone is removed without a person, who is still there is not', () => {
     const remove = requestOf('ada', { ...restartOf('dee'), operation: 'member-remove' });
     expect(judge(remove, THREE, ['dee']).says).toBe('approve');

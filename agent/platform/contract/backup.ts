@@ -34,8 +34,13 @@ export interface StateItem<Value = unknown> {
 
 export interface Restore {
   readonly api: ApiCaller;
-  /** The online nodes that can host work. */
-  readonly nodes: readonly { readonly aid: string; readonly name: string; readonly architecture: string }[];
+  /** The online nodes that can host work. A remote device gets only what was its own. */
+  readonly nodes: readonly {
+    readonly aid: string;
+    readonly name: string;
+    readonly architecture: string;
+    readonly isRemote?: boolean;
+  }[];
   /** By name, the backup's nodes that are no members of this mesh, with the nodes that take their places. */
   readonly replacedNodes: ReadonlyMap<string, string>;
   /** Set if one app is restored under another name. */

@@ -25,6 +25,12 @@ async function withAcceptedLosses(scene) {
   return { ...input, acceptLosses: losses.map(({ id }) => id) };
 }
 
+/** The store has not counted its copies since the member joined. */
+async function spareDevice(scene) {
+  const { node } = await deadMember(scene);
+  return { node, remote: true, acceptLosses: [`objects:store@${scene.aid(node)}`] };
+}
+
 const outsider = async (scene) => (await scene.addMachine()).name;
 
 export const api: Examples = {
@@ -41,7 +47,7 @@ export const api: Examples = {
       { node: 'e', remote: false },
       { after: (scene) => scene.run('members.set-remote', { node: 'e', remote: true }) },
     ),
-    example(async (scene) => ({ ...(await deadMember(scene)), remote: true }), { isLast: true }),
+    example(spareDevice, { isLast: true }),
   ],
   invite: [example({ label: 'new' }), example({ remote: true })],
   invitations: {},

@@ -702,6 +702,7 @@ export const contract = {
     'volumes.report': {
       summary: "This node's copy of a service's volumes.",
       access: 'read',
+      forRemote: true,
       touches: 'unprotected',
       input: ofService,
       output: report,
@@ -717,6 +718,7 @@ export const contract = {
       summary:
         "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: renewalRequest,
       output: renewal,
@@ -724,6 +726,7 @@ export const contract = {
     'volumes.renew-all': {
       summary: 'Renew the leases of several services. The response has null for one that the standby does not know.',
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: z.object({ renewals: z.array(batchedRequest).max(LIMITS.renewalsPerCall) }),
       output: z.array(batchedRenewal.nullable()),
@@ -762,6 +765,7 @@ export const contract = {
     'volumes.verify-here': {
       summary: "For the holder: read this node's copy, and tell whether it is intact.",
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: ofService,
       output: z.boolean(),
@@ -804,6 +808,7 @@ export const contract = {
     'volumes.receive': {
       summary: 'Store a btrfs stream from the holder as a snapshot, or log it after its parent.',
       access: 'member',
+      forRemote: true,
       touches: 'unprotected',
       input: ofService.extend({ epoch: z.int(), snapshot: snapshotId, logAfter: snapshotId.optional(), ageMs, wall }),
       upload: 'bytes',

@@ -307,6 +307,7 @@ export class Copy {
   async remove(): Promise<void> {
     await this.#pool.open();
     await this.#change(this.#disk.removeCopy(this.#path));
+    this.#loadedFrom = undefined;
     await this.#disk.deleteLog(this.#logPath());
   }
 

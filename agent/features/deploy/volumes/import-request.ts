@@ -1,5 +1,7 @@
 /** `volumes.import-all` on the node that is asked: checks the request, and chooses the node that gets the data. */
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { emptySet, swapRecord } from './record-writes.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, servicePlanOf } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { isEmpty, type VolumeSet, volumesOfKind } from './records.ts';
@@ -19,7 +21,7 @@ export async function importAll(
 ): Output<'volumes.import-all'> {
   const { service, volumes, on, dryRun } = request;
   const { members, authority } = parts.platform;
-  const stored = (await parts.sets.get(service))?.value;
+  const { value: stored, revision = 0 } = (await parts.sets.get(service)) ?? {};
   const record = stored === undefined || isEmpty(stored) ? undefined : stored;
   const preferred = on === undefined ? undefined : members.find(on).aid;
   const takesOver = record !== undefined && !isOnline(parts, record.holder);
@@ -38,6 +40,9 @@ export async function importAll(
 
   await protectImport(parts, `${service}/`, principal);
   await keepUndoPoint(parts, service, principal, 'data');
+  // A remote device may begin only the volumes of an app that exists.
+  if (record === undefined && stored?.holder !== node && isRemote(members.get(node)))
+    await swapRecord(parts, service, { revision, value: emptySet(node) });
   const [undo = []] = await Array.fromAsync(
     streams.open(node, 'volumes.unpack-all', { service, volumes, takesOver }, { upload: body, signal }),
   );

@@ -1,7 +1,6 @@
 /** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
-import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Report, VolumeState } from './contract.ts';
 import { Copy } from './copy.ts';
@@ -11,8 +10,8 @@ import { canMove, Holder } from './holder.ts';
 import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { isDiskHung, nameOf, type Parts } from './parts.ts';
-import { swapRecord } from './record-writes.ts';
-import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
+import { emptySet, swapRecord } from './record-writes.ts';
+import { isEmpty, KEYS, removal } from './records.ts';
 import { Standby } from './standby.ts';
 import { isRecent } from './choices.ts';
 import { requireOnlySet } from './node-set-holders.ts';
@@ -143,20 +142,7 @@ export class LocalVolumes {
         `${earlier} is from volumes of ${service} that this mesh does not know`,
         `Rename the folder ${service}.ID in that path, and bring the data in with \`robonet volume import\`.`,
       );
-    const value: VolumeSet = {
-      id: randomBytes(6).toString('hex'),
-      epoch: 1,
-      holder,
-      base: null,
-      standbys: [],
-      waitMs: 0,
-      isPinned: true,
-      isPaused: false,
-      isDegraded: false,
-      volumes: {},
-      loss: null,
-    };
-    await swapRecord(this.#parts, service, { revision: stored?.revision ?? 0, value });
+    await swapRecord(this.#parts, service, { revision: stored?.revision ?? 0, value: emptySet(holder) });
     await sets.get(service);
   }
 

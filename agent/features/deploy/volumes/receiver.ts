@@ -4,6 +4,8 @@ import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { handOver } from '#core/node/block-pool.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { lossesOf } from './describe.ts';
 import type { Renewal, Report } from './contract.ts';
 import { packFolder } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -98,7 +100,17 @@ export class Receiver {
       if (this.#isReplayDue()) await this.#replay().catch(noteFailure);
       this.#failure = null;
       await this.#set.retireLives();
+      if (copy.snapshots.length > 0 && copy.lives.length === 0 && this.#isLeftOnDevice()) await copy.remove();
     });
+  }
+
+  /** Any other former standby keeps its copy, so that a later transfer is short. */
+  #isLeftOnDevice(): boolean {
+    const { parts, record, self } = this.#set;
+    const { members } = parts.platform;
+    const isNeeded =
+      [record.holder, ...record.standbys].includes(self) || lossesOf(record).some(({ node }) => node === self);
+    return isRemote(members.self()) && !isNeeded && members.get(record.holder)?.liveness === 'up';
   }
 
   async receive(

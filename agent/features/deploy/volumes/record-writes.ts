@@ -1,4 +1,5 @@
 /** Writes of a service's record. A member that may not start work cannot write it, and asks the leader, which checks the change. */
+import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -13,6 +14,22 @@ import { memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.t
 import { isEmpty, type VolumeSet } from './records.ts';
 import { lossesOf } from './describe.ts';
 import { withCorrection, withDivergence } from './split-brain.ts';
+
+export function emptySet(holder: string): VolumeSet {
+  return {
+    id: randomBytes(6).toString('hex'),
+    epoch: 1,
+    holder,
+    base: null,
+    standbys: [],
+    waitMs: 0,
+    isPinned: true,
+    isPaused: false,
+    isDegraded: false,
+    volumes: {},
+    loss: null,
+  };
+}
 
 /** Replaces the record that has this revision, or creates one for 0. Returns the new revision, or null if there is another record. */
 export async function swapRecord(parts: Parts, service: string, replacement: Versioned): Promise<number | null> {
@@ -36,11 +53,10 @@ export async function swapFor(
   const name = nameOf(parts, from);
   const change = changeBy(from, before, replacement.value);
   const member = memberOf(parts, from);
+  const isDevice = member !== undefined && isRemote(member);
   const mayHold =
     (member === undefined || mayRunOwn(member)) &&
-    (member === undefined ||
-      !isRemote(member) ||
-      (await mayDeviceWrite(parts, member, service, before, replacement.value))) &&
+    (!isDevice || (await mayDeviceWrite(parts, member, service, before, replacement.value))) &&
     (change === 'update' || servicePlanOf(parts, service)?.allowed.includes(from) !== false);
   if (change === undefined || !mayHold) throw refused(`${name} may not make this change to the volumes of ${service}`);
   if (change === 'takeover' && before !== undefined) {
@@ -55,21 +71,23 @@ export async function swapFor(
   return swapHere(parts, service, replacement);
 }
 
-/** A remote device takes nothing over, chooses no standby, and begins only the volumes of its own apps. */
+/** A remote device takes nothing over, copies only to nodes that the app may move to, and begins only the volumes of its own apps. */
 async function mayDeviceWrite(
-  { platform }: Parts,
+  parts: Parts,
   device: NodeView,
   set: string,
   before: VolumeSet | undefined,
   after: VolumeSet,
 ): Promise<boolean> {
-  if (after.standbys.some((node) => before?.standbys.includes(node) !== true)) return false;
-  if (before !== undefined && !isEmpty(before)) return before.holder === device.aid;
+  // A hand-over lists the former holder as a standby, until the new one drops it.
+  const allowed = [device.aid, ...(before?.standbys ?? []), ...(servicePlanOf(parts, set)?.allowed ?? [])];
+  if (!after.standbys.every((node) => allowed.includes(node))) return false;
+  if (before?.holder === device.aid) return true;
+  if (before !== undefined && !isEmpty(before)) return false;
   const service = serviceOfSet(set);
   const usual = nodeSetName(service, device.name);
-  const isOwnSet =
-    !isNodeSet(set) || before?.holder === device.aid || [usual, `${usual}-${device.fingerprint}`].includes(set);
-  return isOwnSet && (await ownAppsOf(platform, device)).some(({ name }) => name === service);
+  const isOwnSet = !isNodeSet(set) || [usual, `${usual}-${device.fingerprint}`].includes(set);
+  return isOwnSet && (await ownAppsOf(parts.platform, device)).some(({ name }) => name === service);
 }
 
 /** Undefined for a change that this node may never make. */

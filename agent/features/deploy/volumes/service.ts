@@ -41,6 +41,7 @@ import { ownSetOf } from './node-set-holders.ts';
 import { parseSnapshot } from './snapshots.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lostChangesOf } from './lost-changes.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
@@ -191,7 +192,11 @@ export function start(platform: Platform): Service<'volumes'> {
         await sizes.measure(set);
         return snapshot;
       },
-      'volumes.report': ({ service }) => local.report(service),
+      'volumes.report': ({ service }, { from }) => {
+        if (from !== members.self().aid && isRemote(members.get(from)))
+          local.get(service).standby.receiver.requireHolder(from);
+        return local.report(service);
+      },
       'volumes.measure': ({ service, timeoutMs }) => {
         const { set } = local.get(service);
         return set.copy.usage(set.currentPath, timeoutMs);

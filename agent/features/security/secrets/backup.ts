@@ -4,10 +4,15 @@ import { renamedSecret } from './public/app-secrets.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { envelope } from '#agent/lib/secrets/schemas.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { errors } from './errors.ts';
 
-/** Null is every node. */
-const saved = z.object({ nodes: z.array(z.string()).nullable() });
+const saved = z.object({
+  /** Null is every node but the remote devices. */
+  nodes: z.array(z.string()).nullable(),
+  /** Those of them that were remote devices. One that was marked later does not get it back. */
+  devices: z.array(z.string()).optional(),
+});
 
 const secrets: StateKind<z.infer<typeof saved>> = {
   kind: 'secret',
@@ -18,13 +23,18 @@ const secrets: StateKind<z.infer<typeof saved>> = {
     const { entries } = platform.store.at('approved/', envelope).local.list('');
     return entries.map(({ key: name, value: { ephemeralKey } }) => {
       const readers = members.filter(({ aid }) => service.readers(name).includes(aid));
-      const nodes = readers.length === members.length ? null : readers.map((node) => node.name).sort();
+      const devices = readers
+        .filter(isRemote)
+        .map((node) => node.name)
+        .sort();
+      const nodes =
+        readers.length === members.length && devices.length === 0 ? null : readers.map((node) => node.name).sort();
       if (readers.length === 0)
         return { name, value: { nodes }, omitted: [`the secret ${name}, which no node can read`] };
       // Each value has an ephemeral key of its own.
       return {
         name,
-        value: { nodes },
+        value: { nodes, ...(devices.length > 0 && { devices }) },
         blobs: [{ id: `${name} ${ephemeralKey}`, on: readers.map(({ aid }) => aid).sort() }],
       };
     });
@@ -42,7 +52,16 @@ const secrets: StateKind<z.infer<typeof saved>> = {
   plan: async ({ name: original, value, blobs = [] }, { api, approve, copy, nodes: all, nodeFor, readPrivate }) => {
     const text = await readPrivate(blobs[0]?.id ?? '');
     const name = renamedSecret(original, copy);
-    const nodes = [...new Set(value.nodes?.map(nodeFor) ?? all.map((node) => node.name))];
+    const { nodes: members, self } = await api.call('status', {});
+    const isLeftOut = (node: string): boolean =>
+      members.some(
+        (each) =>
+          each.name === node &&
+          isRemote(each) &&
+          (each.liveness !== 'up' || value.devices?.map(nodeFor).includes(node) !== true),
+      );
+    const wanted = value.nodes?.map(nodeFor) ?? all.map((node) => node.name);
+    const nodes = [...new Set(wanted.map((node) => (isLeftOut(node) ? self.name : node)))];
     const readers = await api.call('secrets.readers', { name, nodes });
     return {
       notes: [`for ${nodes.join(', ')}`],

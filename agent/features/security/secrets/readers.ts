@@ -4,6 +4,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Reader } from '#agent/lib/secrets/schemas.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { errors } from './errors.ts';
 
 interface Choice {
@@ -24,9 +25,9 @@ export async function collectReaders(
     if (access?.rights.receivesSecrets === true || (areNamed && !isStrict && access?.rights.host === true)) return true;
     if (!self) return false;
     // A node does not know the trust that it has earned with others.
-    const peer = members.online().find((other) => !other.self);
+    const peer = members.online().find((other) => !other.self && !isRemote(other));
     return peer === undefined
-      ? members.list().length === 1
+      ? members.list().filter((other) => !isRemote(other)).length === 1
       : (await rpc.call(peer.aid, 'secrets.key', {})).trustsCaller;
   };
   const allowed = await Promise.all(nodes.map(isAllowed));

@@ -2,8 +2,12 @@
 import crypto from 'node:crypto';
 import { runningProcess } from './processes.ts';
 
-/** RFC 8410: a private key is this prefix and 32 bytes. */
-const PKCS8 = { x25519: '302e020100300506032b656e04220420', ed25519: '302e020100300506032b657004220420' };
+/** RFC 8410, and RFC 5915 for P-256: a private key is this prefix and 32 bytes. */
+const PKCS8 = {
+  x25519: '302e020100300506032b656e04220420',
+  ed25519: '302e020100300506032b657004220420',
+  ec: '3041020100301306072a8648ce3d020106082a8648ce3d030107042730250201010420',
+};
 
 const next = (): number => runningProcess()?.rng.next() ?? 0.5;
 const randomBytes = (count: number): Buffer => Buffer.alloc(count).map(() => next() * 256) as Buffer;

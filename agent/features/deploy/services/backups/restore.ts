@@ -28,7 +28,10 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
 
   const node = chooseNode(item.value, restore);
   const on = [...new Set(saved.on.map((each) => (each === item.value.node ? node : restore.nodeFor(each))))];
-  const replicas = Math.min(saved.replicas, on.length > 0 ? on.length : restore.nodes.length);
+  const replicas = Math.min(
+    saved.replicas,
+    on.length > 0 ? on.length : restore.nodes.filter(({ isRemote }) => isRemote !== true).length,
+  );
   const spec = { ...saved, on, replicas };
   if (replicas < saved.replicas) notes.push(`${replicas} of its ${saved.replicas} replicas`);
   if (spec.mode === 'global') notes.push(`on ${describeNodes(spec)} each with its own data`);
@@ -70,7 +73,9 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
 /** The node that takes the place of the former one, unless only another has the architecture of the images. */
 function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): string {
   const pins = Object.values(spec.containers ?? {}).flatMap(({ pin }) => pin ?? []);
-  const fitting = nodes.filter(({ architecture }) => pins.every((pin) => pin.architectures.includes(architecture)));
+  const isOnlyOn = (name: string): boolean => spec.on.length > 0 && spec.on.every((each) => nodeFor(each) === name);
+  const allowed = nodes.filter(({ name, isRemote }) => isRemote !== true || isOnlyOn(name));
+  const fitting = allowed.filter(({ architecture }) => pins.every((pin) => pin.architectures.includes(architecture)));
   return (fitting.find(({ name }) => name === nodeFor(node)) ?? fitting[0])?.name ?? nodeFor(node);
 }
 

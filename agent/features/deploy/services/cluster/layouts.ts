@@ -176,9 +176,10 @@ export class Layouts {
     return { use: isPlaced ? 'running' : idle, volumes: volumes ?? {}, on, candidates: on, allowed: on, receivers: [] };
   }
 
-  /** Such volumes keep the service's last policy. Their new copies go only to verified members. */
+  /** Such volumes keep the service's last policy. Their new copies go only to verified members, and a remote device keeps its own. */
   #wantedWithoutService({ holder, standbys, kinds, policy }: VolumeState): Wanted {
-    const { on = [], copies } = policy ?? {};
+    const { on: named = [], copies } = policy ?? {};
+    const on = isRemote(this.#nodes.find(holder)) ? [holder] : named;
     const allowed = this.#allowed({ on });
     const isCandidate = ({ aid, self, liveness, access, capabilities }: NodeView): boolean => {
       const isInService = (self || liveness === 'up') && capabilities?.drain === undefined;

@@ -18,7 +18,7 @@ import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { isRemote } from '#agent/platform/peers/remote.ts';
+import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { errors, isTargetFault } from '../storage/errors.ts';
 import type { VolumeRestore } from './volume-restore.ts';
 import { kindsOf } from '../state/kinds.ts';
@@ -357,14 +357,19 @@ async function restoreContext(
 ): Promise<Omit<Restore, 'read' | 'readPrivate' | 'checkKeptPath'>> {
   const status = await client.call('status', {});
   const nodes = status.nodes
-    .filter(({ self, liveness, access }) => self || (liveness === 'up' && access?.rights.host !== false))
-    .map(({ aid, name, capabilities }) => ({ aid, name, architecture: capabilities?.arch ?? '' }))
+    .filter(({ self, liveness, access }) => self || (liveness === 'up' && mayRunOwn({ access })))
+    .map(({ aid, name, capabilities, access }) => ({
+      aid,
+      name,
+      architecture: capabilities?.arch ?? '',
+      isRemote: isRemote({ access }),
+    }))
     .sort((a, b) => a.name.localeCompare(b.name));
   const { on, app: from = '', as: to = from } = request;
   const chosen = on === undefined ? undefined : findNode(status, on).name;
   const substitutes = substitutesOf(
     saved.manifest.nodes,
-    nodes.map(({ name }) => name),
+    nodes.filter((node) => !node.isRemote).map(({ name }) => name),
   );
   const copy = to === from ? undefined : { from, to };
   // A remote device gets back its own, and stands in for no other node.

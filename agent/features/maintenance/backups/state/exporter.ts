@@ -6,6 +6,7 @@ import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import { kindsOf } from './kinds.ts';
 import { blobName, type Exported, savedItem } from './manifest.ts';
 
@@ -44,7 +45,9 @@ export async function* readBlob(
   { principal, signal }: ApiContext,
 ): AsyncGenerator<Uint8Array> {
   let failure: unknown = new Fault('RN-MESH-023', 'no node that can read it is online');
-  for (const { aid } of platform.members.online().filter((node) => on.includes(node.aid))) {
+  const readers = platform.members.online().filter((node) => on.includes(node.aid));
+  // A remote device could falsify a value that others use too, so it is asked last.
+  for (const { aid } of readers.toSorted((a, b) => Number(isRemote(a)) - Number(isRemote(b)))) {
     let hasBegun = false;
     try {
       for await (const piece of platform
