@@ -26,6 +26,7 @@ export const ADMISSION_LIMITS = {
   tokenUsesMax: 1_000,
   /** Range of validity that can be requested for an invitation; other values are refused. */
   invitationMsMin: SECOND,
+  /** Longest validity that can be requested for an invitation. */
   invitationMsMax: 366 * DAY,
   /** Shortest validity of a token. */
   tokenLifeMsMin: MINUTE,
@@ -71,6 +72,7 @@ export const ADMISSION_LIMITS = {
   strangerMachinesMax: 64,
   /** Identities and addresses tracked per machine; further ones are not counted. */
   strangerIdentitiesMax: 256,
+  /** Addresses tracked per machine; further ones are not counted. */
   strangerAddressesMax: 16,
   /** A waiting machine that is silent for this long leaves the lobby. */
   lobbyMsMax: 10 * MINUTE,

@@ -10,6 +10,7 @@ export const BORDER_LIMITS = {
   lineMsMax: HOUR,
   /** First and longest delay between connection attempts; it doubles each time. */
   redialMsMin: SECOND,
+  /** Longest delay between connection attempts. */
   redialMsMax: MINUTE,
   /** After a site refuses a connection, the backoff starts at this many doublings. */
   refusalsMin: 3,
@@ -20,6 +21,7 @@ export const BORDER_LIMITS = {
    * stay queued at the sender.
    */
   messagesPerSecond: 1,
+  /** Replaces `messagesPerSecond` for a site without any permission. */
   messagesPerHourOfStrangers: 6,
   /** The peer's read position is recorded with the next entry, or after this time. */
   readMsMax: 10 * SECOND,
@@ -27,19 +29,23 @@ export const BORDER_LIMITS = {
   newsMsMin: 5 * SECOND,
   /** A connection that is silent for this long is closed. */
   silentMsMax: 45 * SECOND,
+  /** Time between pings on a connection. */
   pingMs: 15 * SECOND,
   /** A site's trust history is saved when its level changes, and at this interval. */
   trustMsMax: 6 * HOUR,
   /** Unanswered task calls on one connection, in each direction, and the bytes of one. */
   callsMax: 128,
+  /** Size of one task call. */
   callBytesMax: 60_000,
   /** Payload of one frame. */
   payloadBytesMax: 65_536,
   /** Unknown meshes that asked to federate; the oldest is forgotten. The second value is the shortest interval between events about them. */
   applicantsMax: 8,
+  /** Shortest interval between events about unknown meshes that ask to federate. */
   applicantsToldMs: MINUTE,
   /** Routes remembered per neighbouring mesh; more are ignored. */
   routesMax: 64,
+  /** Skills in a site's summary. */
   skillsMax: 32,
   /** Bytes of one announcement to a neighbour; the farthest meshes are left out. */
   newsBytesMax: 32_768,

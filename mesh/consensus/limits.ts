@@ -35,5 +35,6 @@ export const LOG_LIMITS = {
   aloneMsMin: 600_000,
   /** Per period, one link is sent twice the log plus this many bytes; further fetches are not answered. */
   servedBytesMin: 65_536,
+  /** The period over which log bytes sent to one link are counted. */
   servedMs: 60_000,
 } as const;

@@ -8,6 +8,7 @@ export const DRIVER_LIMITS = {
   eventsRecentMax: 1_000,
   /** Interval for flushing peer records; an idle node lengthens it. */
   flushMs: MINUTE,
+  /** Interval for flushing peer records on an idle node. */
   flushIdleMs: 5 * MINUTE,
   /** A journal is rewritten at this size. */
   journalBytesMax: 4 * 1024 * 1024,
@@ -31,6 +32,7 @@ export const DRIVER_LIMITS = {
   summaryMs: 30 * SECOND,
   /** First and longest delay before a change of site signing keys is retried because a voter was offline or behind; it doubles each time. */
   siteKeyRetryMsMin: SECOND,
+  /** Longest delay before a change of site signing keys is retried. */
   siteKeyRetryMsMax: 30 * SECOND,
   /** Percent of one core that handshakes with unknown peers may use. */
   handshakeCpuPercent: 10,

@@ -4,7 +4,9 @@ export const FEDERATION_LIMITS = {
   sitesMax: 32,
   /** Addresses of one site. */
   endpointsMax: 4,
+  /** Length of one address of a site. */
   endpointBytesMax: 80,
+  /** Length of a site's name. */
   nameBytesMax: 48,
   /** Permissions of one site: job names, `capability` and `transit`. */
   exportsMax: 16,

@@ -46,5 +46,6 @@ export const HCTH_LIMITS = {
   sequenceMax: 2 ** 52,
   /** Time that an incarnation started by `restore` must last before it acts on a peer's unsigned claim; it doubles for each one in a row. */
   hearsayWaitMsMin: 5_000,
+  /** Upper bound of the time that starts at `hearsayWaitMsMin`. */
   hearsayWaitMsMax: 3_600_000,
 } as const;

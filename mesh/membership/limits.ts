@@ -6,6 +6,7 @@ export const MEMBERSHIP_LIMITS = {
   higherDialDelayMs: 1 * SECOND,
   /** First and longest delay between dials to one member; it doubles each time, with ±25% jitter. It is short so that a healed network is noticed quickly. */
   backoffMsMin: 1 * SECOND,
+  /** Longest delay between dials to one member. It is short so that a healed network is noticed quickly. */
   backoffMsMax: 5 * SECOND,
   /** Longest delay between dials to a peer that refuses, or to an unauthenticated address. */
   refusedBackoffMsMax: 30 * SECOND,
@@ -13,15 +14,19 @@ export const MEMBERSHIP_LIMITS = {
   relayedBackoffMsMax: 30 * SECOND,
   /** Longest delay between a remote device's dials to a member: while it has an uplink; without one; and then to a voter or a former watcher. */
   remoteBackoffMsMax: 15 * MINUTE,
+  /** Longest delay between a remote device's dials to a member while it has no uplink. */
   remoteLostBackoffMsMax: 5 * MINUTE,
+  /** Replaces `remoteLostBackoffMsMax` for dials to a voter or a former watcher. */
   remoteLikelyBackoffMsMax: 30 * SECOND,
   /** Members with this many consecutive failed dials are dialled one at a time, one per period. */
   absentFailures: 3,
+  /** Absent members are dialled one at a time, one in each such period. */
   absentPeriodMs: 1 * SECOND,
   /** Consecutive failed dials after which an unauthenticated address (a hint) is dropped. */
   hintFailuresMax: 5,
   /** Addresses kept per member, and hints in total; the oldest are dropped first. */
   addressesPerMemberMax: 6,
+  /** Address hints kept in total; the oldest are dropped first. */
   hintsMax: 512,
   /** A hint that is not repeated for this long is forgotten. */
   hintAgeMsMax: 10 * MINUTE,

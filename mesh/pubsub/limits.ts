@@ -6,6 +6,7 @@ export const TOPIC_LIMITS = {
   messageBytesMax: 64 * 1024,
   /** Messages queued for one subscriber, and their bytes; beyond either the oldest are dropped and counted. */
   queuedMessagesMax: 1_024,
+  /** Bytes queued for one subscriber; beyond it the oldest messages are dropped and counted. */
   queuedBytesMax: 1024 * 1024,
   /** A subscription looks for new and returned publishers this often. */
   refreshMs: 3 * SECOND,

@@ -4,6 +4,7 @@ import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 export const QUEUE_LIMITS = {
   /** Queued tasks on one node, and their total bytes; more are refused with a retry-after. */
   waitingMax: 2_000,
+  /** Total size of a node's queued tasks; more are refused with a retry-after. */
   waitingBytesMax: 16 * 1024 * 1024,
   /** Queued tasks per user. */
   waitingPerOwnerMax: 1_000,
@@ -15,6 +16,7 @@ export const QUEUE_LIMITS = {
   retryMs: SECOND,
   /** Range of the retry-after for a full queue. */
   retryAfterMsMin: SECOND,
+  /** Longest retry-after for a full queue. */
   retryAfterMsMax: MINUTE,
   /** Interval for checking which nodes are online while that affects a task. */
   lookMs: SECOND / 2,
@@ -26,5 +28,6 @@ export const QUEUE_LIMITS = {
   attemptsMax: 5,
   /** Interval, and total time, for telling a node that its task was reassigned until it confirms. */
   dismissAgainMs: 5 * SECOND,
+  /** Total time for telling a node that its task was reassigned. */
   dismissMsMax: DAY,
 } as const;

@@ -11,14 +11,15 @@ export const SESSION_LIMITS = {
   handshakeGraceMsMax: 20 * SECOND,
   /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */
   preAuthBytesMax: 2_048,
-  helloBytesMax: 256,
   /** Bytes of establishment events in one EST during a handshake; a longer log uses more messages (`RATE_LIMIT`, `HS_TIMEOUT`). */
   logPieceBytesMax: 1_800,
   /** Frames per second from a machine in the lobby. */
   lobbyFramesPerSecond: 2,
   /** Time for a header after its first byte, and for a payload after its header unless it keeps the minimum rate; then `SLOW_PEER`. */
   headerMsMax: 5 * SECOND,
+  /** Time for a payload after its header, unless it keeps the minimum rate; then `SLOW_PEER`. */
   payloadMsMax: 10 * SECOND,
+  /** The rate that a payload must keep to take longer than `payloadMsMax`. */
   payloadBytesPerSecondMin: 16_384,
   /** Time for a whole frame on such a link, and on a remote device's. TCP resumes slowly after an outage. */
   distantFrameMsMax: 90 * SECOND,
@@ -28,6 +29,7 @@ export const SESSION_LIMITS = {
   inboundBytesMax: 64 * 1024 * 1024,
   /** Messages from one event-loop turn in one frame, and their bytes. */
   batchEntriesMax: 256,
+  /** Bytes of the messages that share one frame. */
   batchBytesMax: 65_536,
   /** Calls after which a frame is sent before the turn ends, if the peer's frame rate allows. */
   earlyEntries: 32,
@@ -35,7 +37,9 @@ export const SESSION_LIMITS = {
   busyGapMsMax: 20,
   /** A checkpoint is sent every slot, after this many frames or bytes, and in BYE. */
   slotMs: MINUTE,
+  /** Frames after which a checkpoint is sent early. */
   checkpointFrames: 1_024,
+  /** Bytes after which a checkpoint is sent early. */
   checkpointBytes: 16 * 1024 * 1024,
   /** Slots between the challenges, and so the checkpoints, of a remote device's idle link. */
   remoteChallengeSlots: 15,
@@ -52,6 +56,7 @@ export const SESSION_LIMITS = {
 export const GATE_LIMITS = {
   /** Half-open connections in total and per source; more are closed at once with `RATE_LIMIT`. */
   halfOpenMax: 64,
+  /** Half-open connections per source; more are closed at once with `RATE_LIMIT`. */
   halfOpenPerSourceMax: 4,
   /** Half-open connections of one machine with several addresses, identified by its hardware address. */
   halfOpenPerMachineMax: 16,
@@ -59,6 +64,7 @@ export const GATE_LIMITS = {
   connectionsPerMachineFactor: 4,
   /** New connections per source. */
   connectionsPerMinute: 10,
+  /** New connections from one source in a burst. */
   connectionBurst: 10,
   /** Full handshakes per second; half are reserved for addresses where members were last seen. */
   handshakesPerSecond: 20,

@@ -8,9 +8,11 @@ export const STREAM_LIMITS = {
   chunkBytes: 252 * 1024,
   /** Streams that one member may open on another, and that a node serves in total; more are refused. */
   streamsPerPeerMax: 512,
+  /** Streams that a node serves in total; more are refused. */
   streamsMax: 2_048,
   /** Unread bytes at which the sender stops. The window grows from the first value to the second as the reader consumes data. */
   creditBytesMin: 32 * 1024,
+  /** The largest window of unread bytes. */
   creditBytesMax: 8 * 1024 * 1024,
   /** Growth of all credit windows of a node together; beyond it windows keep their size. */
   creditPoolBytes: 24 * 1024 * 1024,
@@ -31,6 +33,7 @@ export const STREAM_LIMITS = {
   silenceMsMax: MINUTE,
   /** The same if either end is a remote device, and once such a stream has carried `remoteChunkBytes`. */
   remoteSilenceMsMax: 2 * MINUTE,
+  /** Replaces `remoteSilenceMsMax` once the stream has carried `remoteChunkBytes`. */
   remoteTransferSilenceMsMax: 15 * MINUTE,
   /** Byte streams of a remote device are split into messages of this size, because a failed stream loses its last one. */
   remoteChunkBytes: 64 * 1024,
@@ -39,11 +42,13 @@ export const STREAM_LIMITS = {
 export const BULK_LIMITS = {
   /** A node opens a bulk channel when the link has carried this much of a peer's large segments in this time. */
   startBytes: 4 * 1024 * 1024,
+  /** The period over which a peer's large segments are counted. */
   startPeriodMs: 2 * SECOND,
   /** Smaller segments stay on the link. */
   blockBytesMin: 16 * 1024,
   /** On a fast link, segments grow to these sizes, so that few calls carry much data. The first holds a stored chunk. */
   blockBytes: 1028 * 1024,
+  /** Segment size on the fastest links; a larger block closes the channel. */
   blockBytesMax: 2048 * 1024,
   /** Replaces the limit on unacknowledged bytes while the channel is open. */
   inFlightBytesMax: 8 * 1024 * 1024,

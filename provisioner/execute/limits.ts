@@ -8,6 +8,7 @@ export const guardPatienceSeconds = 25;
 export const leftoverWaitMs = 60_000;
 /** Longest first pause after two runs collide on a host; it doubles until this is passed, and then the run fails. */
 export const collisionPauseMs = 2_000;
+/** A colliding run fails once its pause would pass this. */
 export const collisionPauseMsMax = 16_000;
 /** Timeout for uploading the agent: 4 s at 100 Mbit/s, minutes on poor Wi-Fi. */
 export const pushTimeoutMs = 600_000;
@@ -17,9 +18,11 @@ export const verifyTimeoutMs = 180_000;
 export const serviceTimeoutMs = 90_000;
 /** How long the joining agent waits for admission, and the timeout for that command. */
 export const joinWaitSeconds = 45;
+/** Timeout for the join command. */
 export const joinTimeoutMs = 75_000;
 /** Timeout for the host and the inviting member to confirm each other. */
 export const confirmTimeoutMs = 40_000;
+/** Time between checks of whether the host and the inviting member have confirmed each other. */
 export const confirmIntervalMs = 700;
 /** Timeout for a rollback while the host is still reachable. */
 export const rollbackTimeoutMs = 60_000;

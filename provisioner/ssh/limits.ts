@@ -8,6 +8,7 @@ export const handshakeTimeoutMs = 20_000;
 export const loginRetryDelaysMs = [1_000, 3_000, 6_000];
 /** Interval between keepalives on an idle connection, and how many may go unanswered before it counts as lost. */
 export const keepaliveIntervalMs = 5_000;
+/** Keepalives that may go unanswered before the connection counts as lost. */
 export const keepaliveCountMax = 3;
 /** Default timeout of a command. */
 export const commandTimeoutMsDefault = 60_000;

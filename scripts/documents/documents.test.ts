@@ -44,7 +44,7 @@ describe('the table of limits', () => {
       ['framesMax', '1_024', 'Frames in flight; above it the peer waits.'],
       ['REST', 'the group below', 'All the rest.'],
       ['REST.linksMax', '8', 'Links.'],
-      ['REST.linksMin', '2', 'with the one above'],
+      ['REST.linksMin', '2', ''],
       ['silent', '3', ''],
     ]);
   });

@@ -41,10 +41,9 @@ function limitsIn(folder: string, text: string): readonly Limit[] {
   const limits: Limit[] = [];
   let comment = '';
   let object: string | undefined;
-  // A limit right below another, with no comment of its own, shares the sentence of that one.
   const take = (): string => {
     const meaning = comment;
-    comment = 'with the one above';
+    comment = '';
     return meaning;
   };
   for (const line of withJoinedComments(text).split('\n')) {

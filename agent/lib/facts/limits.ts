@@ -6,6 +6,7 @@ export const limits = {
   directoryEntriesMax: 512,
   /** Network cards and disks reported; both lists are sent to every member. */
   interfacesMax: 16,
+  /** Disks reported; the list is sent to every member. */
   disksMax: 32,
   /** Entries of the device tree's `compatible`. */
   compatibleMax: 16,

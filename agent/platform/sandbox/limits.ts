@@ -6,6 +6,7 @@ export const SANDBOX_LIMITS = {
   graceMs: SECOND,
   /** Default and largest memory limit of a command, as shares of the machine's memory. */
   memoryShareDefault: 0.5,
+  /** Largest memory limit of a command, as a share of the machine's memory. */
   memoryShareMax: 0.8,
   /** Processes and threads of one command. */
   processesMax: 128,

@@ -50,11 +50,13 @@ export const SWIM_LIMITS = {
   congestionFactorMax: 10,
   /** Refutations within `unstableMs` that mark a member unstable; the mark ends after a quiet period of that length. */
   unstableRefutations: 3,
+  /** The period over which refutations are counted. A member is stable again after a quiet one. */
   unstableMs: 1 * MINUTE,
   /** A reply is late beyond twice the fastest one plus this time; TCP retransmits after 200 ms at the earliest. */
   lateMs: 150,
   /** Late replies among the last `lateWindow` that mark a link as poor. */
   lateMin: 4,
+  /** The latest replies among which late ones are counted. */
   lateWindow: 8,
   /** If most members have this many late replies, no link is marked. It is lower, because random delays put some members above `lateMin`. */
   lateOthersMin: 2,
@@ -64,6 +66,7 @@ export const SWIM_LIMITS = {
   unstablePatience: 3,
   /** Links that receive gossip at once; it is repeated every `newsPeriodMs` while any is queued. */
   newsFanout: 3,
+  /** Time between rounds of gossip while any is queued. */
   newsPeriodMs: 500,
   /** Refutations go to all links at once, and again after this time. */
   contradictionPeriodMs: 200,
@@ -79,7 +82,9 @@ export const SWIM_LIMITS = {
   syncCatchUpMs: 200,
   /** Member rows in one message, and table segments in one comparison. */
   syncRowsMax: 64,
+  /** Table segments exchanged in one comparison. */
   syncBucketsPerTime: 2,
+  /** Segments into which the member table is divided for comparison. */
   syncBucketsMax: 512,
   /** Largest increase of an incarnation or counter accepted from a third party, so that a malicious node cannot exhaust it. */
   riseMax: 65_536,

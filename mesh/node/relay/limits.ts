@@ -4,6 +4,7 @@ import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const RELAY_LIMITS = {
   /** Circuits that one member has opened through a relay, and all circuits of a node; more are refused. */
   circuitsPerMemberMax: 1_024,
+  /** All circuits of a node; more are refused. */
   circuitsMax: 4_096,
   /** Circuits that a remote device has opened through a relay. */
   circuitsPerDeviceMax: 32,
@@ -11,9 +12,11 @@ export const RELAY_LIMITS = {
   circuitsPerPairMax: 2,
   /** Rate at which one link may open circuits; more are refused. */
   opensPerSecond: 20,
+  /** Circuits that one link may open in a burst. */
   opensBurst: 128,
   /** Unsent bytes on one link, and on all links with circuits. A circuit that adds to them is closed. */
   backlogBytesMax: 3 * 1024 * 1024,
+  /** Unsent bytes on all links with circuits. A circuit that adds to them is closed. */
   backlogTotalBytesMax: 32 * 1024 * 1024,
   /** Unread bytes of a relayed peer that exceeds its rate; then its circuit is closed. */
   unreadBytesMax: 512 * 1024,
@@ -21,6 +24,7 @@ export const RELAY_LIMITS = {
   directFirstMs: 2 * SECOND,
   /** First and longest delay between attempts to link through a relay. */
   retryMsMin: 500,
+  /** Longest delay between attempts to link through a relay. */
   retryMsMax: 2 * MINUTE,
   /** Attempts after which calls no longer wait for a relayed link. */
   attemptsAwaited: 4,
@@ -30,6 +34,7 @@ export const RELAY_LIMITS = {
   answeredMs: 40 * SECOND,
   /** Joining machines that a member forwards to a voter at once, and for how long. */
   forwardedJoinsMax: 8,
+  /** How long a member forwards one joining machine. */
   forwardedJoinMsMax: 10 * MINUTE,
   /** Sources whose first attempt to join is remembered; beyond it the list is cleared. */
   joinSourcesMax: 256,
@@ -43,6 +48,7 @@ export const RELAY_LIMITS = {
   keepAliveTimeoutMs: 20 * SECOND,
   /** A member that nobody reports any more is suspect after the first time, and down after the second. */
   suspectMs: 5 * SECOND,
+  /** A member that nobody has reported for this long is down. */
   downMs: 15 * SECOND,
   /** Changes of liveness are collected for this long before they are reported. */
   reportDelayMs: 100,
@@ -54,6 +60,7 @@ export const RELAY_LIMITS = {
   entryPointsMax: 16,
   /** Longest delay between dials to the mesh's public addresses: without any direct link, and with one. */
   entryRetryMsMax: 30 * SECOND,
+  /** Longest delay between dials to the mesh's public addresses with a direct link. */
   entryLinkedRetryMsMax: 5 * MINUTE,
   /** A public address that has led to this node itself is not dialled for this long. */
   ownEntryMs: HOUR,

@@ -6,6 +6,7 @@ export const SWARM_LIMITS = {
   callSweepMs: 250,
   /** Concurrent calls being served, in total and per peer; more get ERR `BUSY`. */
   servingMax: 4_096,
+  /** Concurrent calls being served for one peer; more get ERR `BUSY`. */
   servingPerPeerMax: 512,
   /** Time for the first holder of an identity to answer a challenge when a second one connects (R4). */
   conflictProbeMs: 2 * SECOND,
@@ -17,9 +18,11 @@ export const SWARM_LIMITS = {
   splitSettlesMs: 10 * SECOND,
   /** Decisions, refusals and dropped entries in a partition report (the newest of each), and members named in it. */
   deedsMax: 24,
+  /** Members named in a partition report. */
   splitNamesMax: 32,
   /** Interval for resending the node's facts to one member in rotation, and the number of other members' addresses included. */
   factsRepeatMs: MINUTE,
+  /** Other members' addresses included when facts are resent. */
   addressesRepeatedMax: 3,
   /** Labels of one node that are gossiped. */
   labelsMax: 16,
@@ -45,6 +48,7 @@ export const SWARM_LIMITS = {
   supersededMs: 2 * SECOND,
   /** Establishment events sent to one link per period; further EST_FETCH requests are not answered. */
   establishmentServedMax: 256,
+  /** The period over which establishment events sent to one link are counted. */
   establishmentServedMs: MINUTE,
   /** Uses of old keys reported, once per identity, rotation and source; beyond it the list is cleared. */
   oldKeysMax: 256,
@@ -70,6 +74,7 @@ export const SWARM_LIMITS = {
   growthMs: 10 * SECOND,
   /** Burst and per-minute rate of one member's commands at the leader, since each can add a log entry; more are refused. */
   commandsBurst: 256,
+  /** Sustained rate of one member's commands at the leader; more are refused. */
   commandsPerMinute: 30,
   /** Delay before a command is forwarded again when no leader was available. */
   forwardRetryMs: 200,
@@ -83,6 +88,7 @@ export const SWARM_LIMITS = {
   closedShownMax: 64,
   /** Rate at which one peer's proofs and notices are checked; more are dropped, and resent on the next link. */
   proofsPerSecond: 1,
+  /** One peer's proofs and notices that are checked in a burst. */
   proofsBurst: 16,
   /** Digests of proofs and notices remembered to skip duplicates; beyond it the cache is cleared. */
   proofsSeenMax: 4_096,
@@ -98,16 +104,20 @@ export const SWARM_LIMITS = {
   conflictsMax: 64,
   /** First and longest time for which a peer is refused after a protocol violation; it doubles with each violation in a day. */
   violationPauseMsMin: 10 * SECOND,
+  /** Longest time for which a peer is refused after a protocol violation. */
   violationPauseMsMax: HOUR,
   /** Longest name of a node or a mesh. */
   nameCharactersMax: 63,
   /** Range of an invitation's lifetime, and its maximum uses. */
   invitationMsMin: MINUTE,
+  /** Longest lifetime of an invitation. */
   invitationMsMax: 30 * 24 * HOUR,
+  /** Uses of one invitation. */
   invitationUsesMax: 100,
   /** Interval for saving peer records. */
   flushMs: MINUTE,
   /** That interval on an idle mesh: up to 50 frames per link, 130 in a partial mesh, and 200 more for the leader's heartbeats. */
   flushIdleMs: 5 * MINUTE,
+  /** A link with more frames is busy. An idle one has up to 50, 130 in a partial mesh, and 200 more for the leader's heartbeats. */
   idleFramesPerMinuteMax: 350,
 } as const;

@@ -23,7 +23,9 @@ export const INGRESS_LIMITS = {
   keyNodesMax: 3,
   /** How long before its expiry the local authority is reported. */
   authorityWarningMs: 90 * DAY,
+  /** Flows through one UDP port; the least recently used one gives way. */
   udpFlowsMax: 512,
+  /** A UDP flow that is idle for this long is closed. */
   udpIdleMs: 30 * SECOND,
   /** How often a proxy checks that it can reach the backends. */
   reachMs: 5 * SECOND,
@@ -31,7 +33,9 @@ export const INGRESS_LIMITS = {
   withdrawMs: SECOND,
   /** How long a restarting agent waits for the interim proxy, and how long that runs at most. */
   interimStartMs: 10 * SECOND,
+  /** The longest that the interim proxy runs. */
   interimMsMax: 180 * SECOND,
+  /** Time before a contested mDNS name is probed again. The delays for ports and the floating address derive from it. */
   retryMs: 10 * SECOND,
   /** A node leaves a name alone for this long after it last heard it from a mesh that was restored from its own. */
   replacedMs: DAY,

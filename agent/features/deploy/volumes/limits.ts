@@ -14,12 +14,15 @@ export const VOLUME_LIMITS = {
   burstChanges: 5,
   /** The longest that the budget of a card delays a change, and the same while a standby runs release 0.3. */
   windowMsMax: 15 * MINUTE,
+  /** Replaces `windowMsMax` while a standby runs release 0.3. */
   olderStandbyWindowMsMax: 20 * SECOND,
   /** A standby logs this many streams of at most this size, which a takeover must first replay. */
   loggedStreamsMax: 24,
+  /** The largest stream that a standby logs. */
   loggedBytesMax: MIB / 4,
   /** Time after which a standby gets its logged changes again as one stream to apply. It grows with the window. */
   checkpointMsMin: 2 * MINUTE,
+  /** Upper bound of the time that starts at `checkpointMsMin`. */
   checkpointMsMax: 15 * MINUTE,
   /** A service is frozen this long after its node last confirmed that it holds the volumes. */
   leaseMs: 10 * SECOND,
@@ -27,6 +30,7 @@ export const VOLUME_LIMITS = {
   pausedLeaseMs: MINUTE,
   /** The holder renews its lease through the quorum if a standby has not promised for the first time, until all have for the second. */
   promiseMsMax: 3 * SECOND,
+  /** How long all standbys must promise in time before the holder stops renewing through the quorum. */
   steadyMs: 10 * SECOND,
   /** An overloaded holder still accepts a promise this long after its request, and counts the lease from the request. */
   latePromiseMsMax: 20 * SECOND,
@@ -42,6 +46,7 @@ export const VOLUME_LIMITS = {
   lastChangesMsMax: 30 * SECOND,
   /** Leases that one call renews, and the snapshots that its response lists. */
   renewalsPerCall: 64,
+  /** Snapshots that the response to a renewal lists. */
   listedSnapshotsMax: 2_000,
   /** After a restart, the holder waits this long for its standbys, in case they have newer data. */
   compareMs: 10 * SECOND,
@@ -65,6 +70,7 @@ export const VOLUME_LIMITS = {
   stallMsMax: MINUTE,
   /** The age at which a copy is reported as lagging, and at which that sends an alert. */
   lagWarningMs: MINUTE,
+  /** The age at which a lagging copy sends an alert. */
   lagAlertMs: 5 * MINUTE,
   /** A holder may be unreachable this long before its volumes are reported as waiting. */
   waitingGraceMs: 45 * SECOND,
@@ -76,6 +82,7 @@ export const VOLUME_LIMITS = {
   verifyMs: 30 * DAY,
   /** A standby, whose files no app reads, does so as often as a 200th of its time allows, within these bounds. */
   verifyStandbyMsMin: 6 * HOUR,
+  /** Longest time between a standby's checks of its copies for damage. */
   verifyStandbyMsMax: 7 * DAY,
   /** A planned move waits this long for its target to read its copy. The reading then goes on beside the app. */
   verifyBeforeMoveMs: 30 * SECOND,
@@ -97,11 +104,15 @@ export const VOLUME_LIMITS = {
   ampleBytes: 5_120 * MIB,
   /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */
   latestSnapshots: 2,
+  /** Each node keeps a snapshot for this many of the last minutes with changes. */
   minutelySnapshots: 10,
   /** The defaults of `volume retention`, and the most that they may add up to. */
   tenMinutelySnapshots: 36,
+  /** Hours with changes for which a snapshot is kept, by default. */
   hourlySnapshots: 24,
+  /** Days with changes for which a snapshot is kept, by default. */
   dailySnapshots: 14,
+  /** The most that the counts of `volume retention` may add up to. */
   retainedSnapshotsMax: 300,
   /** Recent snapshots that no other follows for this time are also kept. */
   pauseMs: 5 * SECOND,
@@ -109,6 +120,7 @@ export const VOLUME_LIMITS = {
   labelledSnapshots: 10,
   /** The earliest snapshots from before the restores and imports of this period are kept too. */
   recentUndoSnapshots: 30,
+  /** How long a restore or import counts for `recentUndoSnapshots`. */
   recentUndoMs: 7 * DAY,
   /** The earliest snapshots with unreplicated changes from this period are kept too. */
   recentFailoverMs: 35 * DAY,
@@ -118,5 +130,6 @@ export const VOLUME_LIMITS = {
   forksMax: 50,
   /** Time for measuring the space of snapshots, by default and at most. */
   usageMs: 5 * SECOND,
+  /** Longest time for measuring the space of snapshots. */
   usageMsMax: 10 * MINUTE,
 } as const;

@@ -26,7 +26,9 @@ export const SENTENCE_LIMITS = {
   correctionsMax: 4,
   /** For a question without a plan: the sets of synonyms, the cost of omitted words, and the rewordings that are tried. */
   synonymSetsMax: 12,
+  /** Cost of the words that a rewording may omit. */
   rewordingCostMax: 9,
+  /** Rewordings that are tried for a question without a plan. */
   rewordingsMax: 64,
   /** Characters of a sentence that a correction is applied to. */
   correctedCharactersMax: 200,
@@ -46,6 +48,7 @@ export const SENTENCE_LIMITS = {
   sortedMax: 1_000,
   /** How long a language model may think, and what it may answer; more is no answer. */
   modelMsMax: 30 * SECOND,
+  /** Size of a language model's answer; a larger one is ignored. */
   modelBytesMax: 64 * 1024,
   /** Tokens that it is given for a graph. */
   modelTokensMax: 1_000,

@@ -5,10 +5,13 @@ export const APPLY_LIMITS = {
   fileBytesMax: 256 * 1024,
   /** For each node. */
   packagesMax: 200,
+  /** Files for one node; more are refused. */
   filesMax: 100,
   /** All files of one node together. Its agent holds them in memory. */
   contentBytesMax: 8 * 1024 * 1024,
+  /** Time for comparing a node with its wanted state. */
   compareMsMax: 30 * SECOND,
+  /** How long `apply` may go without progress before it counts as stuck. */
   installMsMax: 45 * MINUTE,
   /** New labels reach the other members by gossip, after the configuration has changed. */
   gossipMsMax: 15 * SECOND,

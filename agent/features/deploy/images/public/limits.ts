@@ -32,9 +32,11 @@ export const IMAGE_LIMITS = {
   partialLayerMsMax: 2 * DAY,
   /** A layer may unpack to this many times its size. All layers of an image may exceed that by the allowance. */
   expansionMax: 200,
+  /** Bytes by which all layers of an image together may exceed `expansionMax`. */
   expansionAllowanceBytes: 64 * MIB,
   /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
   unpackedFactor: 4,
+  /** Disk space that loading an image must leave free. */
   reserveBytes: 100 * MIB,
   /** The files that are sent for a build. They may also take at most half of a disk's free space. */
   contextBytesMax: 1_024 * MIB,

@@ -6,9 +6,11 @@ const MIB = 1_024 * 1_024;
 export const SERVICE_LIMITS = {
   /** Services in one mesh, and replicas of one service. */
   servicesMax: 64,
+  /** Replicas of one service. */
   replicasMax: 100,
   /** One service's definition as JSON, and the same with containers. */
   specBytesMax: 8 * 1024,
+  /** The definition of a service with containers, as JSON. */
   containerSpecBytesMax: 96 * 1024,
   /** A larger definition is stored compressed, and refused if it is still larger. */
   storedSpecBytesMax: 14 * 1024,
@@ -28,6 +30,7 @@ export const SERVICE_LIMITS = {
   minUptimeMs: 2 * SECOND,
   /** Time between health checks, and the same while a replica starts. */
   checkMs: 5 * SECOND,
+  /** Time between health checks while a replica starts. */
   startingCheckMs: 500,
   /** Time from a start to the first check. */
   firstCheckMs: 200,
@@ -67,6 +70,7 @@ export const SERVICE_LIMITS = {
   crashLoopFailures: 3,
   /** A replica that keeps failing is recorded as an event this often. */
   failureEventMs: 3_600 * SECOND,
+  /** Longest delay before a failing replica is started again. */
   backoffMsMax: MINUTE,
   /** After repeated failures, a process must stay up this long to count as healthy. */
   recoveryUptimeMs: 10 * SECOND,
@@ -82,6 +86,7 @@ export const SERVICE_LIMITS = {
   witnessMsMax: 2 * MINUTE,
   /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */
   recoveriesMax: 5,
+  /** The period over which a replica's recoveries are counted. */
   recoveriesWindowMs: 24 * HOUR,
   /** Other nodes that a replica in a crash loop tries before it returns to its own. */
   movesMax: 2,
@@ -89,11 +94,13 @@ export const SERVICE_LIMITS = {
   outcomesMax: 20,
   /** Entries in a service's history, and their size as JSON. */
   historyEntriesMax: 20,
+  /** A service's history as JSON. */
   historyBytesMax: 26 * 1024,
   /** Stopped services that can be restored. */
   stoppedMax: 32,
   /** Time between a node's checks of which service folders hold data. It grows while the replicas stay as they are. */
   folderScanMsMax: 10 * MINUTE,
+  /** Shortest time between a node's checks of which service folders hold data. */
   folderScanMsMin: 2 * SECOND,
   /** A service may lack replicas this long before that is critical, so that a failover sends no alert. */
   outageGraceMs: 90 * SECOND,
@@ -115,14 +122,17 @@ export const SERVICE_LIMITS = {
   systemMemoryBytes: 256 * MIB,
   /** The memory that placement assumes for a replica until it is measured, and the least that it counts. */
   unmeasuredMemoryBytes: 128 * MIB,
+  /** The least memory that placement counts for a replica. */
   memoryBytesMin: 32 * MIB,
   /** A recorded memory use is replaced when it is wrong by this factor; by a lower one only after this time. */
   memoryTolerance: 1.15,
+  /** How long memory use must stay lower before its record is lowered. */
   memoryDecayMs: HOUR,
   /** Free disk space that a node needs for each app that fails over to it, for its containers and logs. */
   startDiskBytes: 64 * MIB,
   /** Log lines per replica in one request, and the characters of a line. */
   logLinesMax: 1_000,
+  /** Characters of one log line. */
   logLineCharactersMax: 2_000,
   /** The shortest time between looks at the free space of a disk that apps write to. */
   diskCheckMs: 2 * SECOND,

@@ -38,6 +38,7 @@ export const OBJECT_LIMITS = {
   stragglerMs: 2 * SECOND,
   /** A node that leaves requests unanswered for this long, while no data passes, counts as unreachable. The same on a slow link. */
   responseMsMax: 30 * SECOND,
+  /** Replaces `responseMsMax` on a slow link. */
   slowResponseMsMax: MINUTE,
   /** All copies are counted this often, and whenever a node comes, goes or changes its state. */
   auditMs: 6 * 60 * MINUTE,

@@ -16,8 +16,11 @@ export const S3_LIMITS = {
   deleteKeysMax: 1_000,
   /** Tags of an object and of a bucket, and characters of a tag's key and value. */
   objectTagsMax: 10,
+  /** Tags of a bucket. */
   bucketTagsMax: 50,
+  /** Characters of a tag's key. */
   tagKeyMax: 128,
+  /** Characters of a tag's value. */
   tagValueMax: 256,
   /** A bucket's CORS rules, or its expiry rules. */
   settingBytesMax: 32 * 1024,
@@ -27,6 +30,7 @@ export const S3_LIMITS = {
   recordedPartsMax: 256,
   /** Named keys of a mesh, and buckets of one key. */
   keysMax: 20,
+  /** Buckets of one named key. */
   keyBucketsMax: 8,
   /** A node confirms with the quorum that its copy of the keys is current, unless it did so this recently. */
   keyCheckMs: 2_000,

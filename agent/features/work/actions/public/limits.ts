@@ -10,6 +10,7 @@ export const ACTION_LIMITS = {
   downMsMax: 5 * MINUTE,
   /** How long a service restart may take, and how long the service must then stay up. */
   serviceMsMax: 3 * MINUTE,
+  /** How long a restarted service must stay up. */
   steadyMs: 2 * SECOND,
   /** How long `robonet` waits for progress from the current target before reporting it. */
   patienceMs: 15 * MINUTE,

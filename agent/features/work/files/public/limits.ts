@@ -4,7 +4,9 @@ import { DAY, MINUTE } from '#core/time/time.ts';
 export const FILE_LIMITS = {
   /** The chunk size in bytes for trusted members, for T1 members, and for newcomers. */
   pieceBytesMax: 192 * 1024,
+  /** Chunk size for T1 members. */
   pieceBytesKnown: 60_000,
+  /** Chunk size for newcomers. */
   pieceBytesNewcomer: 3_000,
   /** The largest file; a larger one is refused before anything is sent. */
   fileBytesMax: 4 * 1024 * 1024 * 1024,

@@ -6,7 +6,9 @@ export const PLUGIN_LIMITS = {
   pluginsMax: 32,
   /** Files of one plugin, their total size, and the size of its manifest. */
   filesMax: 64,
+  /** Total size of a plugin's files. */
   packageBytesMax: 16 * 1024 * 1024,
+  /** Size of a plugin's manifest. */
   manifestBytesMax: 8 * 1024,
   /** Skills, queries, columns of a query, and entries of each permission. */
   entriesMax: 8,
@@ -26,44 +28,55 @@ export const PLUGIN_LIMITS = {
   watchdogMs: 30 * SECOND,
   /** So many crashes on one node within the window disable a plugin on all nodes. */
   crashesMax: 3,
+  /** The period over which a plugin's crashes are counted. */
   crashWindowMs: 10 * MINUTE,
   /** Delay before the first restart; it doubles with each crash. */
   backoffMs: SECOND,
   /** Time for a query, and the interval of those that feed metrics. */
   queryMsMax: 15 * SECOND,
+  /** Interval of the queries that feed metrics. */
   metricsMs: 15 * SECOND,
   /** Rows of a query, and characters of one value. More are cut off. */
   rowsMax: 200,
+  /** Characters of one value in a row. More are cut off. */
   valueCharactersMax: 200,
   /** Input and result of a JavaScript skill, a file that it reads, an HTTP response, and its saved state. */
   payloadBytesMax: 1024 * 1024,
   /** One message from a plugin, and its messages in a second. More count as a crash. */
   messageBytesMax: 4 * 1024 * 1024,
+  /** A plugin's messages in a second. More count as a crash. */
   messagesPerSecondMax: 5_000,
   /** API requests of a plugin: per second, and at one time. More are refused. */
   requestsPerSecond: 100,
+  /** A plugin's API requests at one time. More are refused. */
   openRequestsMax: 16,
   /** Writes to `kv` and `state`: the sustained interval, and the burst. */
   writeIntervalMs: SECOND,
+  /** Writes to `kv` and `state` in one burst. */
   writeBurst: 20,
   /** Time for an HTTP request. */
   httpMsMax: 10 * SECOND,
   /** Keys of a plugin in the mesh's store, and the size of one value. */
   keysMax: 64,
+  /** Size of one value of a plugin in the mesh's store. */
   valueBytesMax: 2 * 1024,
   /** Size and entries of a tier-1 plugin's state folder. More count as a crash. */
   stateBytesMax: 64 * 1024 * 1024,
+  /** Entries of a tier-1 plugin's state folder. More count as a crash. */
   stateFilesMax: 10_000,
   /** Memory of the QuickJS engine, inside the tier's limit. */
   engineBytesMax: 32 * 1024 * 1024,
   /** Log lines kept in memory for each plugin, and characters of one. */
   logLinesMax: 500,
+  /** Characters of one log line. */
   logCharactersMax: 500,
   /** Different denied attempts that are kept for each plugin. */
   denialsMax: 16,
   /** A raw script: its text, its time and its output. */
   scriptBytesMax: 32 * 1024,
+  /** Run time of a raw script. */
   scriptMsMax: 30 * SECOND,
+  /** Output of a raw script. */
   scriptOutputBytesMax: 1024 * 1024,
   /** Time from the approval of a raw script to its start. */
   scriptApprovalMs: 10 * MINUTE,

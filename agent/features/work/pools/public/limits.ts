@@ -13,6 +13,7 @@ export const POOL_LIMITS = {
   stderrCharactersMax: 1_000,
   /** Failed attempts that are kept with a job, and the length of each reason. */
   failuresMax: 4,
+  /** Length of a failed attempt's reason. */
   reasonCharactersMax: 400,
   /** Bytes charged for each job, besides its id, input and output. */
   jobOverheadBytes: 16,
@@ -28,19 +29,23 @@ export const POOL_LIMITS = {
   resultsMax: 20_000,
   /** How long a result is kept at most, and a failed or parked job. */
   resultMsMax: DAY,
+  /** How long a failed or parked job is kept at most. */
   failedMsMax: 7 * DAY,
   /** Further attempts after a job reports an error, by default and at most. */
   retriesDefault: 2,
+  /** The most retries that a job may ask for. */
   retriesMax: 100,
   /** Crashes and expired leases after which a job is parked. */
   crashesMax: 3,
   /** Time for one attempt, by default and at most. */
   timeoutMsDefault: HOUR,
+  /** Longest time for one attempt. */
   timeoutMsMax: 7 * DAY,
   /** Jobs that one worker runs at once. */
   concurrencyMax: 256,
   /** A worker holds this much work in advance, and returns a job that has not started after the second time. */
   prefetchMs: 50,
+  /** A worker returns a prefetched job that has not started after this time. */
   prefetchWaitMsMax: SECOND,
   /** Jobs that one worker holds in advance. */
   prefetchMax: 512,

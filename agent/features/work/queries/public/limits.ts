@@ -34,15 +34,19 @@ export const QUESTION_LIMITS = {
   probeMsMax: 1.5 * SECOND,
   /** How long to wait for an open port's greeting, and for it to close. */
   greetingMsMax: SECOND,
+  /** How long to wait for a probed connection to close. */
   farewellMsMax: SECOND / 2,
   /** Concurrent port probes from this node; further ones wait. */
   probesMax: 500,
   /** How long a member may take to probe this node, and how many members are tried. */
   remoteProbeMsMax: 15 * SECOND,
+  /** Members that are asked to probe this node. */
   probersMax: 3,
   /** How far back the system log is read, and the most messages and bytes read from the end of each log. */
   logMsMax: HOUR,
+  /** Messages read from the end of each log. */
   logMessagesMax: 5_000,
+  /** Bytes read from the end of each log. */
   logBytesMax: 2 * 1024 * 1024,
   /** How long the system's log reader may take. */
   logReadMsMax: 10 * SECOND,
