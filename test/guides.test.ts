@@ -54,7 +54,7 @@ describe('the first example under a heading', { timeout: 90_000 }, () => {
   });
 
   test('replaces a key', async () => {
-    await follow(mesh.agents[1]!, 'docs/guides/backup-and-recovery.md', "Replace a node's key");
+    await follow(mesh.agents[1]!, 'docs/guides/recovery.md', "Replace a node's key");
     await eventually(async () =>
       expect((await mesh.agents[0]!.robonet(['events', '--json'])).out).toContain('KEY_ROTATED'),
     );
@@ -62,7 +62,7 @@ describe('the first example under a heading', { timeout: 90_000 }, () => {
 
   test('removes stolen and dead boards', async () => {
     await Promise.all(mesh.agents.slice(1).map((agent) => agent.stop()));
-    await follow(mesh.agents[0]!, 'docs/guides/backup-and-recovery.md', 'A board is dead or stolen');
+    await follow(mesh.agents[0]!, 'docs/guides/recovery.md', 'A board is dead or stolen');
     expect((await mesh.agents[0]!.robonet(['audit', '--json'])).out).toMatch(
       /member-bar[^]+member-unbar[^]+member-remove/,
     );
