@@ -24,7 +24,7 @@ export const ADMISSION_LIMITS = {
   tokenTextCharactersMax: 64,
   /** Uses of one token; more are refused when it is created. */
   tokenUsesMax: 1_000,
-  /** Range of validity that can be requested for an invitation; other values are refused. */
+  /** Shortest validity that can be requested for an invitation. */
   invitationMsMin: SECOND,
   /** Longest validity that can be requested for an invitation. */
   invitationMsMax: 366 * DAY,
@@ -70,7 +70,7 @@ export const ADMISSION_LIMITS = {
   strangerAlertKeptMs: DAY,
   /** Machines tracked for this alert; the one with the fewest identities is forgotten. */
   strangerMachinesMax: 64,
-  /** Identities and addresses tracked per machine; further ones are not counted. */
+  /** Identities tracked per machine; further ones are not counted. */
   strangerIdentitiesMax: 256,
   /** Addresses tracked per machine; further ones are not counted. */
   strangerAddressesMax: 16,

@@ -8,7 +8,7 @@ export const BORDER_LIMITS = {
   meetingMsMax: 20 * SECOND,
   /** Age at which a connection is closed and authenticated again. */
   lineMsMax: HOUR,
-  /** First and longest delay between connection attempts; it doubles each time. */
+  /** First delay between connection attempts; it doubles each time. */
   redialMsMin: SECOND,
   /** Longest delay between connection attempts. */
   redialMsMax: MINUTE,
@@ -16,10 +16,7 @@ export const BORDER_LIMITS = {
   refusalsMin: 3,
   /** Unacknowledged messages are resent after this time. */
   mailMsMax: 15 * SECOND,
-  /**
-   * Messages from one site written to the log: per second if the site has any permission, otherwise per hour, in bursts of `messagesWaitingMax`. The rest
-   * stay queued at the sender.
-   */
+  /** Messages written to the log from a site with any permission, in bursts of `messagesWaitingMax`. The rest stay queued at the sender. */
   messagesPerSecond: 1,
   /** Replaces `messagesPerSecond` for a site without any permission. */
   messagesPerHourOfStrangers: 6,
@@ -33,13 +30,13 @@ export const BORDER_LIMITS = {
   pingMs: 15 * SECOND,
   /** A site's trust history is saved when its level changes, and at this interval. */
   trustMsMax: 6 * HOUR,
-  /** Unanswered task calls on one connection, in each direction, and the bytes of one. */
+  /** Unanswered task calls on one connection, in each direction. */
   callsMax: 128,
   /** Size of one task call. */
   callBytesMax: 60_000,
   /** Payload of one frame. */
   payloadBytesMax: 65_536,
-  /** Unknown meshes that asked to federate; the oldest is forgotten. The second value is the shortest interval between events about them. */
+  /** Unknown meshes that asked to federate; the oldest is forgotten. */
   applicantsMax: 8,
   /** Shortest interval between events about unknown meshes that ask to federate. */
   applicantsToldMs: MINUTE,

@@ -33,7 +33,7 @@ export const LOG_LIMITS = {
   undecidedMsMax: 10_000,
   /** A node that has not heard a quorum of its known voters for this long accepts as many voters of the log that it is offered. */
   aloneMsMin: 600_000,
-  /** Per period, one link is sent twice the log plus this many bytes; further fetches are not answered. */
+  /** Per `servedMs`, one link is sent twice the log plus this many bytes; further fetches are not answered. */
   servedBytesMin: 65_536,
   /** The period over which log bytes sent to one link are counted. */
   servedMs: 60_000,

@@ -1,15 +1,11 @@
 /** Limits of the driver: files, intervals and budgets. */
-import { MINUTE, SECOND } from '#core/time/time.ts';
+import { SECOND } from '#core/time/time.ts';
 
 export const DRIVER_LIMITS = {
   /** `events.jsonl` is rotated to `events.1.jsonl` at this size; older lines are deleted. */
   eventFileBytesMax: 1024 * 1024,
   /** Events kept in memory for `recentEvents`. */
   eventsRecentMax: 1_000,
-  /** Interval for flushing peer records; an idle node lengthens it. */
-  flushMs: MINUTE,
-  /** Interval for flushing peer records on an idle node. */
-  flushIdleMs: 5 * MINUTE,
   /** A journal is rewritten at this size. */
   journalBytesMax: 4 * 1024 * 1024,
   /** Total size of evidence files. */
@@ -30,7 +26,7 @@ export const DRIVER_LIMITS = {
   heldMax: 128,
   /** Interval for recomputing the summary of the mesh's capabilities. */
   summaryMs: 30 * SECOND,
-  /** First and longest delay before a change of site signing keys is retried because a voter was offline or behind; it doubles each time. */
+  /** First delay before a change of site signing keys is retried because a voter was offline or behind; it doubles each time. */
   siteKeyRetryMsMin: SECOND,
   /** Longest delay before a change of site signing keys is retried. */
   siteKeyRetryMsMax: 30 * SECOND,

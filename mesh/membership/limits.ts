@@ -4,7 +4,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const MEMBERSHIP_LIMITS = {
   /** The node with the higher AID waits this long for the other one's dial. */
   higherDialDelayMs: 1 * SECOND,
-  /** First and longest delay between dials to one member; it doubles each time, with ±25% jitter. It is short so that a healed network is noticed quickly. */
+  /** First delay between dials to one member; it doubles each time, with ±25% jitter. */
   backoffMsMin: 1 * SECOND,
   /** Longest delay between dials to one member. It is short so that a healed network is noticed quickly. */
   backoffMsMax: 5 * SECOND,
@@ -12,19 +12,19 @@ export const MEMBERSHIP_LIMITS = {
   refusedBackoffMsMax: 30 * SECOND,
   /** Longest delay between direct dials to a member whose link is relayed. */
   relayedBackoffMsMax: 30 * SECOND,
-  /** Longest delay between a remote device's dials to a member: while it has an uplink; without one; and then to a voter or a former watcher. */
+  /** Longest delay between a remote device's dials to a member while it has an uplink. */
   remoteBackoffMsMax: 15 * MINUTE,
   /** Longest delay between a remote device's dials to a member while it has no uplink. */
   remoteLostBackoffMsMax: 5 * MINUTE,
   /** Replaces `remoteLostBackoffMsMax` for dials to a voter or a former watcher. */
   remoteLikelyBackoffMsMax: 30 * SECOND,
-  /** Members with this many consecutive failed dials are dialled one at a time, one per period. */
+  /** A member with this many consecutive failed dials counts as absent. */
   absentFailures: 3,
   /** Absent members are dialled one at a time, one in each such period. */
   absentPeriodMs: 1 * SECOND,
   /** Consecutive failed dials after which an unauthenticated address (a hint) is dropped. */
   hintFailuresMax: 5,
-  /** Addresses kept per member, and hints in total; the oldest are dropped first. */
+  /** Addresses kept per member; the oldest are dropped first. */
   addressesPerMemberMax: 6,
   /** Address hints kept in total; the oldest are dropped first. */
   hintsMax: 512,

@@ -2,7 +2,7 @@
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const QUEUE_LIMITS = {
-  /** Queued tasks on one node, and their total bytes; more are refused with a retry-after. */
+  /** Queued tasks on one node; more are refused with a retry-after. */
   waitingMax: 2_000,
   /** Total size of a node's queued tasks; more are refused with a retry-after. */
   waitingBytesMax: 16 * 1024 * 1024,
@@ -14,7 +14,7 @@ export const QUEUE_LIMITS = {
   beginningMax: 4,
   /** When all nodes are busy, placement is retried after this time, or as soon as a task ends. */
   retryMs: SECOND,
-  /** Range of the retry-after for a full queue. */
+  /** Shortest retry-after for a full queue. */
   retryAfterMsMin: SECOND,
   /** Longest retry-after for a full queue. */
   retryAfterMsMax: MINUTE,
@@ -26,7 +26,7 @@ export const QUEUE_LIMITS = {
   goneMsMaxAtStart: 10 * SECOND,
   /** Attempts per task, so that a command that crashes nodes cannot crash all of them. */
   attemptsMax: 5,
-  /** Interval, and total time, for telling a node that its task was reassigned until it confirms. */
+  /** Interval for telling a node that its task was reassigned, until it confirms. */
   dismissAgainMs: 5 * SECOND,
   /** Total time for telling a node that its task was reassigned. */
   dismissMsMax: DAY,

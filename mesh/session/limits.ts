@@ -15,7 +15,7 @@ export const SESSION_LIMITS = {
   logPieceBytesMax: 1_800,
   /** Frames per second from a machine in the lobby. */
   lobbyFramesPerSecond: 2,
-  /** Time for a header after its first byte, and for a payload after its header unless it keeps the minimum rate; then `SLOW_PEER`. */
+  /** Time for a header after its first byte; then `SLOW_PEER`. */
   headerMsMax: 5 * SECOND,
   /** Time for a payload after its header, unless it keeps the minimum rate; then `SLOW_PEER`. */
   payloadMsMax: 10 * SECOND,
@@ -27,7 +27,7 @@ export const SESSION_LIMITS = {
   outboundBytesMax: 8 * 1024 * 1024,
   /** Partial frames on all connections; beyond it connections are closed (`RATE_LIMIT`), unauthenticated ones first, then by trust. */
   inboundBytesMax: 64 * 1024 * 1024,
-  /** Messages from one event-loop turn in one frame, and their bytes. */
+  /** Messages from one event-loop turn in one frame. */
   batchEntriesMax: 256,
   /** Bytes of the messages that share one frame. */
   batchBytesMax: 65_536,
@@ -35,7 +35,7 @@ export const SESSION_LIMITS = {
   earlyEntries: 32,
   /** A session whose frames follow each other this closely sets up its next ciphers in advance. */
   busyGapMsMax: 20,
-  /** A checkpoint is sent every slot, after this many frames or bytes, and in BYE. */
+  /** Length of a slot. A checkpoint is sent every slot, and in BYE. */
   slotMs: MINUTE,
   /** Frames after which a checkpoint is sent early. */
   checkpointFrames: 1_024,
@@ -54,7 +54,7 @@ export const SESSION_LIMITS = {
 } as const;
 
 export const GATE_LIMITS = {
-  /** Half-open connections in total and per source; more are closed at once with `RATE_LIMIT`. */
+  /** Half-open connections in total; more are closed at once with `RATE_LIMIT`. */
   halfOpenMax: 64,
   /** Half-open connections per source; more are closed at once with `RATE_LIMIT`. */
   halfOpenPerSourceMax: 4,

@@ -6,11 +6,11 @@ export const STREAM_LIMITS = {
   messageBytesMax: 2 * 1024 * 1024,
   /** Byte streams are split into messages of this size, which fill one frame, or into blocks for a bulk channel. */
   chunkBytes: 252 * 1024,
-  /** Streams that one member may open on another, and that a node serves in total; more are refused. */
+  /** Streams that one member may open on another; more are refused. */
   streamsPerPeerMax: 512,
   /** Streams that a node serves in total; more are refused. */
   streamsMax: 2_048,
-  /** Unread bytes at which the sender stops. The window grows from the first value to the second as the reader consumes data. */
+  /** The first window: unread bytes at which the sender stops. It grows as the reader consumes data. */
   creditBytesMin: 32 * 1024,
   /** The largest window of unread bytes. */
   creditBytesMax: 8 * 1024 * 1024,
@@ -18,8 +18,9 @@ export const STREAM_LIMITS = {
   creditPoolBytes: 24 * 1024 * 1024,
   /** Unsent bytes of one stream at which `write` waits. */
   unsentBytesMax: 64 * 1024,
-  /** Unacknowledged bytes to one peer, over all streams; adapted to the link between these values. */
+  /** Lowest limit on unacknowledged bytes to one peer, over all streams. The limit adapts to the link. */
   inFlightBytesMin: 8 * 1024,
+  /** Highest limit on unacknowledged bytes to one peer, over all streams. */
   inFlightBytesMax: 2 * 1024 * 1024,
   /** Queueing delay on a link above which streams slow down, so that heartbeats and consensus get through. */
   queueDelayMsMax: 80,
@@ -31,7 +32,7 @@ export const STREAM_LIMITS = {
   retryMs: 500,
   /** A stream fails when its peer has been silent this long. */
   silenceMsMax: MINUTE,
-  /** The same if either end is a remote device, and once such a stream has carried `remoteChunkBytes`. */
+  /** Replaces `silenceMsMax` if either end is a remote device. */
   remoteSilenceMsMax: 2 * MINUTE,
   /** Replaces `remoteSilenceMsMax` once the stream has carried `remoteChunkBytes`. */
   remoteTransferSilenceMsMax: 15 * MINUTE,
@@ -40,13 +41,13 @@ export const STREAM_LIMITS = {
 } as const;
 
 export const BULK_LIMITS = {
-  /** A node opens a bulk channel when the link has carried this much of a peer's large segments in this time. */
+  /** A node opens a bulk channel when the link has carried this much of a peer's large segments in `startPeriodMs`. */
   startBytes: 4 * 1024 * 1024,
   /** The period over which a peer's large segments are counted. */
   startPeriodMs: 2 * SECOND,
   /** Smaller segments stay on the link. */
   blockBytesMin: 16 * 1024,
-  /** On a fast link, segments grow to these sizes, so that few calls carry much data. The first holds a stored chunk. */
+  /** On a fast link, segments grow to this size, which holds a stored chunk, so that few calls carry much data. */
   blockBytes: 1028 * 1024,
   /** Segment size on the fastest links; a larger block closes the channel. */
   blockBytesMax: 2048 * 1024,

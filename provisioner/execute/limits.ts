@@ -6,7 +6,7 @@ export const leaseIntervalMs = 4_000;
 export const guardPatienceSeconds = 25;
 /** How long a run waits for an interrupted run to be rolled back. */
 export const leftoverWaitMs = 60_000;
-/** Longest first pause after two runs collide on a host; it doubles until this is passed, and then the run fails. */
+/** Longest first pause after two runs collide on a host; it doubles each time. */
 export const collisionPauseMs = 2_000;
 /** A colliding run fails once its pause would pass this. */
 export const collisionPauseMsMax = 16_000;
@@ -16,7 +16,7 @@ export const pushTimeoutMs = 600_000;
 export const verifyTimeoutMs = 180_000;
 /** Timeout for `robonet agent install`, including the start of the agent. */
 export const serviceTimeoutMs = 90_000;
-/** How long the joining agent waits for admission, and the timeout for that command. */
+/** How long the joining agent waits for admission. */
 export const joinWaitSeconds = 45;
 /** Timeout for the join command. */
 export const joinTimeoutMs = 75_000;

@@ -6,7 +6,7 @@ export const connectTimeoutMs = 10_000;
 export const handshakeTimeoutMs = 20_000;
 /** Pauses before a login that the host closed is tried again. */
 export const loginRetryDelaysMs = [1_000, 3_000, 6_000];
-/** Interval between keepalives on an idle connection, and how many may go unanswered before it counts as lost. */
+/** Interval between keepalives on an idle connection. */
 export const keepaliveIntervalMs = 5_000;
 /** Keepalives that may go unanswered before the connection counts as lost. */
 export const keepaliveCountMax = 3;

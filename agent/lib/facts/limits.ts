@@ -4,7 +4,7 @@ export const limits = {
   factFileBytesMax: 256 * 1024,
   /** Entries looked at in one folder of `/sys`. */
   directoryEntriesMax: 512,
-  /** Network cards and disks reported; both lists are sent to every member. */
+  /** Network cards reported; the list is sent to every member. */
   interfacesMax: 16,
   /** Disks reported; the list is sent to every member. */
   disksMax: 32,

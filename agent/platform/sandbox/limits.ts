@@ -4,7 +4,7 @@ import { SECOND } from '#core/time/time.ts';
 export const SANDBOX_LIMITS = {
   /** Time between SIGTERM and SIGKILL. */
   graceMs: SECOND,
-  /** Default and largest memory limit of a command, as shares of the machine's memory. */
+  /** Default memory limit of a command, as a share of the machine's memory. */
   memoryShareDefault: 0.5,
   /** Largest memory limit of a command, as a share of the machine's memory. */
   memoryShareMax: 0.8,

@@ -48,7 +48,7 @@ export const SWIM_LIMITS = {
   congestionStepMs: 125,
   /** Largest such factor. */
   congestionFactorMax: 10,
-  /** Refutations within `unstableMs` that mark a member unstable; the mark ends after a quiet period of that length. */
+  /** Refutations within `unstableMs` that mark a member unstable. */
   unstableRefutations: 3,
   /** The period over which refutations are counted. A member is stable again after a quiet one. */
   unstableMs: 1 * MINUTE,
@@ -64,7 +64,7 @@ export const SWIM_LIMITS = {
   shakyMs: 30 * SECOND,
   /** Factor by which suspicions of an unstable member last longer. */
   unstablePatience: 3,
-  /** Links that receive gossip at once; it is repeated every `newsPeriodMs` while any is queued. */
+  /** Links that receive gossip at once. */
   newsFanout: 3,
   /** Time between rounds of gossip while any is queued. */
   newsPeriodMs: 500,
@@ -80,7 +80,7 @@ export const SWIM_LIMITS = {
   syncPeriodMs: 15 * SECOND,
   /** That interval while the tables differ. */
   syncCatchUpMs: 200,
-  /** Member rows in one message, and table segments in one comparison. */
+  /** Member rows in one message. */
   syncRowsMax: 64,
   /** Table segments exchanged in one comparison. */
   syncBucketsPerTime: 2,

@@ -2,7 +2,7 @@
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const RELAY_LIMITS = {
-  /** Circuits that one member has opened through a relay, and all circuits of a node; more are refused. */
+  /** Circuits that one member has opened through a relay; more are refused. */
   circuitsPerMemberMax: 1_024,
   /** All circuits of a node; more are refused. */
   circuitsMax: 4_096,
@@ -14,7 +14,7 @@ export const RELAY_LIMITS = {
   opensPerSecond: 20,
   /** Circuits that one link may open in a burst. */
   opensBurst: 128,
-  /** Unsent bytes on one link, and on all links with circuits. A circuit that adds to them is closed. */
+  /** Unsent bytes on one link. A circuit that adds to them is closed. */
   backlogBytesMax: 3 * 1024 * 1024,
   /** Unsent bytes on all links with circuits. A circuit that adds to them is closed. */
   backlogTotalBytesMax: 32 * 1024 * 1024,
@@ -22,7 +22,7 @@ export const RELAY_LIMITS = {
   unreadBytesMax: 512 * 1024,
   /** How long direct dials are tried alone. */
   directFirstMs: 2 * SECOND,
-  /** First and longest delay between attempts to link through a relay. */
+  /** First delay between attempts to link through a relay. */
   retryMsMin: 500,
   /** Longest delay between attempts to link through a relay. */
   retryMsMax: 2 * MINUTE,
@@ -32,7 +32,7 @@ export const RELAY_LIMITS = {
   askedMax: 16,
   /** A member that has answered a direct dial gets no relayed one for this long. */
   answeredMs: 40 * SECOND,
-  /** Joining machines that a member forwards to a voter at once, and for how long. */
+  /** Joining machines that a member forwards to a voter at once. */
   forwardedJoinsMax: 8,
   /** How long a member forwards one joining machine. */
   forwardedJoinMsMax: 10 * MINUTE,
@@ -46,7 +46,7 @@ export const RELAY_LIMITS = {
   keepAliveSlackMs: 5 * SECOND,
   /** A link that stays silent for this long after such a ping is closed. */
   keepAliveTimeoutMs: 20 * SECOND,
-  /** A member that nobody reports any more is suspect after the first time, and down after the second. */
+  /** A member that nobody has reported for this long is suspect. */
   suspectMs: 5 * SECOND,
   /** A member that nobody has reported for this long is down. */
   downMs: 15 * SECOND,
@@ -58,7 +58,7 @@ export const RELAY_LIMITS = {
   absentMax: 256,
   /** Addresses from a join that are kept for finding the mesh again. */
   entryPointsMax: 16,
-  /** Longest delay between dials to the mesh's public addresses: without any direct link, and with one. */
+  /** Longest delay between dials to the mesh's public addresses without any direct link. */
   entryRetryMsMax: 30 * SECOND,
   /** Longest delay between dials to the mesh's public addresses with a direct link. */
   entryLinkedRetryMsMax: 5 * MINUTE,

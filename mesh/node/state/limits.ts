@@ -4,7 +4,7 @@ import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const SWARM_LIMITS = {
   /** Interval for checking the deadlines of calls. */
   callSweepMs: 250,
-  /** Concurrent calls being served, in total and per peer; more get ERR `BUSY`. */
+  /** Concurrent calls being served in total; more get ERR `BUSY`. */
   servingMax: 4_096,
   /** Concurrent calls being served for one peer; more get ERR `BUSY`. */
   servingPerPeerMax: 512,
@@ -16,11 +16,11 @@ export const SWARM_LIMITS = {
   silentLinkMs: 8 * SECOND,
   /** A partition report is complete when no member has returned for this long. */
   splitSettlesMs: 10 * SECOND,
-  /** Decisions, refusals and dropped entries in a partition report (the newest of each), and members named in it. */
+  /** Decisions, refusals and dropped entries in a partition report (the newest of each). */
   deedsMax: 24,
   /** Members named in a partition report. */
   splitNamesMax: 32,
-  /** Interval for resending the node's facts to one member in rotation, and the number of other members' addresses included. */
+  /** Interval for resending the node's facts to one member in rotation. */
   factsRepeatMs: MINUTE,
   /** Other members' addresses included when facts are resent. */
   addressesRepeatedMax: 3,
@@ -72,7 +72,7 @@ export const SWARM_LIMITS = {
   scoreReportMs: 10 * MINUTE,
   /** Interval at which the leader checks whether to add or remove voters. */
   growthMs: 10 * SECOND,
-  /** Burst and per-minute rate of one member's commands at the leader, since each can add a log entry; more are refused. */
+  /** Burst of one member's commands at the leader, since each can add a log entry; more are refused. */
   commandsBurst: 256,
   /** Sustained rate of one member's commands at the leader; more are refused. */
   commandsPerMinute: 30,
@@ -102,13 +102,13 @@ export const SWARM_LIMITS = {
   listenMs: 10 * SECOND,
   /** Identity conflicts tracked; further ones affect only the trust scores of the nodes that saw them. */
   conflictsMax: 64,
-  /** First and longest time for which a peer is refused after a protocol violation; it doubles with each violation in a day. */
+  /** First time for which a peer is refused after a protocol violation; it doubles with each violation in a day. */
   violationPauseMsMin: 10 * SECOND,
   /** Longest time for which a peer is refused after a protocol violation. */
   violationPauseMsMax: HOUR,
   /** Longest name of a node or a mesh. */
   nameCharactersMax: 63,
-  /** Range of an invitation's lifetime, and its maximum uses. */
+  /** Shortest lifetime of an invitation. */
   invitationMsMin: MINUTE,
   /** Longest lifetime of an invitation. */
   invitationMsMax: 30 * 24 * HOUR,
@@ -116,7 +116,7 @@ export const SWARM_LIMITS = {
   invitationUsesMax: 100,
   /** Interval for saving peer records. */
   flushMs: MINUTE,
-  /** That interval on an idle mesh: up to 50 frames per link, 130 in a partial mesh, and 200 more for the leader's heartbeats. */
+  /** Interval for saving peer records on an idle mesh. */
   flushIdleMs: 5 * MINUTE,
   /** A link with more frames is busy. An idle one has up to 50, 130 in a partial mesh, and 200 more for the leader's heartbeats. */
   idleFramesPerMinuteMax: 350,

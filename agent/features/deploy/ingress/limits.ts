@@ -31,7 +31,7 @@ export const INGRESS_LIMITS = {
   reachMs: 5 * SECOND,
   /** How long a stopping agent tries to tell the others that it is no proxy any more. */
   withdrawMs: SECOND,
-  /** How long a restarting agent waits for the interim proxy, and how long that runs at most. */
+  /** How long a restarting agent waits for the interim proxy. */
   interimStartMs: 10 * SECOND,
   /** The longest that the interim proxy runs. */
   interimMsMax: 180 * SECOND,

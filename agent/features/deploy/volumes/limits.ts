@@ -12,11 +12,11 @@ export const VOLUME_LIMITS = {
   cardBytesPerDay: 1_500_000_000,
   /** Changes in a row that are copied at once after a quiet time, also on a card. */
   burstChanges: 5,
-  /** The longest that the budget of a card delays a change, and the same while a standby runs release 0.3. */
+  /** The longest that the budget of a card delays a change. */
   windowMsMax: 15 * MINUTE,
   /** Replaces `windowMsMax` while a standby runs release 0.3. */
   olderStandbyWindowMsMax: 20 * SECOND,
-  /** A standby logs this many streams of at most this size, which a takeover must first replay. */
+  /** Streams that a standby logs, which a takeover must first replay. */
   loggedStreamsMax: 24,
   /** The largest stream that a standby logs. */
   loggedBytesMax: MIB / 4,
@@ -28,7 +28,7 @@ export const VOLUME_LIMITS = {
   leaseMs: 10 * SECOND,
   /** The same after the agent has stopped in order, as for an upgrade. */
   pausedLeaseMs: MINUTE,
-  /** The holder renews its lease through the quorum if a standby has not promised for the first time, until all have for the second. */
+  /** The holder renews its lease through the quorum if a standby has not promised for this long. */
   promiseMsMax: 3 * SECOND,
   /** How long all standbys must promise in time before the holder stops renewing through the quorum. */
   steadyMs: 10 * SECOND,
@@ -44,7 +44,7 @@ export const VOLUME_LIMITS = {
   successorStepMs: 4 * SECOND,
   /** A successor starts without the former holder's last changes if fetching them takes longer than this. */
   lastChangesMsMax: 30 * SECOND,
-  /** Leases that one call renews, and the snapshots that its response lists. */
+  /** Leases that one call renews. */
   renewalsPerCall: 64,
   /** Snapshots that the response to a renewal lists. */
   listedSnapshotsMax: 2_000,
@@ -68,7 +68,7 @@ export const VOLUME_LIMITS = {
   responseMsMax: 3 * SECOND,
   /** A transfer of a snapshot fails if it makes no progress for this time. */
   stallMsMax: MINUTE,
-  /** The age at which a copy is reported as lagging, and at which that sends an alert. */
+  /** The age at which a copy is reported as lagging. */
   lagWarningMs: MINUTE,
   /** The age at which a lagging copy sends an alert. */
   lagAlertMs: 5 * MINUTE,
@@ -80,7 +80,7 @@ export const VOLUME_LIMITS = {
   retryMsMax: 60 * MINUTE,
   /** Running time after which a node reads its copies to find damage. */
   verifyMs: 30 * DAY,
-  /** A standby, whose files no app reads, does so as often as a 200th of its time allows, within these bounds. */
+  /** Shortest time between a standby's checks of its copies for damage. It spends a 200th of its time on them. */
   verifyStandbyMsMin: 6 * HOUR,
   /** Longest time between a standby's checks of its copies for damage. */
   verifyStandbyMsMax: 7 * DAY,
@@ -102,11 +102,11 @@ export const VOLUME_LIMITS = {
   prunedBytesMin: MIB,
   /** Free space below a tenth of the disk is reported, unless it is more than this. */
   ampleBytes: 5_120 * MIB,
-  /** Snapshots that each node keeps: the latest, and one for each of the last minutes, hours and days with changes. */
+  /** The latest snapshots, which each node keeps. */
   latestSnapshots: 2,
   /** Each node keeps a snapshot for this many of the last minutes with changes. */
   minutelySnapshots: 10,
-  /** The defaults of `volume retention`, and the most that they may add up to. */
+  /** Ten-minute periods with changes for which a snapshot is kept, by default. */
   tenMinutelySnapshots: 36,
   /** Hours with changes for which a snapshot is kept, by default. */
   hourlySnapshots: 24,
@@ -118,7 +118,7 @@ export const VOLUME_LIMITS = {
   pauseMs: 5 * SECOND,
   /** Snapshots from before a restore or an import, and the same for unreplicated changes. */
   labelledSnapshots: 10,
-  /** The earliest snapshots from before the restores and imports of this period are kept too. */
+  /** This many of the earliest snapshots from before recent restores and imports are kept too. */
   recentUndoSnapshots: 30,
   /** How long a restore or import counts for `recentUndoSnapshots`. */
   recentUndoMs: 7 * DAY,
@@ -128,7 +128,7 @@ export const VOLUME_LIMITS = {
   markedSnapshots: 10,
   /** Failovers and undone updates whose abandoned snapshots are recognized. */
   forksMax: 50,
-  /** Time for measuring the space of snapshots, by default and at most. */
+  /** Default time for measuring the space of snapshots. */
   usageMs: 5 * SECOND,
   /** Longest time for measuring the space of snapshots. */
   usageMsMax: 10 * MINUTE,

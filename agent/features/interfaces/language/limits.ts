@@ -24,7 +24,7 @@ export const SENTENCE_LIMITS = {
   typosMax: 4,
   /** Corrected sentences that are tried. */
   correctionsMax: 4,
-  /** For a question without a plan: the sets of synonyms, the cost of omitted words, and the rewordings that are tried. */
+  /** Sets of synonyms that are tried for a question without a plan. */
   synonymSetsMax: 12,
   /** Cost of the words that a rewording may omit. */
   rewordingCostMax: 9,
@@ -46,7 +46,7 @@ export const SENTENCE_LIMITS = {
   severalMax: 3,
   /** Nodes that are shown where they are only to be sorted. */
   sortedMax: 1_000,
-  /** How long a language model may think, and what it may answer; more is no answer. */
+  /** Time for a language model's answer; a later one is ignored. */
   modelMsMax: 30 * SECOND,
   /** Size of a language model's answer; a larger one is ignored. */
   modelBytesMax: 64 * 1024,

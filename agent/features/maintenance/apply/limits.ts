@@ -3,7 +3,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 export const APPLY_LIMITS = {
   /** Of the apply file. */
   fileBytesMax: 256 * 1024,
-  /** For each node. */
+  /** Packages for one node; more are refused. */
   packagesMax: 200,
   /** Files for one node; more are refused. */
   filesMax: 100,

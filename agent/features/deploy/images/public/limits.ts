@@ -30,11 +30,11 @@ export const IMAGE_LIMITS = {
   memberIdleMsMax: MINUTE,
   /** The part of a layer that a failed pull or load has fetched is kept this long. */
   partialLayerMsMax: 2 * DAY,
-  /** A layer may unpack to this many times its size. All layers of an image may exceed that by the allowance. */
+  /** A layer may unpack to this many times its size. */
   expansionMax: 200,
   /** Bytes by which all layers of an image together may exceed `expansionMax`. */
   expansionAllowanceBytes: 64 * MIB,
-  /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
+  /** Loading an image needs this many times its compressed size. */
   unpackedFactor: 4,
   /** Disk space that loading an image must leave free. */
   reserveBytes: 100 * MIB,

@@ -4,11 +4,11 @@ import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 const MIB = 1_024 * 1_024;
 
 export const SERVICE_LIMITS = {
-  /** Services in one mesh, and replicas of one service. */
+  /** Services in one mesh. */
   servicesMax: 64,
   /** Replicas of one service. */
   replicasMax: 100,
-  /** One service's definition as JSON, and the same with containers. */
+  /** The definition of a service without containers, as JSON. */
   specBytesMax: 8 * 1024,
   /** The definition of a service with containers, as JSON. */
   containerSpecBytesMax: 96 * 1024,
@@ -28,7 +28,7 @@ export const SERVICE_LIMITS = {
   restartMs: 2 * SECOND,
   /** A process must stay up this long to count as healthy. */
   minUptimeMs: 2 * SECOND,
-  /** Time between health checks, and the same while a replica starts. */
+  /** Time between health checks. */
   checkMs: 5 * SECOND,
   /** Time between health checks while a replica starts. */
   startingCheckMs: 500,
@@ -84,7 +84,7 @@ export const SERVICE_LIMITS = {
   probationMs: 10 * MINUTE,
   /** Time for a second voter to look up the images of an unattended update. */
   witnessMsMax: 2 * MINUTE,
-  /** A replica that fails and recovers this often within the window is reported, although it is healthy at the moment. */
+  /** A replica that fails and recovers this often within `recoveriesWindowMs` is reported, although it is healthy at the moment. */
   recoveriesMax: 5,
   /** The period over which a replica's recoveries are counted. */
   recoveriesWindowMs: 24 * HOUR,
@@ -92,7 +92,7 @@ export const SERVICE_LIMITS = {
   movesMax: 2,
   /** Healthy versions, and failed ones, that the scheduler remembers for a service. */
   outcomesMax: 20,
-  /** Entries in a service's history, and their size as JSON. */
+  /** Entries in a service's history. */
   historyEntriesMax: 20,
   /** A service's history as JSON. */
   historyBytesMax: 26 * 1024,
@@ -120,17 +120,17 @@ export const SERVICE_LIMITS = {
   addStandbyMs: 2 * MINUTE,
   /** Memory of a node that placement leaves to the system and the agent. */
   systemMemoryBytes: 256 * MIB,
-  /** The memory that placement assumes for a replica until it is measured, and the least that it counts. */
+  /** The memory that placement assumes for a replica until it is measured. */
   unmeasuredMemoryBytes: 128 * MIB,
   /** The least memory that placement counts for a replica. */
   memoryBytesMin: 32 * MIB,
-  /** A recorded memory use is replaced when it is wrong by this factor; by a lower one only after this time. */
+  /** A recorded memory use is replaced when it is wrong by this factor. */
   memoryTolerance: 1.15,
   /** How long memory use must stay lower before its record is lowered. */
   memoryDecayMs: HOUR,
   /** Free disk space that a node needs for each app that fails over to it, for its containers and logs. */
   startDiskBytes: 64 * MIB,
-  /** Log lines per replica in one request, and the characters of a line. */
+  /** Log lines per replica in one request. */
   logLinesMax: 1_000,
   /** Characters of one log line. */
   logLineCharactersMax: 2_000,

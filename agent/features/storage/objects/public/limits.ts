@@ -36,7 +36,7 @@ export const OBJECT_LIMITS = {
   hedgeMs: 500,
   /** Once a record is on enough nodes, a write waits this long for the other reachable nodes. */
   stragglerMs: 2 * SECOND,
-  /** A node that leaves requests unanswered for this long, while no data passes, counts as unreachable. The same on a slow link. */
+  /** A node that leaves requests unanswered for this long, while no data passes, counts as unreachable. */
   responseMsMax: 30 * SECOND,
   /** Replaces `responseMsMax` on a slow link. */
   slowResponseMsMax: MINUTE,

@@ -14,7 +14,7 @@ export const S3_LIMITS = {
   xmlBytesMax: 2 * 1024 * 1024,
   /** Keys in one batch delete. */
   deleteKeysMax: 1_000,
-  /** Tags of an object and of a bucket, and characters of a tag's key and value. */
+  /** Tags of an object. */
   objectTagsMax: 10,
   /** Tags of a bucket. */
   bucketTagsMax: 50,
@@ -28,7 +28,7 @@ export const S3_LIMITS = {
   formBytesMax: 20 * 1024,
   /** An object records the checksums of this many parts, and this many changes of the part size. With more, it records none. */
   recordedPartsMax: 256,
-  /** Named keys of a mesh, and buckets of one key. */
+  /** Named keys of a mesh. */
   keysMax: 20,
   /** Buckets of one named key. */
   keyBucketsMax: 8,

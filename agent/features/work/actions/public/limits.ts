@@ -8,7 +8,7 @@ export const ACTION_LIMITS = {
   quorumMsMax: 90 * SECOND,
   /** A reboot has failed if the machine is still running after this long. */
   downMsMax: 5 * MINUTE,
-  /** How long a service restart may take, and how long the service must then stay up. */
+  /** How long a service restart may take. */
   serviceMsMax: 3 * MINUTE,
   /** How long a restarted service must stay up. */
   steadyMs: 2 * SECOND,

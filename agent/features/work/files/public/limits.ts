@@ -2,7 +2,7 @@
 import { DAY, MINUTE } from '#core/time/time.ts';
 
 export const FILE_LIMITS = {
-  /** The chunk size in bytes for trusted members, for T1 members, and for newcomers. */
+  /** Chunk size for trusted members. */
   pieceBytesMax: 192 * 1024,
   /** Chunk size for T1 members. */
   pieceBytesKnown: 60_000,

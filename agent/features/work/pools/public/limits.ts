@@ -11,7 +11,7 @@ export const POOL_LIMITS = {
   outputBytesMax: 40 * KIB,
   /** The end of a command's standard error that is kept with its result. */
   stderrCharactersMax: 1_000,
-  /** Failed attempts that are kept with a job, and the length of each reason. */
+  /** Failed attempts that are kept with a job. */
   failuresMax: 4,
   /** Length of a failed attempt's reason. */
   reasonCharactersMax: 400,
@@ -27,23 +27,23 @@ export const POOL_LIMITS = {
   retainedBytesMin: 512 * KIB,
   /** Finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
   resultsMax: 20_000,
-  /** How long a result is kept at most, and a failed or parked job. */
+  /** How long a result is kept at most. */
   resultMsMax: DAY,
   /** How long a failed or parked job is kept at most. */
   failedMsMax: 7 * DAY,
-  /** Further attempts after a job reports an error, by default and at most. */
+  /** Further attempts after a job reports an error, by default. */
   retriesDefault: 2,
   /** The most retries that a job may ask for. */
   retriesMax: 100,
   /** Crashes and expired leases after which a job is parked. */
   crashesMax: 3,
-  /** Time for one attempt, by default and at most. */
+  /** Default time for one attempt. */
   timeoutMsDefault: HOUR,
   /** Longest time for one attempt. */
   timeoutMsMax: 7 * DAY,
   /** Jobs that one worker runs at once. */
   concurrencyMax: 256,
-  /** A worker holds this much work in advance, and returns a job that has not started after the second time. */
+  /** A worker holds this much work in advance. */
   prefetchMs: 50,
   /** A worker returns a prefetched job that has not started after this time. */
   prefetchWaitMsMax: SECOND,

@@ -32,17 +32,17 @@ export const QUESTION_LIMITS = {
   portsMax: 400,
   /** How long a port may take to respond: enough for one retransmission. */
   probeMsMax: 1.5 * SECOND,
-  /** How long to wait for an open port's greeting, and for it to close. */
+  /** How long to wait for an open port's greeting. */
   greetingMsMax: SECOND,
   /** How long to wait for a probed connection to close. */
   farewellMsMax: SECOND / 2,
   /** Concurrent port probes from this node; further ones wait. */
   probesMax: 500,
-  /** How long a member may take to probe this node, and how many members are tried. */
+  /** How long a member may take to probe this node. */
   remoteProbeMsMax: 15 * SECOND,
   /** Members that are asked to probe this node. */
   probersMax: 3,
-  /** How far back the system log is read, and the most messages and bytes read from the end of each log. */
+  /** How far back the system log is read. */
   logMsMax: HOUR,
   /** Messages read from the end of each log. */
   logMessagesMax: 5_000,

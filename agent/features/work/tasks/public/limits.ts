@@ -2,25 +2,25 @@
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const TASK_LIMITS = {
-  /** Words of one command, and the bytes of all of them; more are refused before anything is sent. */
+  /** Words of one command; more are refused before anything is sent. */
   wordsMax: 512,
   /** Bytes of one command; more are refused before anything is sent. */
   commandBytesMax: 48 * 1024,
-  /** Variables given to a command, and the length of each. */
+  /** Variables given to a command. */
   variablesMax: 64,
   /** Length of one variable. */
   variableCharactersMax: 8_192,
-  /** Files given to a command, and the bytes of all of them. */
+  /** Files given to a command. */
   filesMax: 64,
   /** Total size of the files given to a command. */
   filesBytesMax: 256 * 1024 * 1024,
-  /** The default and maximum run time of a command; then its whole process tree is killed. */
+  /** The default run time of a command; then its whole process tree is killed. */
   timeoutMsDefault: HOUR,
   /** The longest run time that a command may ask for. */
   timeoutMsMax: DAY,
   /** A grant for one run expires if the command has not started within this time. */
   runGrantMs: HOUR,
-  /** How long a command of another mesh may run, and how many of its tasks run at once, unless the owner sets limits. */
+  /** How long a command of another mesh may run, unless the owner sets a limit. */
   siteTimeoutMs: 10 * MINUTE,
   /** Tasks of another mesh that run at once, unless the owner sets a limit. */
   siteTasksDefault: 2,
@@ -46,7 +46,7 @@ export const TASK_LIMITS = {
   tasksPerCore: 2,
   /** The load in percent that a full node reports. */
   fullPercent: 1_000,
-  /** How many of the best nodes are asked for their load, and how long they may take to respond. */
+  /** How many of the best nodes are asked for their load. */
   askedMax: 8,
   /** How long a node may take to report its load. */
   askedMsMax: 500,
@@ -56,31 +56,31 @@ export const TASK_LIMITS = {
   askAgainMax: 8,
   /** How long a request to a node may take, on top of any wait that it asks for. */
   answerMsMax: 10 * SECOND,
-  /** How long a node may take to cancel a task before it counts as unreachable, and how many such nodes are listed. */
+  /** How long a node may take to cancel a task before it counts as unreachable. */
   cancelMsMax: 4 * SECOND,
   /** Unreachable nodes that a cancellation lists. */
   unreachedMax: 16,
   /** The longest wait for more output in one request. */
   waitMsMax: 10 * SECOND,
-  /** Output bytes in one response: to a newcomer, to other members, and to the command line. */
+  /** Output bytes in one response to a newcomer. */
   pieceBytesNewcomer: 3_000,
   /** Output bytes in one response to a member that is not a newcomer. */
   pieceBytes: 48 * 1024,
   /** Output bytes in one response to the command line. */
   pieceBytesLocal: 512 * 1024,
-  /** Standard input through version 1 calls: one chunk, and the unread bytes at which the sender is told to wait. */
+  /** One chunk of standard input in version 1 calls. */
   inputPieceBytes: 96 * 1024,
   /** Unread standard input at which the sender of version 1 calls is told to wait. */
   inputWaitingBytesMax: 1024 * 1024,
   /** If the node running a task is silent this long, the outcome is unknown and a later result is refused. */
   silentMsMax: 30 * SECOND,
-  /** The age, number and total size of stored results; the oldest are deleted first. */
+  /** The age at which a stored result is deleted. */
   keptMs: DAY,
   /** Stored results; the oldest are deleted first. */
   keptMax: 1_000,
   /** Total size of stored results; the oldest are deleted first. */
   keptBytesMax: 128 * 1024 * 1024,
-  /** Concurrent incoming result copies, and how long each may take; more are refused, and slower ones are dropped. */
+  /** Concurrent incoming result copies; more are refused. */
   copiesMax: 16,
   /** Time for an incoming result copy; a slower one is dropped. */
   copyMsMax: 5 * MINUTE,
