@@ -4,6 +4,7 @@ import { copyFileSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSyn
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import type { Publisher } from '#agent/features/maintenance/update/public/manifest.ts';
+import { buildManual } from '#scripts/manual/site.ts';
 import { writePiOsZip } from './pi-os-zip.ts';
 
 export interface Building {
@@ -67,6 +68,10 @@ export function hostedCatalogue(local: string, url: string): string {
 }
 
 export const OPTIONAL_PARTS: Readonly<Record<string, (building: Building) => void>> = {
+  manual({ root, folder }) {
+    buildManual(root, join(folder, 'manual'));
+    execFileSync('zip', ['-q', '-r', '-X', 'robonet-manual.zip', 'manual'], { cwd: folder });
+  },
   debian(building) {
     build(building, '--packages');
     publish(building, building.built, `*_${building.version}_*.deb`);

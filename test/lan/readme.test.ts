@@ -22,7 +22,7 @@ const type = (...lines) => asAdmin(['bash', '-c', ['exec 2>&1', 'cd /srv', ...li
 
 test("the README's commands make a mesh that serves the example app", async () => {
   expect(others).toEqual([]);
-  cpSync('docs/examples', lan.host('laptop').path('/srv/docs/examples'), { recursive: true });
+  cpSync('docs/examples', lan.host('laptop').path('/srv/manual/docs/examples'), { recursive: true });
   expect(await type(init)).toContain('Created the mesh home.');
   // The added flags answer what a terminal is asked.
   const hosts = await type(`${scan} --user admin --accept-new --yes`);

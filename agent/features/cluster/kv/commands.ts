@@ -84,7 +84,7 @@ const kvCommand: VerbSpec = {
       summary: 'delete a key, or all keys under a prefix',
       arguments: [key],
       options: [
-        { flags: '--prefix', text: 'delete every key that begins with <key>', conflicts: ['ifRevision'] },
+        { flags: '--prefix', text: 'delete every key that begins with this one', conflicts: ['ifRevision'] },
         ifRevision,
         dryRunOption,
       ],
