@@ -15,6 +15,7 @@ const BASE_PERIOD_MS = 30_000;
 const SPEED_PERIOD_MS = 2_000;
 /** A longer path gets more segments, so that the time to send one does not look like a queue. */
 const PATH_MS_PER_SEGMENT = 100;
+const JITTER_SAMPLES = 6;
 
 export class CongestionWindow {
   #bytes = INITIAL_BYTES;
@@ -25,6 +26,7 @@ export class CongestionWindow {
   #periodEnd = 0;
   /** The lowest round trip on this link. Unlike the base, it never rises with our own queue. */
   #pathMs = Infinity;
+  #lastRttsMs: readonly Millis[] = [];
   /** The link carries at least this many bytes per millisecond, because it carried one segment that fast. */
   #speed = 0;
   #recentSpeed = 0;
@@ -81,17 +83,24 @@ export class CongestionWindow {
     this.#recentBaseMs = Math.min(this.#recentBaseMs, rttMs);
     this.#baseMs = Math.min(this.#baseMs, rttMs);
     this.#pathMs = Math.min(this.#pathMs, rttMs);
-    const delayMs = rttMs - this.#baseMs;
+    const delayMs = this.#withoutJitter(rttMs) - this.#baseMs;
     this.#noteSpeed(bytes / Math.max(rttMs, 1), now);
     // So little cannot queue on this link, so the delay comes from a busy processor. Smaller segments would only cost that more time.
     const harmless = Math.min(this.#bytes, (this.#speed * LIMITS.queueDelayMsMax) / 2);
     // On a long path the signal comes late, and full steps would make the window swing.
-    const isNearLimit = this.#delayMsMax > LIMITS.queueDelayMsMax && delayMs > this.#delayMsMax / 16;
+    const isNearLimit = this.#delayMsMax > LIMITS.queueDelayMsMax && rttMs - this.#baseMs > this.#delayMsMax / 16;
     const step = isNearLimit ? bytes / 4 : bytes;
     if (delayMs > this.#delayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - step / 2);
     else if (delayMs < this.#delayMsMax / 2 && this.#inFlight * 2 >= this.#bytes)
       this.#bytes = Math.min(this.#bytesMax, this.#bytes + step);
     this.#inFlight -= bytes;
+  }
+
+  /** A queue delays every segment. A radio or a busy device delays only some. */
+  #withoutJitter(rttMs: Millis): Millis {
+    if (this.#pathMs < PATH_MS_PER_SEGMENT) return rttMs;
+    this.#lastRttsMs = [...this.#lastRttsMs, rttMs].slice(-JITTER_SAMPLES);
+    return Math.min(...this.#lastRttsMs);
   }
 
   #noteSpeed(speed: number, now: Millis): void {

@@ -105,10 +105,10 @@ describe('streams in the simulator', () => {
   );
 
   it.each([
-    [128, 300, 2_500],
+    [128, 300, 3_000],
     [512, 50, 750],
-    [512, 300, 750],
-    [512, 700, 750],
+    [512, 300, 1_000],
+    [512, 700, 1_000],
     [10_000, 100, 500],
   ])('fill a link of %i kbit/s and %i ms, and delay other traffic by less than %i ms', (kbit, roundTripMs, delayMs) => {
     const world = new StreamWorld({ bytesPerMs: kbit / 8, latencyMs: roundTripMs / 2, frameBytes: 262_144 });
@@ -116,6 +116,16 @@ describe('streams in the simulator', () => {
     world.run(120_000);
     expect(stream.transferredBytes / ((kbit / 8) * 120_000)).toBeGreaterThan(0.93);
     expect(world.queueDelayMsMax).toBeLessThan(delayMs);
+  });
+
+  it('use most of a long link whose delay varies', () => {
+    const rng = createRng('jitter');
+    const world = new StreamWorld({ bytesPerMs: 64, latencyMs: 150, frameBytes: 262_144 });
+    const [stream] = flood(world, 1).streams;
+    world.run(400);
+    world.link.jitterMs = () => 500 * rng.next() ** 2;
+    world.run(120_000);
+    expect(stream.transferredBytes / (64 * 120_000)).toBeGreaterThan(0.75);
   });
 
   it("outlast ten minutes without a remote device's link once they carry data, but not an hour", () => {

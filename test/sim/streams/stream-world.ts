@@ -9,6 +9,8 @@ interface LinkModel {
   bytesPerMs: number;
   latencyMs: Millis;
   frameBytes: number;
+  /** Further delay of each frame, as from a radio or a busy processor. Frames keep their order. */
+  jitterMs?: () => Millis;
 }
 
 const HEADER_BYTES = 100;
@@ -22,6 +24,7 @@ export class StreamWorld {
   onChanged: (side: Side, stream: StreamState) => void = () => undefined;
   readonly #events = new EventQueue();
   readonly #busyUntil = { client: 0, server: 0 };
+  readonly #arrivesAt = { client: 0, server: 0 };
   readonly #inFlight = new Map<Transmission, Multiplexer>();
   #downUntil: Millis = 0;
 
@@ -81,6 +84,8 @@ export class StreamWorld {
   #carry(from: Side, bytes: number, arrive: () => void): void {
     this.#busyUntil[from] = Math.max(this.#busyUntil[from], this.now) + bytes / this.link.bytesPerMs;
     this.queueDelayMsMax = Math.max(this.queueDelayMsMax, this.#busyUntil[from] - this.now);
-    this.#events.add(this.#busyUntil[from] + this.link.latencyMs, arrive);
+    const at = this.#busyUntil[from] + this.link.latencyMs + (this.link.jitterMs?.() ?? 0);
+    this.#arrivesAt[from] = Math.max(this.#arrivesAt[from], at);
+    this.#events.add(this.#arrivesAt[from], arrive);
   }
 }
