@@ -97,6 +97,7 @@ function details(node: NodeView, more: readonly Action[]): Details {
       ['State', stateOf(node)],
       ['Role', roleWords(node)],
       ['Address', node.address],
+      ['Connected through', node.via ?? null],
       ['Last seen', node.self ? 'now' : time(node.lastSeen)],
       ['Hardware', machineWords(node)],
       ['System', capabilities && `${capabilities.os}, agent ${capabilities.agentVersion}`],
