@@ -98,8 +98,6 @@ export interface ContainerEngine {
   isInstalled(): boolean;
   /** On the disk that holds the images. */
   freeBytes(): Promise<number>;
-  /** Installs Debian's packages. */
-  install(): Promise<void>;
   /** The digests under which images were loaded. */
   images(): Promise<readonly string[]>;
   /** Loads the one image of an OCI layout, which may lack the layers of loaded images. */

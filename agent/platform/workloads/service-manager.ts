@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { MachineFolders, Port } from '../machine/machine.ts';
 import { type Mechanism, type MissingMechanism, strictMechanism } from '../sandbox/strict/mechanism.ts';
@@ -51,7 +50,6 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     probe: MINUTE,
     folders: QUERY_MS,
     isSystemStopping: QUERY_MS,
-    install: 31 * MINUTE,
     load: 61 * MINUTE,
     build: 245 * MINUTE,
     clearBuildCache: 61 * MINUTE,
@@ -67,14 +65,13 @@ export const SERVICE_MANAGER: Port<ServiceManager> = {
     followNameServers: QUERY_MS,
     upgradeFirewalls: QUERY_MS,
   },
-  linux: (folders) => linuxServiceManager(folders),
+  linux: (folders) => linuxServiceManager(new Drivers(folders)),
 };
 
 const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 const podman = (): Promise<typeof Podman> => import('./podman.ts');
 
-function linuxServiceManager(folders: MachineFolders): ServiceManager {
-  const drivers = new Drivers(folders);
+function linuxServiceManager(drivers: Drivers): ServiceManager {
   // Each change of a service waits for the one before, also if that has passed its deadline.
   const changes = new KeyedLock();
   const stop = async (name: string): Promise<void> => (await drivers.of(name)).stop(name);
@@ -115,7 +112,6 @@ function linuxServiceManager(folders: MachineFolders): ServiceManager {
     close: () => drivers.close(),
 
     isInstalled: () => hasSystemd() && PODMAN_FILES.every((paths) => paths.some((path) => existsSync(path))),
-    install: async () => (await import('../system/packages.ts')).PACKAGES.linux(folders).install(PODMAN_PACKAGES),
     images: async () => (await podman()).loadedImages(),
     load: async (layout, digest) => (await podman()).loadImage(layout, digest),
     build: async (order) => (await import('./image-build.ts')).buildImage(PODMAN_STORAGE, order),

@@ -7,6 +7,7 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { assert } from '#core/errors/assert.ts';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { Builds } from './builds.ts';
 import { LocalBuilder } from './local-builder.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -126,9 +127,10 @@ export function start(platform: Platform): Service<'images'> {
 
 async function setUp(platform: Platform): Promise<string> {
   const engine = platform.workloads.containers;
+  const packages = platform.machine.use(PACKAGES);
   const wasThere = engine.isInstalled() && missingSupport() === null && hasRestic();
   // After a power cut, the programs may be unpacked but not configured.
-  await (wasThere ? platform.machine.use(PACKAGES).repair() : engine.install());
+  await (wasThere ? packages.repair() : packages.install(PODMAN_PACKAGES));
   platform.announce({ skills: containerSkills(engine) });
   return wasThere ? 'Podman was already installed' : 'Podman is installed';
 }

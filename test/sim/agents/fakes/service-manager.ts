@@ -91,10 +91,6 @@ export class FakeServiceManager<Running extends Program> {
           return [...names].map((name) => ({ name, path: `${HOMES}/${name}`, bytes: 4_096 }));
         }),
       isInstalled: () => this.isInstalled,
-      install: () =>
-        call('install', this.isInstalled ? 1_000 : 30_000, () => {
-          this.isInstalled = true;
-        }),
       useStorage: async (folder) => {
         if (folder === null && this.processes().some(({ program }) => program !== undefined))
           throw new Error('a container still uses the storage');
