@@ -1,5 +1,7 @@
 /** Whole agents in virtual time: the scripted scenarios, two weeks of a household, and about a minute of random seeds. */
 import { afterAll, describe, expect, test } from 'vitest';
+import { features } from '#agent/features.ts';
+import { MESH_SIZES, powerCutScenario } from './job.ts';
 import { Simulator } from './launch.ts';
 
 const SEEDS = Array.from({ length: 20 }, (_, index) => index + 1);
@@ -20,6 +22,16 @@ describe.concurrent.each(SHARDS)('shard %i', (shard) => {
       const { violation, history } = await simulator.run(job);
       expect(violation, history.join('\n')).toBeUndefined();
     });
+});
+
+test('every kind of operation has its scenarios from `onEachSize`', async () => {
+  const declared = await Promise.all(
+    features.map(async (feature) => (await feature.operationKinds?.())?.operations ?? []),
+  );
+  const wanted = declared.flat().flatMap(({ kind }) => MESH_SIZES.map((nodes) => powerCutScenario(kind.name, nodes)));
+  const names = await simulator.scenarios();
+  expect(wanted).not.toEqual([]);
+  expect(wanted.filter((each) => !names.some((name) => name.includes(`: ${each}`)))).toEqual([]);
 });
 
 test('a household keeps its backups for two weeks, through each kind of incident', async () => {
