@@ -22,7 +22,7 @@ export function refusalOfRemote(state: StoreState, id: string, encoded: readonly
   const charges = new Map<string, number>();
   for (const entry of [...stored, ...puts])
     charges.set(entry.key, Math.max(charges.get(entry.key) ?? 0, chargeOf(entry)));
-  const bytes = charges.values().reduce((sum, charge) => sum + charge, 0);
+  const bytes = [...charges.values()].reduce((sum, charge) => sum + charge, 0);
   return bytes > LIMITS.remoteBytesMax ? `a remote device can store ${LIMITS.remoteBytesMax} bytes` : undefined;
 }
 

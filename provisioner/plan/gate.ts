@@ -8,7 +8,7 @@ import { stateDir } from '#provisioner/target/paths.ts';
 
 /** Exists while a release is on trial. The agent deletes it on success, and appends `bad: …` on failure. */
 export const TRIAL_NAME = 'trial';
-/** Exists while an approved release waits to be installed (agent/features/maintenance/update/pushed.ts). */
+/** Exists while an approved release waits to be installed (agent/features/maintenance/update/install/pushed.ts). */
 export const PUSH_NAME = 'push';
 /** The trial file of a rolled-back release, which the previous agent reports. */
 export const RETURNED_NAME = 'returned';

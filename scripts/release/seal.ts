@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { MANIFEST_BYTES_MAX } from '#agent/features/maintenance/update/limits.ts';
+import { MANIFEST_BYTES_MAX } from '#agent/features/maintenance/update/public/limits.ts';
 import {
   ARCHIVE_NAME,
   MANIFEST_NAME,

@@ -77,7 +77,7 @@ export class CardMesh {
     await found(this.laptop);
     this.#servers.push(await serveAddresses(lab.bridge, folder));
     const httpd = ['busybox', 'httpd', '-f', '-p', REPOSITORY, '-h', repository];
-    this.#servers.push(await startCommand(httpd, { timeoutMs: 10 * STEP_MS }));
+    this.#servers.push(startCommand(httpd, { timeoutMs: 10 * STEP_MS }));
     const image = imageOf(kind === 'arm64' ? 'robonet-raspberry-pi' : 'robonet-mini-pc');
     const key = this.laptop.path('/root/.ssh/id_ed25519.pub');
     const [disk] = await cardsFrom(this.laptop, image, folder, ['--name', 'attic', '--ssh-key', key]);

@@ -184,10 +184,12 @@ export class Machine {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;
-    child.once('exit', async (code) => {
-      if (!isUnattended || code !== 0) return;
+    const restart = async (): Promise<void> => {
       this.#start = await this.#firmware();
       if (this.#process === child) this.powerOn();
+    };
+    child.once('exit', (code) => {
+      if (isUnattended && code === 0) void restart();
     });
   }
 

@@ -97,7 +97,7 @@ describe('a card without a screen or a time server', { timeout: 3 * WITHIN_MS },
     };
     await expectOffset(0);
     expect(await sh(`robonet node time set ${new Date(Date.now() - DAY).toISOString()} --yes`)).toContain('on pc.');
-    await expectOffset(-DAY);
+    await expectOffset(-1 * DAY);
     await sh('robonet node time set --yes');
     await expectOffset(0);
     expect(await onPc('systemctl is-active systemd-timesyncd')).toBe('active\n');

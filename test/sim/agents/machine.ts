@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { features } from '#agent/features.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
-import { EXECUTABLE } from '#agent/features/maintenance/update/executable.ts';
+import { EXECUTABLE } from '#agent/features/maintenance/update/install/executable.ts';
 import { BOARD } from '#agent/features/maintenance/board/port.ts';
 import { DIAGNOSTICS } from '#agent/features/maintenance/support/port.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';

@@ -46,7 +46,7 @@ export async function execWithPrefix(
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   const unfinished = { stdout: '', stderr: '' };
   const print = (stream: 'stdout' | 'stderr', line: string): void =>
-    void output.passOn(stream, Buffer.from(`${printable(`${input.node} | ${line}`)}\n`));
+    output.passOn(stream, Buffer.from(`${printable(`${input.node} | ${line}`)}\n`));
   try {
     for await (const item of client.stream('services.exec', input, { signal })) {
       output.document('app-exec', { ...item, node: input.node });

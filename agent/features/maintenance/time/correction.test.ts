@@ -32,7 +32,8 @@ test('one wrong node does not move two that agree, whatever it claims', () => {
   for (const own of source.options)
     for (const right of source.options)
       for (const wrong of source.options)
-        for (const offsetMs of [-DAY, -9_000, 9_000, DAY]) expect(stepOf(own, [right, 0], [wrong, offsetMs])).toBe(0);
+        for (const offsetMs of [-1 * DAY, -9_000, 9_000, DAY])
+          expect(stepOf(own, [right, 0], [wrong, offsetMs])).toBe(0);
 });
 
 test('drift is corrected in small steps', () => {

@@ -54,5 +54,5 @@ async function compare(platform: Platform, clock: OwnClock): Promise<void> {
   const counts = { peers: Math.min(peers.length, LIMITS.peersMax), online: online.length };
   const stepMs = correctionOf({ own: own.source, witnesses, ...counts });
   if (stepMs === undefined || !(await clock.follow(own, stepMs))) return;
-  if (Math.abs(stepMs) > LIMITS.driftStepMs) log('info', `set the clock by the mesh; it was ${offsetText(-stepMs)}`);
+  if (Math.abs(stepMs) > LIMITS.driftStepMs) log('info', `set the clock by the mesh; it was ${offsetText(0 - stepMs)}`);
 }

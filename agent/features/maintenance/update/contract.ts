@@ -4,7 +4,7 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
-import type { OfferBy } from './offer.ts';
+import type { OfferBy } from './install/offer.ts';
 import {
   address,
   channel,

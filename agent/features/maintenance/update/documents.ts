@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { party } from '#agent/platform/documents/results.ts';
 import { documentOf, flag, name, text } from '#agent/platform/documents/shared.ts';
-import { offerSchema } from './offer.ts';
+import { offerSchema } from './install/offer.ts';
 import { updateStatus } from './public/schemas.ts';
 
 const release = z.strictObject({ version: text, build: text });

@@ -1,7 +1,7 @@
 /** Signed agent releases. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { hasPendingUpdate } from './pending.ts';
+import { hasPendingUpdate } from './install/pending.ts';
 
 export const update: Feature = {
   name: 'update',

@@ -2,12 +2,12 @@
 import { rm } from 'node:fs/promises';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
-import { incomingPath, releaseInUse } from './kept.ts';
-import { refuseOlder, signedAt } from './offer.ts';
-import { freshPath, placeRelease } from './place.ts';
-import { noteRefusal, takePushed } from './pushed.ts';
-import { unpackRelease } from './release.ts';
-import { RELEASE_KEY_PATH } from './trusted-keys.ts';
+import { incomingPath, releaseInUse } from './install/kept.ts';
+import { refuseOlder, signedAt } from './install/offer.ts';
+import { freshPath, placeRelease } from './install/place.ts';
+import { noteRefusal, takePushed } from './install/pushed.ts';
+import { unpackRelease } from './install/release.ts';
+import { RELEASE_KEY_PATH } from './install/trusted-keys.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -13,7 +13,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { pad, printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import { RELEASE_BYTES_MAX, UPDATE_MS_MAX } from './limits.ts';
+import { RELEASE_BYTES_MAX, UPDATE_MS_MAX } from './public/limits.ts';
 import { ARCHIVE_NAME } from './public/manifest.ts';
 import { type Planned, type Source, type UpdateStatus, UPLOADS } from './public/schemas.ts';
 import { describeChannel } from './rollout/describe.ts';

@@ -1,11 +1,11 @@
 /** The update feature inside the running agent. */
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { EXECUTABLE } from './executable.ts';
-import { ReleaseExchange } from './release-exchange.ts';
-import { hasPendingUpdate } from './pending.ts';
-import { settleUpdate } from './trial.ts';
-import { beginRolloutStep, finishRolloutStep } from './rollout-step.ts';
+import { EXECUTABLE } from './install/executable.ts';
+import { ReleaseExchange } from './install/release-exchange.ts';
+import { hasPendingUpdate } from './install/pending.ts';
+import { settleUpdate } from './install/trial.ts';
+import { beginRolloutStep, finishRolloutStep } from './install/rollout-step.ts';
 import { checkChannel } from './rollout/checks.ts';
 import { advanceRollout } from './rollout/controller.ts';
 import { Installer } from './rollout/installer.ts';
@@ -14,7 +14,7 @@ import { readRecords } from './rollout/records.ts';
 import { problemsOf, statusOf } from './rollout/report.ts';
 import { requestCancel, requestChannel, requestRollout } from './rollout/requests.ts';
 import { watchTrial } from './rollout/working.ts';
-import { publisher } from './trusted-keys.ts';
+import { publisher } from './install/trusted-keys.ts';
 
 const DONE = new Uint8Array(0);
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
-import { planRollout } from './rollout-plan.ts';
+import { planRollout } from './install/rollout-plan.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 
 /** A mesh whose members were provisioned over SSH, so none offers a signed release. This node runs 0.2.0. */

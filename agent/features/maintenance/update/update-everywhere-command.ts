@@ -13,7 +13,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { agentUpdate } from './operations.ts';
-import { archOf, planRollout } from './rollout-plan.ts';
+import { archOf, planRollout } from './install/rollout-plan.ts';
 
 /** How long the local agent may be unreachable while it installs the release. */
 const RESTART_MS_MAX = 3 * MINUTE;

@@ -10,10 +10,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { packagedExecutablePath } from '#provisioner/target/paths.ts';
-import { refuseOlder } from './offer.ts';
-import { freshPath } from './place.ts';
-import { askRelease } from './release.ts';
-import { installRelease, refuseIncompatible, statusOf } from './update.ts';
+import { refuseOlder } from './install/offer.ts';
+import { freshPath } from './install/place.ts';
+import { askRelease } from './install/release.ts';
+import { installRelease, refuseIncompatible, statusOf } from './install/update.ts';
 
 export async function upgradeAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;

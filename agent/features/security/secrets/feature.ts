@@ -6,7 +6,7 @@ import { commands } from './commands.ts';
 
 export const secrets: Feature = {
   name: 'secrets',
-  requires: ['approvals'],
+  requires: ['approvals', 'status'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),

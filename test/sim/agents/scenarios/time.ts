@@ -56,9 +56,9 @@ export const scenarios: Record<string, Scenario> = {
   }),
   'an admin advances the time of two nodes': (world) => isSet(world, 2, 3 * DAY),
   async 'an admin sets three nodes back, and a node that missed it follows'(world) {
-    const [, , c] = await isSet(world, 3, -DAY);
+    const [, , c] = await isSet(world, 3, -1 * DAY);
     bootAt(c, 0);
-    assert(await world.until(() => isAt(-DAY)(c)));
+    assert(await world.until(() => isAt(-1 * DAY)(c)));
   },
   async 'a lone node takes a typed time, unless it is a container'(world) {
     const [a] = await setUp(world, 1);

@@ -66,7 +66,10 @@ export class VolumeReader {
   async *files(entries: readonly Entry[]): AsyncGenerator<string> {
     const { repository } = this.#folder;
     const snapshot = entries[0] && snapshotOf(entries[0]);
-    if (snapshot === undefined) return yield* fileNamesOf(contentOf(this.#folder, entries));
+    if (snapshot === undefined) {
+      yield* fileNamesOf(contentOf(this.#folder, entries));
+      return;
+    }
     async function* below(folder: Item): AsyncGenerator<string> {
       if (folder.node.subtree === undefined) return;
       for (const node of await repository.nodes(folder.node.subtree)) {

@@ -1,6 +1,6 @@
 /** The signed manifest of a release folder (docs/reference/releases.md). */
 import * as z from 'zod';
-import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from '../limits.ts';
+import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from './limits.ts';
 
 export const MANIFEST_NAME = 'manifest.json';
 export const SIGNATURES_NAME = 'manifest.json.minisig';

@@ -1,8 +1,8 @@
 /** Decides which node installs a release next. Pure. */
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { NODES_AT_ONCE } from '../limits.ts';
-import { archOf } from '../rollout-plan.ts';
+import { NODES_AT_ONCE } from '../public/limits.ts';
+import { archOf } from '../install/rollout-plan.ts';
 import type { Turn } from './records.ts';
 import { isNewer } from './verify.ts';
 

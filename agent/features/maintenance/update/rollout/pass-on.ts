@@ -1,6 +1,6 @@
 import type { Platform } from '#agent/platform/feature.ts';
-import { keptRelease, streamKept } from '../kept.ts';
-import { trustedKeys } from '../trusted-keys.ts';
+import { keptRelease, streamKept } from '../install/kept.ts';
+import { trustedKeys } from '../install/trusted-keys.ts';
 import { readRecords } from './records.ts';
 import { readFile } from './source.ts';
 import { verifyManifest } from './verify.ts';

@@ -3,7 +3,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { quoteWord } from '#provisioner/ssh/quoting.ts';
-import { CHECK_FAILURES_MAX, INSTALL_MS_MAX } from '../limits.ts';
+import { CHECK_FAILURES_MAX, INSTALL_MS_MAX } from '../public/limits.ts';
 import type { NodeState, Source, UpdateStatus } from '../public/schemas.ts';
 import { describeSource } from './describe.ts';
 import { isActive, isOnline, isOutdated } from './order.ts';

@@ -7,7 +7,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Write } from '#mesh/store/types.ts';
 import type { Channel, Planned } from '../public/schemas.ts';
-import { publisher } from '../trusted-keys.ts';
+import { publisher } from '../install/trusted-keys.ts';
 import { draftRollout } from './checks.ts';
 import { describeChannel, describeRollout } from './describe.ts';
 import { isOutdated } from './order.ts';

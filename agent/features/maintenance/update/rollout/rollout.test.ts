@@ -10,8 +10,8 @@ import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { maintainerIn } from '#test/kit/release-folder.ts';
-import { EXECUTABLE } from '../executable.ts';
-import { incomingPath } from '../kept.ts';
+import { EXECUTABLE } from '../install/executable.ts';
+import { incomingPath } from '../install/kept.ts';
 import { PROGRESS_KEY, readRecords, SCHEDULED_KEY } from './records.ts';
 import { readFile } from './source.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '#core/time/time.ts';
-import { judgeTrial } from '../trial-file.ts';
-import { combineKeys } from '../trusted-keys.ts';
+import { judgeTrial } from '../install/trial-file.ts';
+import { combineKeys } from '../install/trusted-keys.ts';
 import { dueAction } from './checks.ts';
 import { nextNode } from './order.ts';
 import { refuseOlderManifest } from './verify.ts';

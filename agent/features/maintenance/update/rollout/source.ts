@@ -5,7 +5,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { download, limitSize, PARTIAL_CONTENT } from '#core/node/download.ts';
-import { MANIFEST_BYTES_MAX, SERVER_SILENCE_MS_MAX } from '../limits.ts';
+import { MANIFEST_BYTES_MAX, SERVER_SILENCE_MS_MAX } from '../public/limits.ts';
 import { ARCHIVE_NAME, MANIFEST_NAME, SIGNATURES_NAME } from '../public/manifest.ts';
 import type { Source } from '../public/schemas.ts';
 import { describeSource } from './describe.ts';
@@ -40,6 +40,7 @@ export async function* readFile(
     throw new Fault('RN-AGENT-028', `${name} cannot be read from ${describeSource(source)}: ${messageOf(error)}`, {
       cause: error,
       effect: 'Nothing was installed.',
+      changedNothing: true,
       next: `Check the address, or upload the release's ${ARCHIVE_NAME}.`,
     });
   }
@@ -58,7 +59,10 @@ async function* fromArchive(archive: Bytes, name: string): Bytes {
   const fed = Promise.allSettled([pipeline(archive, entries)]);
   try {
     for await (const entry of entries) {
-      if (entry.header.name === name) return yield* entry as Bytes;
+      if (entry.header.name === name) {
+        yield* entry as Bytes;
+        return;
+      }
       entry.resume();
     }
   } finally {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { jsonOf } from '#core/bytes/json.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSignature, type ReleaseKey, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
-import { compareReleases, type Offer } from '../offer.ts';
+import { compareReleases, type Offer } from '../install/offer.ts';
 import { type Manifest, manifestSchema } from '../public/manifest.ts';
 
 export interface SignedManifest {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
-import { hasPendingUpdate } from '../pending.ts';
+import { hasPendingUpdate } from '../install/pending.ts';
 
 export const working = z.object({ services: z.array(z.string()), failedFeatures: z.array(z.string()) });
 export type Working = z.output<typeof working>;

@@ -4,8 +4,8 @@ import { CONFIG_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readPublicKeys, type ReleaseKey } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
-import { SIGNATURE_BYTES_MAX } from './limits.ts';
-import type { Publisher } from './public/manifest.ts';
+import { SIGNATURE_BYTES_MAX } from '../public/limits.ts';
+import type { Publisher } from '../public/manifest.ts';
 
 /** JSON, which the bundler defines for a published release. */
 declare const ROBONET_PUBLISHER: string;

@@ -11,7 +11,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { ensureDirectory, moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import { SIGNATURE_BYTES_MAX } from './limits.ts';
+import { SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import { type Dated, type Offer, offerSchema, signedAt } from './offer.ts';
 
 /** In the state folder. */

@@ -10,7 +10,7 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { moveAside, readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { PUSH_NAME } from '#provisioner/plan/gate.ts';
 import { dropRelease, incomingPath, keepRelease, keptRelease } from './kept.ts';
-import { SIGNATURE_BYTES_MAX } from './limits.ts';
+import { SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import { type Offer, offerSchema } from './offer.ts';
 import type { Expected } from './trial-file.ts';
 

@@ -15,7 +15,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { readPublicKeys, readSignature, SIGNED_HASH, signatureFault } from '#core/node/minisign.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { RELEASE_BYTES_MAX, SELF_TEST_MS_MAX, SIGNATURE_BYTES_MAX } from './limits.ts';
+import { RELEASE_BYTES_MAX, SELF_TEST_MS_MAX, SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import { trustedKeyText } from './trusted-keys.ts';
 
 const run = promisify(execFile);

@@ -14,7 +14,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { incomingPath } from './kept.ts';
-import { FETCH_FAILURES_MAX } from './limits.ts';
+import { FETCH_FAILURES_MAX } from '../public/limits.ts';
 import type { Candidate, Offer, OfferBy } from './offer.ts';
 
 const PROGRESS_MS = 3 * SECOND;

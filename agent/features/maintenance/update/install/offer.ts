@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { fromHex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { readSignature, type ReleaseKey, signatureFault } from '#core/node/minisign.ts';
-import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from './limits.ts';
+import { RELEASE_BYTES_MAX, SIGNATURE_BYTES_MAX } from '../public/limits.ts';
 import type { Release } from './release.ts';
 
 export const offerSchema = z.strictObject({

@@ -15,7 +15,7 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { appendToFile } from '#core/node/disk.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { gateScript, TRIAL_NAME } from '#provisioner/plan/gate.ts';
-import { TURN_MS_MAX, UPDATE_MS_MAX } from './limits.ts';
+import { TURN_MS_MAX, UPDATE_MS_MAX } from '../public/limits.ts';
 import { placeRelease } from './place.ts';
 import { meshVersionOf, type Release } from './release.ts';
 import type { Expected } from './trial-file.ts';

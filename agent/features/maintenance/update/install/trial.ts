@@ -8,7 +8,7 @@ import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { RETURNED_NAME, TRIAL_NAME } from '#provisioner/plan/gate.ts';
-import { ROLLOUT_TRIAL_MS_MIN, SIGNATURE_BYTES_MAX, TRIAL_MS_MAX, TRIAL_MS_MIN } from './limits.ts';
+import { ROLLOUT_TRIAL_MS_MIN, SIGNATURE_BYTES_MAX, TRIAL_MS_MAX, TRIAL_MS_MIN } from '../public/limits.ts';
 import { forgetPlaced, keepPlaced } from './pushed.ts';
 import { judgeTrial, readTrial, type TrialNote } from './trial-file.ts';
 

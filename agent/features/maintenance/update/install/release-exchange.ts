@@ -10,7 +10,7 @@ import { concat } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { keptRelease, readKept } from './kept.ts';
-import { PIECES_AT_ONCE } from './limits.ts';
+import { PIECES_AT_ONCE } from '../public/limits.ts';
 import { type OfferBy, offerSchema } from './offer.ts';
 
 /** How long an offer may take, and the stall after which a download continues from another member. */
