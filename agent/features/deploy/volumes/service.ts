@@ -43,7 +43,6 @@ import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { runsBackups } from '#agent/platform/definitions/backup-runners.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { lostChangesOf } from './lost-changes.ts';
-import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export function start(platform: Platform): Service<'volumes'> {
   const { store, members, health } = platform;

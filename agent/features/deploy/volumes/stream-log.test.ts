@@ -32,7 +32,7 @@ async function standby(last) {
   const record = { epoch: 1, holder: 'a', standbys: ['b'] };
   const platform = {
     node: { record: vi.fn() },
-    members: { list: () => ['a', 'b'].map((aid) => ({ aid, name: aid })) },
+    members: { self: () => ({ aid: 'b' }), list: () => ['a', 'b'].map((aid) => ({ aid, name: aid })) },
   };
   const upkeep = { recheckDamage: vi.fn(), retireLives: vi.fn() };
   const receiver = new Receiver({

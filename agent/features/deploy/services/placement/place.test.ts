@@ -100,7 +100,7 @@ test('volumes without a service go only to verified nodes that the service allow
     ([aid, admission]) => ({ aid, name: aid, liveness: 'up', capabilities, access: { admission, rights: {} } }),
   );
   const platform = {
-    members: { list: () => members, online: () => members },
+    members: { self: () => members[0], list: () => members, online: () => members },
     clock: { mono: () => 0 },
     node: { credentials: { commitIndex: () => 1 } },
   };
