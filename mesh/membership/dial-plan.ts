@@ -397,9 +397,8 @@ function isAbsent({ target: { kind }, failures }: Target): boolean {
   return kind === 'member' && failures >= LIMITS.absentFailures;
 }
 
-function backoffMsMaxOf({ target: of, relayed, paceMs }: Target, refused: boolean): Millis {
+function backoffMsMaxOf({ target: of, paceMs }: Target, refused: boolean): Millis {
   if (paceMs !== null) return paceMs;
-  if (relayed) return LIMITS.relayedBackoffMsMax;
   return of.kind === 'hint' || refused ? LIMITS.refusedBackoffMsMax : LIMITS.backoffMsMax;
 }
 

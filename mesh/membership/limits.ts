@@ -10,8 +10,6 @@ export const MEMBERSHIP_LIMITS = {
   backoffMsMax: 5 * SECOND,
   /** Longest delay between dials to a peer that refuses, or to an unauthenticated address. */
   refusedBackoffMsMax: 30 * SECOND,
-  /** Longest delay between direct dials to a member whose link is relayed. */
-  relayedBackoffMsMax: 30 * SECOND,
   /** Longest delay between a remote device's dials to a member while it has an uplink. */
   remoteBackoffMsMax: 15 * MINUTE,
   /** Longest delay between a remote device's dials to a member while it has no uplink. */

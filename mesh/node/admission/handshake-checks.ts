@@ -418,8 +418,10 @@ export class HandshakeChecks {
       if (session.initiator && other.initiator)
         return rejection('DUP_CONN', 'this node is already connected to it, or about to be');
       if (other.initiator === session.initiator || !sameProcess) continue;
-      if (other.state === 'open' && !session.initiator && this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS)
-        continue;
+      // A direct dial's initiator has closed the relayed link, and its RENEW takes the longer path (RL-5).
+      const replacesRelayed = other.isCarried && !session.isCarried;
+      const isReconnection = replacesRelayed || this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS;
+      if (other.state === 'open' && !session.initiator && isReconnection) continue;
       const keepOther = other.initiator === this.#node.self.text < peer.text;
       // Never withdraw an acceptance in flight: the peer might already have refused this connection for it, and both would be lost.
       const isAccepted =

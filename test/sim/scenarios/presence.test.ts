@@ -90,7 +90,7 @@ it('M-21: a connection that died while both its ends live is given up; who is re
       .filter((code) => code === 'MEMBER_DOWN' || code === 'MEMBER_SUSPECT'),
   ).toEqual([]);
   world.network.heal();
-  until(world, () => seen(founder!, ada!) === 'up open' && seen(ada!, founder!) === 'up open', 40_000);
+  until(world, () => seen(founder!, ada!) === 'up open' && seen(ada!, founder!) === 'up open', 10_000);
 });
 
 it('MESH-06, M-22: after a split of five into three and two everybody is linked again within 10 s of its healing, however long it lasted', () => {
