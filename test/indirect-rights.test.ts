@@ -83,6 +83,7 @@ const ROUTES = {
     ['services.stop', { name }, 'refused'],
     ['services.exec', { name, command: ['id'] }, 'refused'],
     ['services.restart-container', { name }, 'refused'],
+    ['services.set-on-node', { name, node: 'a', isStopped: true }, 'refused'],
   ],
   'images and tags': [
     ['images.tag', { image, digest: foreign }, 'refused'],

@@ -1,6 +1,7 @@
 /** What a member without a vote sees when one of two voters gives up its vote and leaves (C-35, C-81). */
 import { describe, expect, test } from 'vitest';
 import { World } from '#test/kit/small-world.ts';
+import { withoutRelays } from '#test/kit/without-relays.ts';
 import { meshOfNodes, refusalTo, valueOf } from '#test/kit/worlds.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
 
@@ -39,6 +40,7 @@ describe.each(['leader', 'follower'])('the %s of two voters leaves', (leaving) =
 
   test('C-35: a member that hears the remaining voter only afterwards keeps receiving the log', () => {
     const { world, stayer, observer, leave } = twoVoters(leaving);
+    withoutRelays();
     world.breakAfter = (from, to) => [from, to].includes(stayer) && [from, to].includes(observer);
     world.run(5_000);
     leave();

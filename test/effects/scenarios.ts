@@ -51,6 +51,7 @@ async function tryExamples(world: World, voters: number, selection: string): Pro
   const findings: string[] = [];
   let calls = 0;
   for (const { method, example } of examples) {
+    world.history.note(`${method.section} ${method.name}`);
     const trial = new Trial(scene, method, example, selection !== 'sample');
     await trial.run(callers[method.section], callers.admin);
     for (const machine of world.machines.slice(LASTING_MACHINES)) machine.powerCut();

@@ -1,7 +1,13 @@
 import { example, type Examples } from '../example.ts';
 
 const change = { kind: 'add-wifi', name: 'Cabin', security: 'open', isFallback: true };
-const after = (scene) => scene.until(() => scene.machine('a').network.trial?.state !== 'open');
+
+/** Waits until the change is kept, so that it does not count as an effect of a later example. */
+async function after(scene) {
+  const isRunning = async () => (await scene.run('operations.list')).some(({ state }) => state === 'running');
+  const isOver = async () => scene.machine('a').network.trial?.state !== 'open' && !(await isRunning());
+  await scene.world.until(isOver, 300_000, 1_000);
+}
 
 export const api: Examples = {
   'network.list': {},

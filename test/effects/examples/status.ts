@@ -7,8 +7,8 @@ export const api: Examples = {
   'status.checked': {},
   'status.accept': example({ code }, { after: (scene) => scene.run('status.accept', { code, undo: true }) }),
   'status.allow-absence': example(
-    { node: 'c', forMs: 60_000 },
-    { after: (scene) => scene.run('status.allow-absence', { node: 'c', forMs: 0 }) },
+    { node: 'e', forMs: 60_000 },
+    { after: (scene) => scene.run('status.allow-absence', { node: 'e', forMs: 0 }) },
   ),
   'status.absences': {},
   'status.features': {},

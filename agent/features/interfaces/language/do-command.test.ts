@@ -60,6 +60,10 @@ async function said(
           capabilities: { cpu: {}, storage: {}, skills: ['ai-inference', 'code-execution', `skill=${name}-work`] },
         })),
       }) as unknown as StatusAnswer, // as much as sentences look at
+    policy: () => ({}),
+    'operations.start': () => {
+      throw new Fault('RN-ACT-001', 'the mesh was asked');
+    },
     act: ({ action, dryRun, on }) => {
       const targets = on.map((aid) => ({ aid, name: aid.replace('rn1', ''), voter: false, text: 'ready' }));
       if (!dryRun) throw new Fault('RN-ACT-001', 'the mesh was asked');
@@ -229,9 +233,10 @@ describe('robonet do', () => {
     const sentence = 'update everything except cellar, then reboot them';
     const { id } = JSON.parse((await said('--plan', '--json', sentence)).out);
     expect((await agent.robonet(['do', sentence, '--confirm', id])).err).toContain('the mesh was asked');
-    expect(agent.calls.filter(([method]) => method === 'act').map(([, request]) => request)).toMatchObject([
+    const orders = agent.calls.filter(([method]) => method === 'act' || method === 'operations.start');
+    expect(orders.map(([, request]) => request)).toMatchObject([
       { action: 'update-packages', on: ['rn1attic', 'rn1shed'], dryRun: true },
-      { action: 'update-packages', dryRun: false },
+      { kind: 'actions.update-packages', input: { nodes: [{ aid: 'rn1attic' }, { aid: 'rn1shed' }] } },
     ]);
   });
 

@@ -11,6 +11,7 @@ test('a node finds and checks an upload that another node has sent than the one 
   const staging = { pathOf: (_, from) => join(folder, from), remove: (_, from) => rmSync(join(folder, from)) };
   const { operations } = start({
     state: { file: () => ({ readJson: () => ({}) }) },
+    machine: { use: () => ({}) },
     members: { list: () => [{ aid: 'a' }, { aid: 'b' }] },
     use: async () => ({ staging }),
   });

@@ -188,7 +188,7 @@ describe('a schedule', () => {
   test('does not replace the recovery key', async () => {
     const responses = { 'backups.list': [], 'backups.recovery-key': { key: 'first' } };
     const platform = { api: { call: async (method) => responses[method] }, members };
-    await expect(setUp(platform, { ...schedule, recoveryKey: 'second', dryRun: true })).rejects.toThrow(
+    await expect(setUp(platform, stub({}), { ...schedule, recoveryKey: 'second', dryRun: true })).rejects.toThrow(
       'has a recovery key',
     );
   });

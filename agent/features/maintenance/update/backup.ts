@@ -2,7 +2,7 @@
 import type { StateKind } from '#agent/platform/feature.ts';
 import { type Channel, channel } from './public/schemas.ts';
 import { describeChannel } from './rollout/describe.ts';
-import { readRecords } from './rollout/records.ts';
+import { CHANNEL_KEY, readRecords } from './rollout/records.ts';
 
 const followed: StateKind<Channel> = {
   kind: 'release address',
@@ -13,6 +13,7 @@ const followed: StateKind<Channel> = {
     return value === undefined ? [] : [{ name: 'of roboNet', value }];
   },
   plan: ({ value }, { api, approve }) => ({
+    writes: [{ key: `update/${CHANNEL_KEY}`, value }],
     grants: [`the right to ${describeChannel(value)}`],
     apply: () => api.call('update.follow', value).then(approve),
   }),

@@ -31,6 +31,7 @@ const buttonsOf = (method, input, api = {}) => actionsFor(api, { method, input, 
 
 test('every remedy that changes something has a button, or a reason for having none', () => {
   const inputs = {
+    'update.start': { source: { url: 'http://nas.lan/' } },
     act: { action: 'reboot', on: ['a'] },
     'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
   };

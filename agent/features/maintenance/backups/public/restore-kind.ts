@@ -26,7 +26,7 @@ const FOR_WHOLE_RESTORE = methods(`
   alerts.apply autoupdate.schedule-app autoupdate.schedule-nodes catalog.add ingress.add ingress.set-https
   plugins.install plugins.set-author plugins.stage pools.deploy sentinel.mode voice.configure
   ui.add-device ui.disable ui.enable ui.reserve volumes.set-limit volumes.set-retention
-  schedule-add workflows.apply
+  schedule-add update.follow workflows.apply
 `);
 
 function appOf({ input: { service, volume, name } }: Call): string {
