@@ -67,7 +67,7 @@ export function factsOf(scene: Scene): Promise<Facts> {
     const objects = await (await use('objects')).open();
     for (const { name, version } of objects.list({ prefix: '', after: '', delimiter: '', limit: 1_000 }).objects)
       facts.set(`object ${name}`, version);
-    facts.set('mesh network and clock of a', JSON.stringify([a.network.trial?.id, a.wallOffsetMs]));
+    facts.set('mesh network and clock of a', JSON.stringify([a.network.requestedTrial, a.wallOffsetMs]));
     facts.set('mesh operators', JSON.stringify(await api.call('approvals.operators', {})));
     for (const { tokenId, standing } of await node.invitations()) facts.set(`invitation ${tokenId}`, standing);
     for (const [path, archive] of a.workloads.hostFolders)

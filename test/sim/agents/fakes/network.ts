@@ -18,6 +18,8 @@ export class FakeNetwork {
   router = '10.77.0.1';
   isRouterOn = true;
   trial: Trial | null = null;
+  /** Set as soon as the agent asks, before the trial begins. */
+  requestedTrial: string | undefined;
   readonly #host: FakeHost;
   #before = this.settings;
   readonly #cut = (from, to): boolean => (from === this.#host || to === this.#host) && !this.isConnected;
@@ -49,7 +51,10 @@ export class FakeNetwork {
         }),
       isTaken: (_, host) => call('isTaken', () => Network.current.hosts.some(({ address }) => address === host)),
       lastTrial: async () => this.trial,
-      begin: (id, setting) => call('begin', () => this.#begin(id, setting)),
+      begin: (id, setting) => {
+        this.requestedTrial = id;
+        return call('begin', () => this.#begin(id, setting));
+      },
       keep: (text) => call('keep', () => this.#finish('kept', text)),
       revert: (text) => call('revert', () => this.#finish('reverted', text)),
       tuneRadio: () => call('tuneRadio', () => undefined),
