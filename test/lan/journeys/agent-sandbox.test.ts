@@ -17,6 +17,8 @@ const AS_AGENT = 'nsenter -m -t $(systemctl show -P MainPID robonet) setpriv --b
 
 /** The files that may name a hidden path. */
 const HANDLED = {
+  // Only as a host path that Podman mounts.
+  '/lib/modules': ['balena.ts'],
   '/proc/1/environ': ['machine.ts'],
   '/dev/kmsg': ['logs.ts', 'log-formats.ts'],
   '/var/tmp/': ['public-file.ts'],

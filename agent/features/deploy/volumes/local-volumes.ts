@@ -11,7 +11,7 @@ import type { Versioned } from './lease.ts';
 import { folderNameOf, localFolderOf, LocalSet } from './local-set.ts';
 import { isDiskHung, nameOf, type Parts } from './parts.ts';
 import { emptySet, swapRecord } from './record-writes.ts';
-import { isEmpty, KEYS, removal } from './records.ts';
+import { isEmpty, KEYS, removal, type VolumeSet } from './records.ts';
 import { Standby } from './standby.ts';
 import { isRecent } from './choices.ts';
 import { requireOnlySet } from './node-set-holders.ts';

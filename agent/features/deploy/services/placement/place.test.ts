@@ -111,7 +111,12 @@ test('volumes without a service go only to verified nodes that the service allow
     copies: {},
     policy: { on: 'acd'.split(''), copies: 3 },
   };
-  const layouts = new Layouts(platform, { all: () => [] }, { find: () => members[0] }, { states: () => new Map([['db', state]]) });
+  const layouts = new Layouts(
+    platform,
+    { all: () => [] },
+    { find: () => members[0] },
+    { states: () => new Map([['db', state]]) },
+  );
   expect(layouts.current().plans.get('db')).toMatchObject({ use: 'removed', layout: { standbys: ['c'] } });
   expect(layouts.current()).toBe(layouts.current());
 });
