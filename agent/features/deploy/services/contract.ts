@@ -337,6 +337,7 @@ export const contract = {
       input: z.strictObject({
         ...inContainer,
         node: nodeReference.optional().describe('only this replica'),
+        more: z.array(containerName).max(64).optional().describe('further containers, restarted in this order'),
         dryRun: z.boolean().default(false),
       }),
       output: z.null(),

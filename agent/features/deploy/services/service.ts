@@ -191,12 +191,12 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         if (spec !== undefined) await volumes.keepUndoPoint(command.name, spec, principal, members.find(host).aid);
         yield* platform.as(principal).streams.open(host, 'services.exec-here', command, { signal, upload });
       },
-      'services.restart-container': async ({ dryRun, node: only, ...target }, { principal, signal }) => {
+      'services.restart-container': async ({ dryRun, node: only, more = [], ...target }, { principal, signal }) => {
         const hosts = hostsOf(target.name, only);
-        for (const node of dryRun ? [] : hosts)
-          await platform
-            .as(principal)
-            .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
+        if (dryRun) return null;
+        const options = { signal, timeoutMs: LIMITS.stopTimeoutMsMax };
+        for (const each of [target, ...more.map((container) => ({ ...target, container }))])
+          for (const node of hosts) await platform.as(principal).rpc.call(node, 'services.restart-here', each, options);
         return null;
       },
       'services.set-on-node': (input, { principal }) => setOnNode(parts, input, principal),

@@ -96,10 +96,10 @@ export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceV
         steps: running.map((container) => `Restart the container ${container}.`),
       }),
     async run(context) {
-      for (const container of running) {
-        context.progress(`Restarting ${container}…`);
-        await context.api.call('services.restart-container', { name, container, node }, { timeoutMs: 0 });
-      }
+      const [container, ...more] = running;
+      context.progress(`Restarting ${running.join(', ')}…`);
+      const input = { name, container, node, ...(more.length > 0 && { more }) };
+      await context.api.call('services.restart-container', input, { timeoutMs: 0 });
       return { message: `${name} was restarted.` };
     },
   };
