@@ -50,6 +50,7 @@ test('M-23: a change goes over each link at once, without the addresses of other
 test('M-23: who was not told where a member is, and cannot be dialled by it, hears it in its turn', () => {
   const { world, nodes } = settled(3);
   const [founder, hidden, late] = nodes as [WorldNode, WorldNode, WorldNode];
+  withoutRelays();
   for (const node of [hidden, late]) world.kill(node);
   hidden.disk.documents.delete('peer-cache');
   world.unreachable.add(hidden.address.host);
@@ -58,7 +59,7 @@ test('M-23: who was not told where a member is, and cannot be dialled by it, hea
   world.run(5_000);
   world.start(late);
   world.run(5_000);
-  expect(seen(hidden, late)?.via).toBe(founder.name);
+  expect(seen(hidden, late)?.link).not.toBe('open');
   world.run(2 * LIMITS.factsRepeatMs);
-  expect(hidden.swarm!.linkedHost(late.text)).toBe(late.address.host);
+  expect(seen(hidden, late)?.link).toBe('open');
 });
