@@ -1,5 +1,6 @@
 /** What whole nodes tell each other about themselves, and what that costs. */
 import { afterEach, expect, test, vi } from 'vitest';
+import { withoutRelays } from '#test/kit/without-relays.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
