@@ -79,9 +79,15 @@ test('without consent nothing contacts the address, and a member starts no rollo
 
 test("an altered manifest and a stranger's are refused, and a former key may sign beside the next", async () => {
   writeFileSync(join(folder, 'manifest.json'), served('manifest.json').replace('9.0.0', '9.0.1'));
-  expect(await update('start')).toMatchObject({ code: EXIT.badInput, err: expect.stringContaining('modified') });
+  expect(await update('start', '--dry-run')).toMatchObject({
+    code: EXIT.badInput,
+    err: expect.stringContaining('modified'),
+  });
   await publish('9.0.0', { keys: ['next'] });
-  expect(await update('start')).toMatchObject({ code: EXIT.badInput, err: expect.stringContaining('trusted key') });
+  expect(await update('start', '--dry-run')).toMatchObject({
+    code: EXIT.badInput,
+    err: expect.stringContaining('trusted key'),
+  });
   await publish('9.0.0', { keys: ['next', 'release'] });
   expect((await update('start', '--dry-run')).out).toContain('install roboNet 9.0.0');
   await expect(a.client.call('update.start', { build: 'earlier' })).rejects.toThrow('has changed');
