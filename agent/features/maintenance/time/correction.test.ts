@@ -5,7 +5,7 @@ import { source } from './schemas.ts';
 
 const stepOf = (own, ...others) => {
   const witnesses = others.map(([from, offsetMs]) => ({ source: from, offsetMs, isVoter: false }));
-  return correctionOf({ own, witnesses, peers: others.length, online: others.length });
+  return correctionOf({ own, witnesses, peers: others.length });
 };
 
 test.each([

@@ -13,9 +13,8 @@ export interface Witness {
 export interface Comparison {
   readonly own: Source;
   readonly witnesses: readonly Witness[];
-  /** The other members that could be asked: all of them, and those that are online. */
+  /** The other members that could be asked, also those that are offline. */
   readonly peers: number;
-  readonly online: number;
 }
 
 /** The step to make, which may be 0. Undefined if the others neither confirm this clock nor outvote it. */
@@ -38,9 +37,12 @@ function majorityStep({ own, witnesses }: Comparison): Millis | undefined {
   return reachedBy(steady, 1) ?? reachedBy(sure, -1);
 }
 
-/** A single other node can only advance a clock that nothing has confirmed since its boot. */
-function loneStep({ own, witnesses: [witness], online }: Comparison): Millis | undefined {
-  if (witness === undefined || online !== 1 || witness.source === 'jumped') return undefined;
+/**
+ * Only in a mesh of two, and only for a clock that nothing has confirmed since its boot. In a larger mesh, the node that
+ * followed would give a wrong one its majority.
+ */
+function loneStep({ own, witnesses: [witness], peers }: Comparison): Millis | undefined {
+  if (witness === undefined || peers !== 1 || witness.source === 'jumped') return undefined;
   const { offsetMs, source, isVoter } = witness;
   const isSure = source === 'server' || source === 'admin';
   const isOpenToIt = own === 'none' || (own === 'battery' && (isSure || isVoter));

@@ -51,8 +51,8 @@ async function compare(platform: Platform, clock: OwnClock): Promise<void> {
       ? []
       : { offsetMs: other.wall - wall, source: other.source, isVoter: members.get(aid)?.voter === true },
   );
-  const counts = { peers: Math.min(peers.length, LIMITS.peersMax), online: online.length };
-  const stepMs = correctionOf({ own: own.source, witnesses, ...counts });
+  const awake = peers.filter((peer) => online.includes(peer) || peer.capabilities?.sleeps !== true);
+  const stepMs = correctionOf({ own: own.source, witnesses, peers: Math.min(awake.length, LIMITS.peersMax) });
   if (stepMs === undefined || !(await clock.follow(own, stepMs))) return;
   if (Math.abs(stepMs) > LIMITS.driftStepMs) log('info', `set the clock by the mesh; it was ${offsetText(0 - stepMs)}`);
 }

@@ -48,6 +48,16 @@ async function isSet(world, nodes, offsetMs) {
 export const scenarios: Record<string, Scenario> = {
   'a node that was off follows its only peer, and a wrong one moves nobody': (world) => follows(world, 2),
   'a node that was off follows the majority, and a wrong one moves nobody': (world) => follows(world, 3),
+  async 'a wrong node moves nobody while three start one after another'(world) {
+    const [a, b, c] = await setUp(world, 3);
+    c.powerCut();
+    bootAt(a, 30 * DAY);
+    bootAt(b, 0);
+    await sleep(90_000);
+    c.powerOn();
+    await sleep(65_000);
+    assert([b, c].every(isAt(0)), 'one node has moved the others');
+  },
   ...onEachSize('time.set', async (world, nodes) => {
     const machines = await setUp(world, nodes);
     const { operation } = await interrupted(world, `node time set ${new Date(trueWall() + DAY).toISOString()} --yes`);
