@@ -1,9 +1,14 @@
 /** Updates the nodes one after another. Each node remembers its part of a run, so any node can repeat this. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
-import { isCovered, type Records } from './records.ts';
+import { isCovered, isLeftOut, mayBeOffline, type Records } from './records.ts';
+
+/** A remote device is the hardest to repair, so it comes last. */
+const turnOf = (node: NodeView): number => (isRemote(node) ? 2 : Number(node.voter));
 
 /** Returns a summary. Throws at the first node that fails. */
 export async function updateNodes(
@@ -17,11 +22,20 @@ export async function updateNodes(
   const nodes = platform.members
     .list()
     .filter((node) => isCovered(policy, node))
-    .toSorted((a, b) => Number(a.voter) - Number(b.voter) || (a.name < b.name ? -1 : 1));
+    .toSorted((a, b) => turnOf(a) - turnOf(b) || (a.name < b.name ? -1 : 1));
   const lines: string[] = [];
-  for (const { aid, name } of nodes) {
-    const { isDone, text } = await updateNode(platform, aid, run, signal);
-    if (!isDone) throw stopped([`the update stopped at ${name}: ${text}`, ...lines].join('. '));
+  for (const listed of nodes) {
+    const node = platform.members.get(listed.aid) ?? listed;
+    const { aid, name } = node;
+    if (isLeftOut(platform, records, node)) {
+      lines.push(`${name}: skipped, because it is offline`);
+      continue;
+    }
+    const isTracked = mayBeOffline(platform, node);
+    if (isTracked) await records.unfinished.put(aid, run);
+    const { outcome, text } = await updateNode(platform, aid, run, signal);
+    if (isTracked && outcome !== 'unknown') await records.unfinished.delete(aid);
+    if (outcome !== 'done') throw stopped([`the update stopped at ${name}: ${text}`, ...lines].join('. '));
     lines.push(`${name}: ${text}`);
   }
   return lines.join('. ') || 'no node is covered';
@@ -32,20 +46,20 @@ async function updateNode(
   node: string,
   run: string,
   signal: AbortSignal,
-): Promise<{ readonly isDone: boolean; readonly text: string }> {
+): Promise<{ readonly outcome: 'done' | 'failed' | 'unknown'; readonly text: string }> {
   let deadline = clock.mono() + LIMITS.absenceMs;
   let unexpectedErrors = 0;
   for (;;) {
     try {
       const { phase, text } = await rpc.call(node, 'autoupdate.update-here', { run }, { signal });
-      if (phase === 'done' || phase === 'failed') return { isDone: phase === 'done', text };
+      if (phase === 'done' || phase === 'failed') return { outcome: phase, text };
       deadline = clock.mono() + LIMITS.undoMsMax;
     } catch (error) {
       if (!isFault(error)) throw error;
       unexpectedErrors = error.code === 'RN-CLI-002' ? unexpectedErrors + 1 : 0;
       const isRefused = error.code === 'RN-AUTOUPDATE-001' || unexpectedErrors >= LIMITS.unexpectedErrorsMax;
       const isFinal = isRefused || clock.mono() > deadline;
-      if (isFinal) return { isDone: false, text: error.message };
+      if (isFinal) return { outcome: isRefused ? 'failed' : 'unknown', text: error.message };
     }
     await clock.sleep(LIMITS.pollMs, { signal });
   }

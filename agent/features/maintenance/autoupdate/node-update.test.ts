@@ -11,10 +11,14 @@ import { takeTurn } from './ordered-update.ts';
 const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, setAt: 0 };
 const DUE = 10 * DAY + 2 * HOUR;
 const nodes = ['a', 'b', 'c'].map((name) => ({ aid: name, name, self: name === 'a', voter: true }));
+const mesh = {
+  members: { self: () => nodes[0], list: () => nodes, get: vi.fn() },
+  store: { raw: { local: new Map() } },
+};
 
 function request({ policy = POLICY, now = DUE, saved, other = null, offline }) {
   const platform = {
-    members: { self: () => nodes[0], list: () => nodes },
+    ...mesh,
     clock: { wall: () => now },
     rpc: { call: async (node) => (node === offline ? Promise.reject(new Error('unreachable')) : other) },
     api: { call: async () => [] },
@@ -52,7 +56,7 @@ test.each([
 
 test('no node is asked after the first failure', async () => {
   const call = vi.fn(async (node) => ({ phase: node === 'b' ? 'failed' : 'done', text: '' }));
-  const platform = { members: { list: () => nodes }, clock: { mono: () => 0 }, rpc: { call } };
+  const platform = { ...mesh, clock: { mono: () => 0 }, rpc: { call } };
   await expect(
     updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
   ).rejects.toThrow('stopped at b');
@@ -62,7 +66,7 @@ test('no node is asked after the first failure', async () => {
 test("a node's unexpected errors end the run within seconds", async () => {
   const call = vi.fn().mockRejectedValue(faultFromReport(errorReport(new Error('EACCES'))));
   const clock = { mono: () => call.mock.calls.length * 2_000, sleep: vi.fn() };
-  const platform = { members: { list: () => nodes }, clock, rpc: { call } };
+  const platform = { ...mesh, clock, rpc: { call } };
   await expect(
     updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
   ).rejects.toThrow(/stopped at a.*EACCES/);

@@ -66,7 +66,9 @@ export class NodeUpdate {
     if (known !== null) return known;
     const policy = (await this.#records.nodePolicy.get('nodes'))?.value;
     if (policy === undefined || !isCovered(policy, members.self())) throw stopped('no approved schedule covers it');
-    const others = members.list().filter((node) => !node.self && mustBeOnline(policy, node));
+    const others = members
+      .list()
+      .filter((node) => !node.self && mustBeOnline(this.#platform, this.#records, policy, node));
     for (const { aid, name } of others) {
       const theirs = await rpc.call(aid, 'autoupdate.progress', {});
       if (theirs !== null && !hasEnded(theirs)) throw stopped(`${name} is still being updated`);

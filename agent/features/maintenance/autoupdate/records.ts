@@ -1,5 +1,8 @@
 /** The feature's keys in the replicated store. */
 import * as z from 'zod';
+import type { Platform } from '#agent/platform/feature.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { appUpdates, cron, timezone } from './contract.ts';
@@ -35,11 +38,14 @@ export interface Records {
   /** Under `nodes`. */
   readonly nodePolicy: FeatureStore<NodePolicy>;
   readonly apps: FeatureStore<AppRecord>;
+  /** By identity: the run whose update a node that may be offline has not ended yet. */
+  readonly unfinished: FeatureStore<string>;
 }
 
 export const recordsOf = (store: FeatureStore): Records => ({
   nodePolicy: store.at('approved/', nodePolicy),
   apps: store.at('trusted/apps/', appRecord),
+  unfinished: store.at('trusted/unfinished/', z.string()),
 });
 
 export function isCovered({ on }: NodePolicy, { aid, liveness, capabilities }: NodeView): boolean {
@@ -49,7 +55,17 @@ export function isCovered({ on }: NodePolicy, { aid, liveness, capabilities }: N
   );
 }
 
+export const mayBeOffline = (platform: Platform, node: NodeView): boolean =>
+  isRemote(node) || mayBeAway(platform, node.aid);
+
+/** A node that went offline in its update is not left out: the update may be why. */
+export function isLeftOut(platform: Platform, { unfinished }: Records, node: NodeView): boolean {
+  return node.liveness !== 'up' && mayBeOffline(platform, node) && unfinished.local.get(node.aid) === undefined;
+}
+
 /** For the update of another node: this one may be rebooting for its own, or be needed for the quorum. */
-export function mustBeOnline(policy: NodePolicy, node: NodeView): boolean {
+export function mustBeOnline(platform: Platform, records: Records, policy: NodePolicy, node: NodeView): boolean {
+  const areBothRemote = isRemote(node) && isRemote(platform.members.self());
+  if (areBothRemote || isLeftOut(platform, records, node)) return false;
   return isCovered(policy, node) || (node.voter && node.capabilities?.sleeps !== true);
 }

@@ -106,7 +106,7 @@ export class Schedules {
       : (await store.requestApproval({ writes }, reason ?? "update the nodes' packages on a schedule")).request;
     const warnings = members
       .list()
-      .filter((node) => mustBeOnline(policy, node) && node.liveness !== 'up')
+      .filter((node) => mustBeOnline(this.#platform, this.#records, policy, node) && node.liveness !== 'up')
       .map(({ name }) => `${name} is offline, and no node is updated until it is back.`);
     return { ...saved, warnings: [...protections, ...warnings], request };
   }

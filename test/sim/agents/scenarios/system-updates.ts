@@ -144,6 +144,29 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(await world.must('update-packages --on b'), 'b: 1 package updated\n');
   },
 
+  async 'an offline device is skipped, unless it went offline in its update'(world) {
+    const a = await setUp(world, 1, 0, { name: 'curl' });
+    const device = await world.addMachine();
+    await joinAsRemote(world, device);
+    world.faults.begin([device]);
+    device.system.repository = [KERNEL];
+    const lose = async () => {
+      device.powerCut();
+      await world.until(async () => /b +offline/.test((await world.robonet('nodes')).out), 10 * MINUTE, 20_000);
+    };
+    await sleep(10_000);
+    await lose();
+    assert.match(await world.must(SCHEDULED), /a: 1 package updated. b: skipped/);
+    device.powerOn();
+    await sleep(MINUTE);
+    void world.robonet(SCHEDULED);
+    assert(await world.until(() => device.system.isHalfInstalled));
+    await lose();
+    const { out, err } = await world.robonet(`${SCHEDULED} --dry-run`);
+    assert.match(out + err, /b is offline, and no node is updated/);
+    assert.equal(a.system.installed.length, 1);
+  },
+
   async 'a cancelled update is still judged (long)'(world) {
     const a = await setUp(world, 1, 0, { name: 'crun', breaks: 'containers' });
     void world.robonet(ORDERED);
