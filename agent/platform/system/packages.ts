@@ -8,6 +8,7 @@ import { outputOf } from '../sandbox/execution.ts';
 import { runAsRoot } from '../workloads/root-script.ts';
 import { cardKind } from './card-kind.ts';
 import { SYSTEM_LIMITS as LIMITS } from './limits.ts';
+import { findOutdated, type Outdated } from './outdated.ts';
 import { SYSTEM_SCRIPT } from './shell/scripts.ts';
 import { UpgradeJob } from './upgrade-job.ts';
 
@@ -30,6 +31,7 @@ export interface Packages {
   repair(): Promise<void>;
   /** By the present package lists. Null if they cannot tell. */
   countUpdates(names: readonly string[]): Promise<number | null>;
+  outdated(): Promise<Outdated>;
   /** Fails unless all package lists can be refreshed. */
   download(names: readonly string[]): Promise<Download>;
   /**
@@ -96,6 +98,7 @@ export function aptPackages(folders: MachineFolders, variables: readonly string[
       const count = plan.match(/^Inst /gm)?.length ?? 0;
       return count > 0 || (await hasPackageLists((words) => query('apt-get', ...words))) ? count : null;
     },
+    outdated: () => findOutdated(),
     download: async (names) => {
       const log = await change('download', ...upgradeArguments(names));
       await job.forget();
@@ -121,6 +124,7 @@ export const PACKAGES: Port<Packages> = {
   deadlines: {
     missing: 2 * MINUTE,
     countUpdates: 4 * MINUTE,
+    outdated: 4 * MINUTE,
     install: LIMITS.stepMsMax,
     repair: LIMITS.stepMsMax,
     download: LIMITS.stepMsMax,

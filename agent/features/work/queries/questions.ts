@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { select } from '#agent/platform/peers/selection.ts';
+import type { Machine } from '#agent/platform/machine/machine.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -86,10 +87,12 @@ export class Questions {
   readonly #facts: FactsRoot;
   readonly #health: HealthSource;
   readonly #state: FeatureState;
+  readonly #machine: Machine;
   readonly #fresh = new SingleFlight<readonly Row[]>();
   readonly #scanner: PortScanner;
 
-  constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource, state: FeatureState) {
+  constructor(mesh: AskedMesh, facts: FactsRoot, health: HealthSource, state: FeatureState, machine: Machine) {
+    this.#machine = machine;
     this.#state = state;
     this.#health = health;
     this.#mesh = mesh;
@@ -135,7 +138,14 @@ export class Questions {
     const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
     const key = `${name} ${subject ?? ''}`;
     const look = async (): Promise<readonly Row[]> =>
-      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, state: this.#state, subject });
+      ANSWERERS[name]({
+        facts: this.#facts,
+        mesh: this.#mesh,
+        health: this.#health,
+        state: this.#state,
+        machine: this.#machine,
+        subject,
+      });
     // People repeat a scan to check a change that they have just made.
     return name === 'security' ? this.#fresh.getUncached(key, look) : this.#fresh.get(key, look);
   }

@@ -4,8 +4,8 @@ import { Questions } from './questions.ts';
 import { scanProblems } from './scan/problems.ts';
 
 export async function start(platform: Platform): Promise<Service<'queries'>> {
-  const { node, use, state } = platform;
-  const queries = new Questions(node, (await use('hardware')).facts, await use('status'), state);
+  const { node, use, state, machine } = platform;
+  const queries = new Questions(node, (await use('hardware')).facts, await use('status'), state, machine);
   return {
     api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
     problems: () => scanProblems(platform),

@@ -136,6 +136,11 @@ export class FakeSystem {
         }),
       repair: () => change('repair', () => undefined),
       countUpdates: (names) => query('countUpdates', () => this.#updates(names).length),
+      outdated: () =>
+        query('outdated', () => {
+          const count = this.#updates([]).length;
+          return count > 0 ? { kind: 'some', count, securityCount: 0 } : { kind: 'none', refreshedAt: Date.now() };
+        }),
       download: async (names) => {
         await awaitJob();
         return change('download', () => {

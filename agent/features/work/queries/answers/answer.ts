@@ -1,6 +1,7 @@
 /** The inputs that a node uses to answer a question about itself. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
+import type { Machine } from '#agent/platform/machine/machine.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
@@ -11,6 +12,7 @@ export interface QuerySources {
   readonly health: HealthSource;
   readonly facts: FactsRoot;
   readonly state: FeatureState;
+  readonly machine: Machine;
   readonly mesh: Pick<MeshNode, 'status' | 'ownStatus' | 'ping'>;
   /** One of the question's `subjects`: only rows about it are wanted. */
   readonly subject?: string | undefined;

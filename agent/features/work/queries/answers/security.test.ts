@@ -3,8 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { outdatedPackages } from './security.ts';
+import { findOutdated } from '#agent/platform/system/outdated.ts';
+import { outdatedRows } from './security.ts';
 
+const outdatedPackages = (options) => findOutdated(options).then(outdatedRows);
 const unknown = (why) => [{ finding: 'outdated packages', what: `unknown ${why}`, count: null }];
 const record = (version) => `Package: sample\nVersion: ${version}\nArchitecture: all\n`;
 

@@ -1,10 +1,11 @@
 /** A scan for weaknesses and tampering. It changes nothing but its own record, with which the next scan is compared. */
-import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { trySystemCall } from '#core/node/try-system-call.ts';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { type FactsRoot, openFacts } from '#agent/lib/facts/facts-root.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { hasPackageLists } from '#core/node/package-lists.ts';
+import type { Outdated } from '#agent/platform/system/outdated.ts';
+import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
@@ -18,11 +19,15 @@ import { permissionFindings } from '../scan/permissions.ts';
 import { type SocketJudge, socketJudge } from '../scan/sockets.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
-import { outputOf } from './program.ts';
 
 /** UDP ports from here on are ephemeral client ports. */
 const RANDOM_PORT_FIRST = 32_768;
 const SECURITY_UPDATES = 'security updates';
+const WHY_UNKNOWN = {
+  'no-apt': 'without apt',
+  failed: 'because apt failed',
+  'no-lists': 'without package lists; run `apt-get update`',
+} as const;
 const SSH_SETTINGS = [
   { name: 'PermitRootLogin', fallback: 'prohibit-password', weak: /^yes/, warning: 'root may log in with a password' },
   { name: 'PasswordAuthentication', fallback: 'yes', weak: /^yes/ },
@@ -42,11 +47,12 @@ const SSH_SETTINGS = [
   },
 ];
 
-export const security: Answerer = async ({ subject, state }) => {
-  if (subject === OUTDATED) return (await outdatedPackages()).filter(({ finding }) => finding === OUTDATED);
+export const security: Answerer = async ({ subject, state, machine }) => {
+  const updates = machine.use(PACKAGES).outdated().then(outdatedRows);
+  if (subject === OUTDATED) return (await updates).filter(({ finding }) => finding === OUTDATED);
   const file = state.file(SCAN_FILE);
   const previous = file.readJson((json) => scanRecord.parse(json)).value;
-  const { rows, record } = await scan('/', previous, systemClock.wall());
+  const { rows, record } = await scan('/', previous, systemClock.wall(), updates);
   if (record !== undefined) file.writeJson(record);
   return rows;
 };
@@ -56,10 +62,10 @@ export async function scan(
   root: string,
   previous: ScanRecord | undefined,
   now: number,
-  updates = outdatedPackages(),
+  updates: Promise<readonly Count[]>,
 ): Promise<{ readonly rows: readonly Row[]; readonly record: ScanRecord | undefined }> {
   const facts = openFacts(root);
-  const evidence = await collectEvidence(root);
+  const [evidence, outdated] = await Promise.all([collectEvidence(root), updates]);
   const hasEnded = evidence('end').length > 0;
   const isComplete = hasEnded && evidence('shadow').length > 0 && evidence('mode').length > 0;
   const findings = [
@@ -68,7 +74,7 @@ export async function scan(
     ...sshSettings(facts),
     ...(hasEnded ? [...openPorts(facts, socketJudge(evidence, process.pid)), ...fileFindings(evidence)] : []),
   ];
-  const counts = [...failedLogins(now, join(root, 'var/log/btmp')), ...(await updates)].map(judgeCount);
+  const counts = [...failedLogins(now, join(root, 'var/log/btmp')), ...outdated].map(judgeCount);
   const gaps: readonly Finding[] = isComplete
     ? []
     : [{ finding: 'scan', what: 'incomplete', risk: 'high', warning: 'it ran out of time, or the agent is not root' }];
@@ -145,35 +151,14 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
 }
 
 /** No row means that the node is up to date, and a row without a count that this is unknown. */
-export async function outdatedPackages(aptOptions: readonly string[] = []): Promise<readonly Count[]> {
-  const aptGet = (words: readonly string[]): Promise<string | null> => outputOf('apt-get', [...aptOptions, ...words]);
+export function outdatedRows(outdated: Outdated): readonly Count[] {
   const unknown = (why: string): readonly Count[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
-  // As `update-packages` does. A plain upgrade leaves out a new kernel, which is a new package.
-  const plan = await aptGet(['-s', '-o', 'Debug::NoLocking=1', 'upgrade', '--with-new-pkgs']);
-  if (plan === null) return unknown('without apt');
-  const packages = plan.match(/(?<=^Inst )\S+(?= \[)/gm) ?? [];
-  if (packages.length > 0) {
-    const policy = await outputOf('apt-cache', [...aptOptions, 'policy', ...packages]);
+  if (outdated.kind === 'unknown') return unknown(WHY_UNKNOWN[outdated.why]);
+  if (outdated.kind === 'some')
     return [
-      { finding: OUTDATED, what: 'all', count: packages.length },
-      { finding: SECURITY_UPDATES, what: 'pending', count: policy === null ? null : securityUpdatesIn(policy) },
+      { finding: OUTDATED, what: 'all', count: outdated.count },
+      { finding: SECURITY_UPDATES, what: 'pending', count: outdated.securityCount },
     ].filter(({ count }) => count !== 0);
-  }
-  const hasSummary = /^\d+ upgraded, /m.test(plan);
-  if (!hasSummary) return unknown('because apt failed');
-  if (!(await hasPackageLists(aptGet))) return unknown('without package lists; run `apt-get update`');
-  const [list = ''] = (await aptGet(['indextargets', '--format', '$(FILENAME)']))?.split('\n') ?? [];
-  // The lists carry the server's times, but a refresh writes to their download folder.
-  const refreshedAt = statSync(join(dirname(list), 'partial'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const isStale = systemClock.wall() - refreshedAt > LIMITS.packageListsMsMax;
+  const isStale = systemClock.wall() - outdated.refreshedAt > LIMITS.packageListsMsMax;
   return isStale ? unknown('with old package lists; run `apt-get update`') : [];
-}
-
-/**
- * Counts the packages for which a security suite has a version above the installed one, which `apt-cache policy` marks
- * with stars. The version to install may come from another suite, as with Raspberry Pi's builds.
- */
-function securityUpdatesIn(policy: string): number {
-  const newerVersions = policy.split(/^(?=\S)/m).map((table) => table.split('***')[0] ?? '');
-  return newerVersions.filter((versions) => /^ +\d+ \S+ \S+-security\//m.test(versions)).length;
 }
