@@ -1,6 +1,8 @@
 /** A mesh of the lab host `laptop` and the QEMU machine `attic`, which runs an image, with a package repository on the LAN. */
-import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect } from 'vitest';
+import { DAY } from '#core/time/time.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { indexPackages, PACKAGE_FUNCTION } from '../kit/debian-packages.ts';
 import { runChecked, startCommand } from '../lan/lab/command.ts';
@@ -9,6 +11,7 @@ import type { Lab } from '../lan/lab/lab.ts';
 import { waitFor } from '../lan/lab/wait-for.ts';
 import { cardsFrom } from '../lan/stage/card.ts';
 import { imageWithoutPrograms } from '../lan/stage/container-image.ts';
+import { useLan } from '../lan/stage/lan.ts';
 import { found } from '../lan/stage/mesh.ts';
 import { laptopPrograms } from '../lan/stage/programs.ts';
 import { imageOf, serveAddresses } from './boards.ts';
@@ -57,7 +60,14 @@ mkdir -p var/lib/robonet-system/copy; rsync -aH --exclude=/usr/local usr boot va
   mcopy -o -i $fat run/grub.cfg ::/EFI/debian/
 }`;
 
-export class CardMesh {
+interface CardOptions {
+  /** A script for `onDisk`, which can add packages to `mnt`. */
+  readonly alteration?: string;
+  readonly wifi?: { readonly network: string; readonly password: string };
+  readonly daysBehind?: number;
+}
+
+class CardMesh {
   machine!: Machine;
   laptop!: Host;
   address = '';
@@ -67,8 +77,8 @@ export class CardMesh {
   #version = 1;
   readonly #servers = [];
 
-  /** `alteration` is a script for `onDisk`, which can add packages to `mnt`. Call `close` also if this fails. */
-  async start(lab: Lab, kind: MachineKind, alteration = ''): Promise<void> {
+  /** Call `close` also if this fails. */
+  async start(lab: Lab, kind: MachineKind, { alteration = '', wifi, daysBehind }: CardOptions): Promise<void> {
     const folder = await mkdtemp('/var/tmp/robonet-card-');
     this.#folder = folder;
     const repository = join(folder, 'repository');
@@ -80,10 +90,16 @@ export class CardMesh {
     this.#servers.push(startCommand(httpd, { timeoutMs: 10 * STEP_MS }));
     const image = imageOf(kind === 'arm64' ? 'robonet-raspberry-pi' : 'robonet-mini-pc');
     const key = this.laptop.path('/root/.ssh/id_ed25519.pub');
-    const [disk] = await cardsFrom(this.laptop, image, folder, ['--name', 'attic', '--ssh-key', key]);
+    const seed = ['--name', 'attic', '--ssh-key', key];
+    if (wifi) {
+      await writeFile(join(folder, 'wifi'), wifi.password, { mode: 0o600 });
+      seed.push('--wifi', wifi.network, '--wifi-country', 'DE', '--wifi-password-file', join(folder, 'wifi'));
+    }
+    const [disk] = await cardsFrom(this.laptop, image, folder, seed);
+    const clock = daysBehind && new Date(Date.now() - daysBehind * DAY).toISOString().slice(0, 19);
     await onDisk(disk, repository, prepareCard(kind, alteration));
     const hardware = { mac: '3c:d9:2b:00:00:05', cardSize: '6G', processors: 1, memoryMebibytes: 2_048 };
-    const options = { name: 'attic', kind, disk, bridge: lab.bridge, isUnattended: true, ...hardware };
+    const options = { name: 'attic', kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
     this.machine = await Machine.make(options, join(folder, 'attic'));
     this.machine.powerOn();
     await this.eventually('robonet nodes | grep -E "attic.* online"');
@@ -138,4 +154,17 @@ export class CardMesh {
     for (const { child } of this.#servers) child.kill();
     await rm(this.#folder, { recursive: true, force: true });
   }
+}
+
+/** Each test must end with the node in its mesh, and the app's record intact. */
+export function useCard(kind, options: CardOptions = {}): CardMesh {
+  const lan = useLan(() => []);
+  const mesh = new CardMesh();
+  beforeAll(async () => {
+    await mesh.start(lan.lab, kind, options);
+    await mesh.deploy();
+  }, 2 * STEP_MS);
+  afterEach(async () => expect(await mesh.readRecord()).toBe(mesh.record), STEP_MS);
+  afterAll(() => mesh.close());
+  return mesh;
 }

@@ -1,8 +1,7 @@
 /** Package updates on the images. Each test ends with the node in its mesh and the app's record intact. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { useLan } from '../lan/stage/lan.ts';
-import { CardMesh, STEP_MS } from './card-mesh.ts';
+import { describe, expect, test } from 'vitest';
+import { STEP_MS, useCard } from './card-mesh.ts';
 
 /** Images up to release 0.4 lack the boot loaders' packages, so these move to the repository. */
 const AS_RELEASE_0_4 = `purge='chroot . apt-get -y --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin'
@@ -20,18 +19,6 @@ const NEW_KERNEL = 'for file in vmlinuz initrd.img; do cp /boot/$file-$(uname -r
 const PANIC = `${NEW_KERNEL}; truncate -s 1M /boot/initrd.img-99; linux-update-symlinks install 99 /boot/vmlinuz-99`;
 const NO_NETWORK = 'ln -sf /bin/false /usr/lib/systemd/systemd-networkd';
 const CHECKSUM = `find /usr /boot /var/lib/dpkg/status -xdev ! -type d -printf '%p %s %l\\n' | sort | cksum`;
-
-function useCard(kind, alteration?): CardMesh {
-  const lan = useLan(() => []);
-  const mesh = new CardMesh();
-  beforeAll(async () => {
-    await mesh.start(lan.lab, kind, alteration);
-    await mesh.deploy();
-  }, 2 * STEP_MS);
-  afterEach(async () => expect(await mesh.readRecord()).toBe(mesh.record), STEP_MS);
-  afterAll(() => mesh.close());
-  return mesh;
-}
 
 const update = (mesh) => mesh.sh('robonet auto-update nodes --on attic --now --yes 2>&1 || :');
 const status = (mesh, text) =>
@@ -53,7 +40,7 @@ async function expectPanicUndone(mesh) {
 }
 
 describe('kind undo: a PC with a BIOS, and a card as release 0.4 wrote it', { timeout: 2 * STEP_MS }, () => {
-  const mesh = useCard('bios', AS_RELEASE_0_4);
+  const mesh = useCard('bios', { alteration: AS_RELEASE_0_4 });
 
   test('a kernel that panics is undone', () => expectPanicUndone(mesh));
 
@@ -111,7 +98,7 @@ describe('kind undo: a PC with Secure Boot', { timeout: 2 * STEP_MS }, () => {
 });
 
 describe("kind undo: a PC with Raspberry Pi OS's way of undoing", { timeout: 2 * STEP_MS }, () => {
-  const mesh = useCard('bios', 'touch etc/rpi-issue');
+  const mesh = useCard('bios', { alteration: 'touch etc/rpi-issue' });
 
   test('a package that fails is undone, and the boot partition stays as it is', () =>
     expectUndone(mesh, 'rm /usr/bin/crun; exit 1', 'apt exited with code 100', () =>
