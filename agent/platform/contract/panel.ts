@@ -199,10 +199,19 @@ export interface Chart {
 /** The page hides those without a value. */
 export type Entries = readonly (readonly [label: string, value: Cell])[];
 
-/** Labelled values, with the buttons that concern the whole subject. */
-export interface Details<Button = Action> {
-  readonly kind: 'details';
+/** The heading of a card or of details, and the link that comes before its buttons. */
+export interface Subject {
   readonly title: string;
+  /** The app whose icon it shows: an id in a catalogue, or the name of an installed one. */
+  readonly icon?: { readonly app: string; readonly isInstalled?: boolean };
+  readonly state?: Cell;
+  /** Where "Open" leads. A browser that has the page by IP address uses `byAddress`, because it may resolve no name. */
+  readonly open?: { readonly url: string; readonly byAddress?: string | undefined } | undefined;
+}
+
+/** Labelled values, with the buttons that concern the whole subject. */
+export interface Details<Button = Action> extends Subject {
+  readonly kind: 'details';
   readonly entries: Entries;
   readonly actions?: readonly Button[];
 }
@@ -216,12 +225,8 @@ export interface Text {
   readonly filters?: readonly string[];
 }
 
-export interface Card<Button = Action> {
-  readonly title: string;
+export interface Card<Button = Action> extends Subject {
   readonly link: Link;
-  /** The id of a catalogue's app, whose icon it shows. */
-  readonly icon?: string;
-  readonly state?: Cell;
   readonly note?: string | undefined;
   readonly entries?: Entries;
   readonly actions?: readonly Button[];
@@ -298,7 +303,7 @@ export interface Panel {
   readonly search?: string;
   /** A figure on the overview page; undefined while the feature is unused. */
   tile?(api: ApiCaller): Promise<Figures['figures'][number] | undefined>;
-  /** Its part of the set-up checklist. */
+  /** Its part of the set-up checklist. The tones of the entries say whether a step is done. */
   checklist?(request: PanelRequest): Promise<readonly Block[]>;
   /** Called every few seconds while the panel is open. What it throws is shown with its next step. */
   load(request: PanelRequest): Promise<readonly Block[]>;

@@ -81,6 +81,19 @@ test('generated passwords replace every use of a default, and keys keep their fo
   expect(warnings).toEqual([]);
 });
 
+test.each(['PASSWORD=', 'PASSWORD', "'PASSWORD=${PASSWORD:-}'"])(
+  'the login %s gets a password or a warning',
+  (typed) => {
+    const source = WIKI.replace('TITLE=Wiki', `${typed}, SUDO_PASSWORD=, HASHED_PASSWORD=, SMTP_PASS=, VNC_PASS=`);
+    const { generated, warnings } = render({}, source);
+    expect(Object.keys(generated)).toEqual(['PASSWORD', 'POSTGRES_PASSWORD']);
+    expect(warnings).toEqual([expect.stringMatching(/^VNC_PASS is empty/)]);
+    expect(render({ PASSWORD: '', VNC_PASS: 'x' }, source).warnings).toEqual([
+      expect.stringMatching(/^PASSWORD is empty/),
+    ]);
+  },
+);
+
 test.each(['[YOUR_IP]', '[change to your IP]', 'localhost'])("%s becomes the app's name, with its port", (host) => {
   const source = WIKI.replace('TITLE=Wiki', `'APP_URL=http://${host}:80/a'`);
   expect(render({ PORT_80: '9000' }, source).compose).toContain('http://wiki.local:9000/a');

@@ -15,7 +15,13 @@ const timeZone = z
   .regex(/^[\w/+-]{1,64}$/)
   .default('UTC');
 
-export const catalogView = z.object({ name: z.string(), source: z.string(), apps: z.int(), addedAt: z.number() });
+export const catalogView = z.object({
+  name: z.string(),
+  source: z.string(),
+  apps: z.int(),
+  addedAt: z.number(),
+  renews: z.boolean().optional().describe('the mesh can download it again from `source`'),
+});
 export type CatalogView = z.infer<typeof catalogView>;
 export const addedCatalog = catalogView.extend({
   skipped: z.array(z.string()).describe('unreadable apps, each with the reason'),
@@ -115,7 +121,10 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ app }),
+      input: z.strictObject({
+        app,
+        isInstalled: z.boolean().optional().describe('`app` is the name of an installed app'),
+      }),
       output: z.string().nullable(),
     },
     'catalog.render': {

@@ -46,6 +46,11 @@ export function originSection(app: string, entry: Entry, choices: Choices): stri
   return `${COMMENT}\n${stringify({ [SECTION]: { app, base } })}`;
 }
 
+/** CATALOGUE/APP, if the file follows a catalogue. */
+export function originOf(compose: string): string | undefined {
+  return section.shape.app.safeParse(parseDocument(compose).getIn([SECTION, 'app'])).data;
+}
+
 /** Undefined if the file follows no catalogue, or that has not changed. */
 export async function followCatalog(
   compose: string,

@@ -17,7 +17,7 @@ import { errors } from './errors.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import type { AppFile } from './sources.ts';
 
-export const record = catalogView.extend({ digest: z.string(), renews: z.boolean().optional() });
+export const record = catalogView.extend({ digest: z.string() });
 type Stored = z.infer<typeof record>;
 /** `origin` is CATALOGUE/APP. */
 export type Offered = Entry & { readonly origin: string };

@@ -8,6 +8,12 @@ export const PASSWORD_NAME =
 export const NO_PASSWORD = /^(?:true|false|yes|no|null|user_provided)$/i;
 /** An app needs these even if the catalogue leaves them open. */
 export const OWN_KEY = /^(?:(?:SECRET_)?ENCRYPTION_KEY|(?:\w+_AUTH_)?SECRET_KEY|JWT_SECRET)$/;
+/** Left empty, these let anyone in. */
+export const OWN_LOGIN = /^(?:ADMIN_|WEB_?|WEBUI_|LOGIN_)?PASSWORD$/i;
+const OTHER_ACCOUNT = /SMTP|IMAP|MAIL|LDAP|PROXY|VPN|MQTT|REDIS|SQL|POSTGRES|DATABASE|DB_|SUDO|HASH|SSL|CERT/i;
+
+/** Whether a variable may be the password of the app's own login. */
+export const mayBeLogin = (name: string): boolean => /PASS|PWD|_PW/i.test(name) && !OTHER_ACCOUNT.test(name);
 
 /** If no client is given the database's password, that client has it built in. */
 export function isBuiltIn({ services }: Entry, { name, default: preset }: Variable): boolean {

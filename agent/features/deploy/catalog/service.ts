@@ -13,7 +13,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { type Entry, slugOf } from './casaos.ts';
 import { listing } from './contract.ts';
 import { errors } from './errors.ts';
-import { followCatalog, originSection } from './follow.ts';
+import { followCatalog, originOf, originSection } from './follow.ts';
 import { iconAt } from './icons.ts';
 import { Library, type Offered, readEntries } from './library.ts';
 import { CATALOG_LIMITS as LIMITS } from './limits.ts';
@@ -113,7 +113,11 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
         const images = [...new Set(Object.values(entry.services).map(({ image }) => image))];
         return { ...listing.parse(entry), name, description: entry.description, notes: entry.notes, images, variables };
       },
-      'catalog.icon': async ({ app }) => iconAt(platform, (await find(app)).icon),
+      'catalog.icon': async ({ app, isInstalled }) => {
+        if (isInstalled !== true) return iconAt(platform, (await find(app)).icon);
+        const origin = await installedFrom(platform, app);
+        return iconAt(platform, (await library.entries()).find((entry) => entry.origin === origin)?.icon);
+      },
       'catalog.render': async ({ app, ...given }, { principal }) => {
         const { name } = given;
         const entry = await find(app);
@@ -148,6 +152,12 @@ async function portsInUse({ api }: Platform, except?: string): Promise<readonly 
     ...(spec.publish?.ports ?? []).map(({ port }) => port),
     ...(typeof spec.publish?.http === 'number' ? [spec.publish.http] : []),
   ]);
+}
+
+async function installedFrom({ api }: Platform, name: string): Promise<string | undefined> {
+  const view = await api.call('services.source', { name });
+  const file = view && new SourceTree(view.source).read('compose.yaml');
+  return file?.kind === 'text' ? originOf(file.text) : undefined;
 }
 
 async function hasLeftData({ api }: Platform, name: string): Promise<boolean> {

@@ -4,7 +4,15 @@ import { Fault } from '#core/errors/fault.ts';
 import { type Entry, type Service, slugOf } from './casaos.ts';
 import type { Rendered, Variable } from './contract.ts';
 import { errors } from './errors.ts';
-import { generatePassword, isBuiltIn, NO_PASSWORD, OWN_KEY, PASSWORD_NAME } from './passwords.ts';
+import {
+  generatePassword,
+  isBuiltIn,
+  mayBeLogin,
+  NO_PASSWORD,
+  OWN_KEY,
+  OWN_LOGIN,
+  PASSWORD_NAME,
+} from './passwords.ts';
 
 const PLACEHOLDER = /^(?:\[[A-Z_ -]+\]|<[\w -]+>)$/;
 const HOST_PLACEHOLDER = /(?:[[<](?![\w -]*public)(?:[\w -]*[_ -])?IP[\]>]|(?<=:\/\/)<[\w -]+>)(?::(\d+))?/gi;
@@ -132,6 +140,11 @@ export class Template {
     for (const each of this.variables)
       if (PLACEHOLDER.test(this.#valueOf(each)))
         warnings.push(`${each.name} is a placeholder that only you can fill in.`);
+    for (const each of this.variables) {
+      const isEmpty = each.kind === 'password' && this.#valueOf(each) === '' && !this.#isEarlier(each.name);
+      if (isEmpty && mayBeLogin(each.name))
+        warnings.push(`${each.name} is empty. If it is the app's login, anyone on your network can use the app.`);
+    }
     if (/password/i.test(this.#entry.notes))
       warnings.push("The app's notes mention a password. Change it after the first login.");
     if (port !== undefined && (web.scheme !== 'http' || web.path.length > 1))
@@ -196,7 +209,8 @@ export class Template {
         description,
       });
     const required = key.endsWith('API_KEY') ? undefined : /^\$\{\w+(?=\}|:?\?)/.exec(typed)?.[0];
-    const identity = preset || (OWN_KEY.test(key) ? `\${${key}` : required);
+    const isNeeded = OWN_KEY.test(key) || (required === undefined && OWN_LOGIN.test(key));
+    const identity = preset || (isNeeded ? `\${${key}` : required);
     return identity === undefined
       ? this.#declare(`setting ${key} `, { name, kind: 'password', default: '', description })
       : this.#declarePassword(identity, { name, default: preset, description });

@@ -156,7 +156,9 @@ function addSessionRoutes(
     });
   };
   post('page', route, (input, { pages }, signal) => pages.render(input, signal));
-  post('icon', z.object({ app: text }), (input, { session }) => session.client.call('catalog.icon', input));
+  post('icon', z.object({ app: text, isInstalled: z.boolean().optional() }), (input, { session }) =>
+    session.client.call('catalog.icon', input),
+  );
   post('form', click, async (input, { pages }, signal) => (await pages.findAction(input, signal)).form?.() ?? []);
   post('preview', click, async (input, { pages }, signal) => {
     const { preview } = await pages.findAction(input, signal);

@@ -43,10 +43,13 @@ test('a recovery key takes effect only with its saved copy, and comes before the
 test('a receiver is added beside the present rules, and a test that fails says so', async () => {
   const webhook = await startWebhook();
   onTestFinished(webhook.close);
+  const stepsDone = async () => (await ui.post('page', route)).blocks.find(({ kind }) => kind === 'checklist').done;
+  const before = await stepsDone();
   const add = (url) => press('action', 'Add a receiver', { kind: 'webhook', url });
   expect((await add('my-topic')).error.message).toContain('http://');
   expect((await add(webhook.url)).message).toContain('was delivered');
   expect(JSON.stringify(webhook.received())).toContain('test notification');
+  expect(await stepsDone()).toBe(before + 1);
   await press('action', 'Edit', { 'alerts.yaml': '# mine\nrepeat: 2h\nreceivers:\n' });
   webhook.status = 500;
   expect(await add(`${webhook.url}/other`)).toMatchObject({ tone: 'warning' });

@@ -11,6 +11,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import { appsPanel } from './apps/apps-panel.ts';
 import { catalogPanel } from './apps/catalog-panel.ts';
+import { withProgress } from './checklist.ts';
 import { devicesPanel } from './devices-panel.ts';
 import { errors } from './errors.ts';
 import { alertsPanel } from './panels/alerts.ts';
@@ -29,7 +30,7 @@ import { operatorText, type Session } from './session.ts';
 /** The browser draws it from the list of panels. */
 const morePanel: CorePanel = { id: MORE_PANEL, title: 'More', load: () => Promise.resolve([{ kind: 'toolbar' }]) };
 const setupPanel: CorePanel = { id: 'setup', title: 'Set-up', load: ({ checklist }) => checklist() };
-const CHECKLIST = ['disks', 'backups', 'receivers', 'devices', 'recovery'];
+const CHECKLIST = ['devices', 'disks', 'backups', 'receivers', 'releases', 'recovery'];
 
 const CORE_PANELS = [
   appsPanel,
@@ -152,10 +153,10 @@ export class Pages {
     const dateOf = (at: number): string => formatDate(at, systemClock.wall(), timeZone);
     const request = { ...snapshot, api, item, query, sinceMs, timeZone, formatDate: dateOf };
     const parts = CHECKLIST.flatMap((id) => this.#panels.filter((each) => each.id === id));
-    const checklist = async (): Promise<Blocks> =>
-      (
-        await Promise.all(parts.map(async (each) => (await each.checklist?.(request).catch(failureBlock)) ?? []))
-      ).flat();
+    const checklist = async (): Promise<Blocks> => {
+      const steps = parts.map(async (each) => (await each.checklist?.(request).catch(failureBlock)) ?? []);
+      return withProgress((await Promise.all(steps)).flat());
+    };
     return found.load({ ...request, tiles, checklist });
   }
 

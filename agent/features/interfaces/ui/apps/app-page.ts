@@ -12,7 +12,7 @@ import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
 import { removeAction, reserveAction, restartAction, updateAction } from './changes.ts';
 import { editActions } from './edits.ts';
-import { confirmedState, readFacts, troubleOf } from './facts.ts';
+import { readFacts, subjectOf, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
 import { nodesTable } from './nodes-table.ts';
 
@@ -32,18 +32,17 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
   ]);
   const isReserved = (await api.call('ui.status', {})).reserved?.includes(name) === true;
   const actions = [
-    stopOrStartAction(api, app),
-    replicas === 0 ? removeAction(app) : restartAction(api, app),
+    replicas === 0 ? { ...stopOrStartAction(api, app), primary: true } : restartAction(api, app),
     ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
     reserveAction(name, isReserved),
+    replicas === 0 ? removeAction(app) : stopOrStartAction(api, app),
   ];
   return [
     { kind: 'notices', notices: noticesOf(request, app, deployment) },
     {
       kind: 'details',
-      title: 'Overview',
+      ...subjectOf(app, request.status),
       entries: [
-        ['State', confirmedState(app, request.status)],
         ['Reserved', isReserved ? 'Only admins can change it' : null],
         ...facts.entriesOf(app),
         ['Update check', facts.checkFailureOf(app)],

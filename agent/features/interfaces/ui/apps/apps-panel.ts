@@ -7,7 +7,7 @@ import { START_PANEL } from '../panels/protocol.ts';
 import type { CorePanel } from '../panels/shared.ts';
 import { appPage } from './app-page.ts';
 import { pasteAction, updateAction } from './changes.ts';
-import { confirmedState, readFacts, troubleOf } from './facts.ts';
+import { readFacts, subjectOf, troubleOf } from './facts.ts';
 
 export const appsPanel: CorePanel = {
   id: START_PANEL,
@@ -19,13 +19,12 @@ export const appsPanel: CorePanel = {
     const apps = await api.call('services.list', {});
     const facts = await readFacts(api, apps);
     const cardOf = (app: ServiceView): Card => ({
-      title: app.name,
+      ...subjectOf(app, request.status),
       link: { panel: START_PANEL, item: app.name },
-      state: confirmedState(app, request.status),
       note: troubleOf(app),
       entries: facts.entriesOf(app),
       actions: [
-        ...(app.spec.replicas === 0 ? [startAction(api, app)] : []),
+        ...(app.spec.replicas === 0 ? [{ ...startAction(api, app), primary: true }] : []),
         ...(facts.hasUpdate(app) ? [updateAction(api, app)] : []),
       ],
     });

@@ -1,5 +1,5 @@
 /** Searching the catalogues, and installing from them. */
-import type { AppDetails, Variable } from '#agent/features/deploy/catalog/contract.ts';
+import type { AppDetails, CatalogView, Variable } from '#agent/features/deploy/catalog/contract.ts';
 import type { Action, Block, Field, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 import { time } from '../panels/shared.ts';
@@ -22,6 +22,21 @@ const addCatalog: Action = {
   done: 'The catalogue is added.',
 };
 
+/** The mesh keeps no login or query of an address, and cannot read a computer's folder, so it asks for those again. */
+function refreshAction({ name, source, renews }: Pick<CatalogView, 'name' | 'source' | 'renews'>): Action {
+  return {
+    label: 'Refresh',
+    method: 'catalog.add',
+    input: { name, source },
+    fields: renews === true ? undefined : addCatalog.fields,
+    async run({ api, values, progress }) {
+      progress(`Downloading ${name}…`);
+      const { apps } = await api.call('catalog.add', { name, source: values['source'] ?? source }, { timeoutMs: 0 });
+      return { message: `${name} is up to date, with ${apps} ${apps === 1 ? 'app' : 'apps'}.` };
+    },
+  };
+}
+
 export const catalogPanel: Panel = {
   id: 'catalog',
   title: 'Install an app',
@@ -39,16 +54,17 @@ export const catalogPanel: Panel = {
     const filters = [...categories.keys()].sort();
     const { apps, unfit } = query === '' ? all : await api.call('catalog.search', { query });
     const cards = (categories.get(query) ?? apps).map(({ id, title, tagline }) => ({
-      icon: id,
+      icon: { app: id },
       title,
       note: tagline,
       link: { panel: 'catalog', item: id },
     }));
     const noMatch =
       unfit === 0 ? 'No app matches.' : 'The apps that match need another kind of processor than the nodes have.';
-    const rows = catalogs.map(({ name, apps: count, addedAt, source }): Row => ({
+    const rows = catalogs.map(({ name, apps: count, addedAt, source, renews }): Row => ({
       cells: [name, count, time(addedAt), source],
       actions: [
+        refreshAction({ name, source, renews }),
         {
           label: 'Remove',
           method: 'catalog.remove',
@@ -80,6 +96,7 @@ async function entryPage(request: PanelRequest, id: string): Promise<readonly Bl
     {
       kind: 'details',
       title: app.title,
+      icon: { app: app.id },
       entries: [
         ['Before you install', app.notes],
         ['About', app.description || app.tagline],

@@ -1,10 +1,12 @@
 /** What the Apps page and an app's own page both show. */
+import { isIPv4 } from 'node:net';
+import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import { serviceState, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
 import { stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Cell, Entries } from '#agent/platform/contract/panel.ts';
+import type { Cell, Entries, Subject } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
@@ -74,6 +76,26 @@ function linkOf({ links = [] }: ServiceView): Cell {
   return url === undefined ? null : { text: url.replace(/^https?:\/\//, ''), url };
 }
 
+/** Its icon, its state, and where Open leads. */
+export function subjectOf(app: ServiceView, status: StatusAnswer): Subject {
+  const { name, spec, links = [] } = app;
+  const url = links.find((link) => link.startsWith('https:')) ?? links.find((link) => link.startsWith('http:'));
+  return {
+    title: name,
+    icon: { app: name, isInstalled: true },
+    state: confirmedState(app, status),
+    open: url === undefined || spec.replicas === 0 ? undefined : { url, byAddress: addressOf(app, status) },
+  };
+}
+
+/** Its web port on the node that runs it, if the app names that port. */
+function addressOf({ spec, replicas }: ServiceView, { nodes, self }: StatusAnswer): string | undefined {
+  const port = spec.publish?.http;
+  const running = replicas.find(({ state }) => state === 'healthy')?.node;
+  const host = [self, ...nodes].find(({ name }) => name === running)?.address?.replace(/:\d+$/, '') ?? '';
+  return typeof port === 'number' && isIPv4(host) ? `http://${host}:${port}` : undefined;
+}
+
 /** Why it is not running as defined. */
 export function troubleOf({ state, stalled, unplaced, replicas }: ServiceView): string | undefined {
   if (state === 'healthy') return undefined;
@@ -81,7 +103,7 @@ export function troubleOf({ state, stalled, unplaced, replicas }: ServiceView): 
 }
 
 /** An app whose checks pass is not healthy if, for example, its disk is full. */
-export function confirmedState(app: ServiceView, { obligations }: Verdict): Cell {
+function confirmedState(app: ServiceView, { obligations }: Verdict): Cell {
   if (app.state !== 'healthy' || app.spec.replicas === 0 || obligations === undefined) return stateCell(app);
   const state = serviceState(obligations, app.name);
   if (state === 'unknown') return UNKNOWN;

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import type { Button, PageBlock, Route } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
-import { CardsView, EntriesView } from './cards.tsx';
+import { CardsView, DetailsView } from './cards.tsx';
 import { CellView, Prose } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
@@ -79,14 +79,13 @@ function BlockView({ route, block }: { route: Route; block: PageBlock }): JSX.El
         </dl>
       );
     case 'details':
+      return <DetailsView block={block} />;
+    case 'checklist':
       return (
-        <section class="card">
-          <header>
-            <h2>{block.title}</h2>
-            <Buttons buttons={block.actions} />
-          </header>
-          <EntriesView entries={block.entries} />
-        </section>
+        <label class="checklist">
+          {block.done} of {block.total} set-up steps done
+          <progress value={block.done} max={block.total} />
+        </label>
       );
     case 'graph':
     case 'text':

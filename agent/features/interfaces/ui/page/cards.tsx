@@ -1,7 +1,7 @@
-/** Cards, and the labelled values that they share with a block of details. */
+/** Cards, and blocks of details. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Card, Cards, Entries } from '#agent/platform/contract/panel.ts';
+import type { Cards, Details, Entries, Subject } from '#agent/platform/contract/panel.ts';
 import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { post } from './api.ts';
@@ -14,7 +14,7 @@ const icons = new Map<string, string | null>();
 /** One at a time, because a node without internet answers slowly, and the page needs the other connections. */
 let iconQueue = Promise.resolve();
 
-export function EntriesView({ entries = [] }: { entries: Entries | undefined }): JSX.Element | null {
+function EntriesView({ entries = [] }: { entries: Entries | undefined }): JSX.Element | null {
   const filled = entries.filter(([, value]) => !isEmpty(value));
   if (filled.length === 0) return null;
   return (
@@ -34,13 +34,14 @@ export function EntriesView({ entries = [] }: { entries: Entries | undefined }):
 const hueOf = (name: string): number =>
   Array.from(name).reduce((sum, each) => (sum * 31 + each.charCodeAt(0)) % 360, 0);
 
-function CardIcon({ title, icon: app }: Card<Button>): JSX.Element {
-  const [source, setSource] = useState(icons.get(app ?? ''));
+function CardIcon({ title, icon }: Subject): JSX.Element {
+  const app = JSON.stringify(icon ?? null);
+  const [source, setSource] = useState(icons.get(app));
   useEffect(() => {
     const hidden = new AbortController();
     iconQueue = iconQueue.then(async () => {
-      if (app === undefined || hidden.signal.aborted) return;
-      if (!icons.has(app)) icons.set(app, await post<string | null>('icon', { app }).catch(() => null));
+      if (icon === undefined || hidden.signal.aborted) return;
+      if (!icons.has(app)) icons.set(app, await post<string | null>('icon', icon).catch(() => null));
       setSource(icons.get(app));
     });
     return () => hidden.abort();
@@ -50,6 +51,47 @@ function CardIcon({ title, icon: app }: Card<Button>): JSX.Element {
     <span class="initial" aria-hidden="true" style={{ '--hue': String(hueOf(title)) }}>
       {Array.from(title)[0]}
     </span>
+  );
+}
+
+function OpenLink({ title, open }: Subject): JSX.Element | null {
+  const isByAddress = location.protocol === 'https:' && /^[\d.]+$/.test(location.hostname);
+  const url = (isByAddress ? open?.byAddress : undefined) ?? open?.url ?? '';
+  if (!/^https?:\/\//.test(url)) return null;
+  return (
+    <a class="button primary open" href={url} target="_blank" rel="noreferrer" aria-label={`Open ${title}`}>
+      Open
+    </a>
+  );
+}
+
+export function DetailsView({ block }: { block: Details<Button> }): JSX.Element {
+  const { title, icon, state, entries, actions } = block;
+  if (icon === undefined && state === undefined)
+    return (
+      <section class="card">
+        <header>
+          <h2>{title}</h2>
+          <Buttons buttons={actions} />
+        </header>
+        <EntriesView entries={entries} />
+      </section>
+    );
+  const isUsual = ({ primary }: Button): boolean => icon !== undefined && primary === true;
+  return (
+    <section class="card subject">
+      <header>
+        {icon && <CardIcon {...block} />}
+        <h2>{title}</h2>
+        {state && <CellView cell={state} />}
+      </header>
+      <div class="row toolbar usual">
+        <OpenLink {...block} />
+        <Buttons buttons={actions?.filter(isUsual)} />
+      </div>
+      <EntriesView entries={entries} />
+      <Buttons buttons={actions?.filter((button) => !isUsual(button))} />
+    </section>
   );
 }
 
@@ -78,7 +120,10 @@ export function CardsView({ block: { title, cards, empty, filters } }: { block: 
             </p>
           )}
           <EntriesView entries={card.entries} />
-          <Buttons buttons={card.actions} subject={card.title} />
+          <div class="row toolbar">
+            <OpenLink {...card} />
+            <Buttons buttons={card.actions} subject={card.title} />
+          </div>
         </li>
       ))}
       {cards.length > count && (

@@ -1,5 +1,5 @@
 /** The main menu, and the page that lists everything else. */
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { MAIN_PANELS, MORE_PANEL, type Page } from '../panels/protocol.ts';
 import { Controls } from './actions.tsx';
@@ -9,6 +9,24 @@ import { Icon } from './icon.tsx';
 import { hrefOf } from './route.ts';
 
 type Entry = Page['panels'][number];
+
+/** The panels under More, the most used first. */
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  Upkeep: ['setup', 'releases', 'network', 'time'],
+  Access: ['devices', 'approvals', 'trust'],
+  Monitoring: ['alerts', 'receivers', 'timeline', 'logs', 'operations', 'support'],
+  Data: ['disks', 'volumes', 'store'],
+  Automation: ['workflows', 'tasks', 'voice', 'forge'],
+};
+
+/** A panel that no group names is under Advanced. */
+function grouped(entries: readonly Entry[]): readonly (readonly [string, readonly Entry[]])[] {
+  const named = Object.entries(GROUPS).map(
+    ([title, ids]) => [title, ids.flatMap((id) => entries.filter((entry) => entry.id === id))] as const,
+  );
+  const others = entries.filter(({ id }) => !Object.values(GROUPS).flat().includes(id));
+  return [...named, ['Advanced', others] as const].filter(([, members]) => members.length > 0);
+}
 
 const isUnderMore = ({ id, parent }: Entry): boolean => !MAIN_PANELS.includes(parent ?? id);
 
@@ -54,8 +72,13 @@ export function MorePage({ page }: { page: Page }): JSX.Element {
   return (
     <>
       <nav class="more" aria-label="More pages">
-        {page.panels.filter(isUnderMore).map((entry) => (
-          <EntryLink key={entry.id} {...entry} />
+        {grouped(page.panels.filter(isUnderMore)).map(([title, entries]) => (
+          <Fragment key={title}>
+            <h2>{title}</h2>
+            {entries.map((entry) => (
+              <EntryLink key={entry.id} {...entry} />
+            ))}
+          </Fragment>
         ))}
       </nav>
       <p class="card account">

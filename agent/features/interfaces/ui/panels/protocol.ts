@@ -60,9 +60,15 @@ export interface MeshMap {
   readonly nodes: readonly MapNode[];
 }
 
+export interface ChecklistProgress {
+  readonly kind: 'checklist';
+  readonly done: number;
+  readonly total: number;
+}
+
 export type Message = Pick<Notice, 'tone' | 'text' | 'next'>;
 
-export type PageBlock<Action = Button> = Block<Action> | MeshMap;
+export type PageBlock<Action = Button> = Block<Action> | MeshMap | ChecklistProgress;
 
 export interface Route extends Link {
   readonly sinceMs?: number | undefined;
