@@ -23,7 +23,6 @@ const kinds = [
   'uefi',
   'phone',
   'undo',
-  'network',
   'arm-undo',
   'container',
   'debian',
@@ -123,7 +122,7 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
   const withImages = async (): Promise<void> => {
     if (wants('arm64', 'arm-undo')) await buildImage('raspberry-pi');
-    if (wants(...BOARD_KINDS, 'phone', 'undo', 'network')) await buildImage('mini-pc');
+    if (wants(...BOARD_KINDS, 'phone', 'undo')) await buildImage('mini-pc');
     if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
   };
   const withoutImages = async (): Promise<void> => {
@@ -142,7 +141,7 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
   await Promise.all([withImages(), withoutImages()]);
   const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', 'undo', 'network', 'arm-undo', ...APP_KINDS))
+  if (wants(...BOARD_KINDS, 'phone', 'undo', 'arm-undo', ...APP_KINDS))
     await step('machines', () => runTests(chosen, others));
 }
 

@@ -102,6 +102,8 @@ class CardMesh {
     const options = { name: 'attic', kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
     this.machine = await Machine.make(options, join(folder, 'attic'));
     this.machine.powerOn();
+    // QEMU's hardware clock would forget its correction at each reboot.
+    options.clock = undefined;
     await this.eventually('robonet nodes | grep -E "attic.* online"');
     this.address = (await readFile(join(folder, 'leases'), 'utf8')).split(' ')[2];
   }

@@ -1,7 +1,8 @@
-/** Package updates on the images. Each test ends with the node in its mesh and the app's record intact. */
+/** Package updates, the watchdog, the clock and network changes on the images. Each test ends with the node in its mesh and the app's record intact. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { STEP_MS, useCard } from './card-mesh.ts';
+import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
 
 /** Images up to release 0.4 lack the boot loaders' packages, so these move to the repository. */
 const AS_RELEASE_0_4 = `purge='chroot . apt-get -y --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin'
@@ -79,7 +80,9 @@ exec perl -e 'system("rm -r /usr/lib/modules /usr/lib/*/libc.so.6"); syscall(162
 });
 
 describe('kind undo: a PC with Secure Boot', { timeout: 2 * STEP_MS }, () => {
-  const mesh = useCard('secure');
+  const mesh = useCard('secure', NETWORK_CARD);
+
+  testClock(mesh);
 
   test('a good update stays, with its boot loader', async () => {
     const signed = '/usr/lib/grub/x86_64-efi-signed';
@@ -95,6 +98,8 @@ describe('kind undo: a PC with Secure Boot', { timeout: 2 * STEP_MS }, () => {
 
   test('an update that breaks Podman is undone', () =>
     expectUndone(mesh, 'ln -sf /bin/false /usr/bin/crun', 'Podman could not start a container'));
+
+  testNetwork(mesh);
 });
 
 describe("kind undo: a PC with Raspberry Pi OS's way of undoing", { timeout: 2 * STEP_MS }, () => {

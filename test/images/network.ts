@@ -1,7 +1,6 @@
-/** The PC image, with an app that holds a record: a clock that is days behind, a wrong address and a wrong Wi-Fi password. */
-import { describe, expect, test } from 'vitest';
+/** Tests for a card that `useCard` has started: a clock that is days behind, a wrong address and a wrong Wi-Fi password. */
+import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '#core/time/time.ts';
-import { STEP_MS, useCard } from './card-mesh.ts';
 
 /** A second simulated radio becomes the access point, and takes the cable. The node then has only Wi-Fi. */
 const ACCESS_POINT = `modprobe mac80211_hwsim radios=2; udevadm settle
@@ -17,12 +16,10 @@ until ip link set wlan1 master ap; do sleep 1; done
 ip address flush $cable; ip link set $cable master ap up
 systemctl restart wpa_supplicant@wlan0`;
 
-describe('kind network: a card without a screen or a time server', { timeout: STEP_MS }, () => {
-  const mesh = useCard('bios', { daysBehind: 3, wifi: { network: 'Küche 2', password: 'right password' } });
-  const change = (words, password = '') =>
-    mesh.sh(`robonet node network ${words} --on attic --yes 2>&1 || :`, password);
-  const isOnWifi = () => mesh.eventually(`robonet node network --json | grep -E '"connected": ?"Küche 2"'`);
+export const NETWORK_CARD = { daysBehind: 3, wifi: { network: 'Küche 2', password: 'right password' } };
 
+/** Must come before the first reboot. */
+export function testClock(mesh): void {
   test("takes the mesh's time and then an admin's, also into its hardware clock", async () => {
     const expectOffset = async (offsetMs) => {
       for (const seconds of (await mesh.onCard('date +%s; cat /sys/class/rtc/rtc0/since_epoch')).split('\n'))
@@ -37,6 +34,13 @@ describe('kind network: a card without a screen or a time server', { timeout: ST
     await expectOffset(0);
     expect(await mesh.onCard('systemctl is-active systemd-timesyncd')).toBe('active');
   });
+}
+
+/** Must come last, because the access point does not outlast a reboot. */
+export function testNetwork(mesh): void {
+  const change = (words, password = '') =>
+    mesh.sh(`robonet node network ${words} --on attic --yes 2>&1 || :`, password);
+  const isOnWifi = () => mesh.eventually(`robonet node network --json | grep -E '"connected": ?"Küche 2"'`);
 
   test('reverts a wrong fixed address', async () => {
     expect(await change('address 10.9.9.9 --gateway 10.9.9.1')).toContain('the gateway 10.9.9.1 did not answer');
@@ -53,4 +57,4 @@ describe('kind network: a card without a screen or a time server', { timeout: ST
     mesh.address = '10.77.0.60';
     expect(await mesh.onCard('iw dev wlan0 get power_save')).toContain('off');
   });
-});
+}
