@@ -617,7 +617,7 @@ describe('status', () => {
     view = { ...member, degraded: ['ledger'] };
     const { code, out } = await robonet('status');
     expect(code).toBe(1);
-    expect(out.split('\n')[1]).toContain('critical attic: stored state is degraded: ledger');
+    expect(out).toContain('\ncritical attic: stored state is degraded: ledger');
   });
 
   it('is one document with problems for scripts', async () => {
@@ -1059,7 +1059,7 @@ describe('other verbs', () => {
     view = { ...member, nodes: [self, { ...cellar, contest, trust: { ...cellar.trust!, standing: 'contested' } }] };
     const { code, out } = await robonet('status');
     expect(code).toBe(1);
-    expect(out.split('\n')[1]).toContain('critical cellar is one identity on two machines');
+    expect(out).toContain('\ncritical cellar is one identity on two machines');
     expect(out).toContain('--copy 4-bbbbbbbb');
     expect(out).toContain('--copy 3-aaaaaaaa');
     expect((await robonet('node', 'BBBB-BBBB-BBBB-BBBB')).out).toContain('contested');
@@ -1096,7 +1096,7 @@ describe('other verbs', () => {
     };
     view = { ...member, mesh: { ...member.mesh!, parting }, nodes: [{ ...self, voter: true }, cellar] };
     const { code, out } = await robonet('status');
-    expect([code, out.split('\n')[1]]).toEqual([1, expect.stringContaining('critical cellar holds another history')]);
+    expect([code, out]).toEqual([1, expect.stringContaining('\ncritical cellar holds another history')]);
     expect(out).toContain('settle it');
     const effect =
       'discard the other mesh log, held by cellar, on all nodes: 2 entries starting at entry 9 (in that log, eve is a member)';

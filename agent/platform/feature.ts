@@ -224,6 +224,8 @@ interface ServiceHooks {
   obligations?(): readonly Obligation[];
   /** How to restore a service's data from outside the mesh, if this feature can. A clause, such as "restore … with COMMAND". */
   restoreAdvice?(service: string, state: 'lost' | 'damaged'): Advice | undefined;
+  /** Where the mesh's backups are. `host` is a node's name. */
+  backupFolders?(): readonly { readonly host: string; readonly path: string }[];
   metrics?(): readonly Sample[];
   /** Must answer within a fraction of a second, also while nodes are down. */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
@@ -352,6 +354,7 @@ export interface Platform extends AgentEnvironment {
   problems(only?: string): readonly Problem[];
   obligations(): readonly Obligation[];
   restoreAdvice(service: string, state: 'lost' | 'damaged'): Advice | undefined;
+  backupFolders(): readonly { readonly host: string; readonly path: string }[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
   availability(): Promise<readonly Availability[]>;

@@ -215,6 +215,7 @@ export class FeatureHost {
       announce: (part) => this.#announcer.set(feature.name, part),
       problems: (only) => this.#problems(only),
       obligations: () => this.#obligations(),
+      backupFolders: () => [...this.#running.values()].flatMap((service) => service.backupFolders?.() ?? []),
       restoreAdvice: (name, state) =>
         [...this.#running.values()].flatMap((service) => service.restoreAdvice?.(name, state) ?? [])[0],
       featuresInUse: () =>

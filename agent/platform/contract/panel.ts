@@ -245,6 +245,7 @@ export interface Notice<Button = Action> {
   readonly tone: Tone;
   readonly text: string;
   readonly next: string;
+  /** Folded: a problem's full text, and then what follows from it. */
   readonly consequences?: readonly { readonly text: string; readonly next: string }[];
   /** Folded. */
   readonly details?: readonly string[];

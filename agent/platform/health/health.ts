@@ -10,6 +10,21 @@ import type { Advice } from './remedy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 
+/** A problem in the owner's words. Times are from `formatTimestamp`, so that each reader can make them local. */
+export interface Plain {
+  /** The cause, and what has stopped. */
+  readonly headline: string;
+  /** Whether data is safe. */
+  readonly data: string;
+  /** What to do. Null if the problem's `next` says it. */
+  readonly step: string | null;
+}
+
+/** What could replace a service's volumes. A copy has the data of `at`, which is `behindMs` before the holder went offline. */
+export type Spare =
+  | { readonly kind: 'copy'; readonly node: string; readonly at: Millis; readonly behindMs?: Millis | undefined }
+  | { readonly kind: 'backup' | 'none' };
+
 /** Something a person should act on. A critical problem sends an alert. */
 export interface Problem extends Advice {
   /** Stable, and explained under `events` in the feature's contract. */
@@ -35,6 +50,14 @@ export interface Problem extends Advice {
   readonly waitsForCause?: boolean | undefined;
   /** What `robonet status accept CODE` records. The feature leaves out the risks that are accepted. */
   readonly risks?: readonly string[] | undefined;
+  /** `service` should run, and serves on no reachable node. */
+  readonly isOutage?: boolean | undefined;
+  /** Absent until the copies were compared. */
+  readonly spare?: Spare | undefined;
+  /** What the owner calls its subject. */
+  readonly title?: string | undefined;
+  /** Replaces parts of its code's wording in `status/plain`. The headline has no full stop. */
+  readonly plain?: { readonly [Part in keyof Plain]?: string | undefined } | undefined;
 }
 
 export interface LoopOptions {

@@ -5,3 +5,11 @@ import type { Millis } from '#core/time/time.ts';
 export function formatTimestamp(at: Millis): string {
   return `${new Date(at).toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
+
+/** Rewrites each result of `formatTimestamp` in a message, whose author did not know its reader's time zone. */
+export function withLocalTimes(text: string, format: (at: Millis) => string): string {
+  return text.replace(/\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\dZ/g, (timestamp) => {
+    const at = Date.parse(timestamp.replace(' ', 'T'));
+    return Number.isNaN(at) ? timestamp : format(at);
+  });
+}

@@ -43,7 +43,9 @@ test('a bad rule is refused with its line, and a default rule reaches ntfy', asy
   await until('the alert fires', async () =>
     expect(await sh('robonet alerts')).toMatch(/under-voltage +warning +firing .* Supply voltage too low: attic/),
   );
-  await until('ntfy has it', () => expect(receiver.bodies('/my-topic')).toContain('Supply voltage too low: attic'));
+  await until('ntfy has it', () =>
+    expect(receiver.bodies('/my-topic').join()).toContain('Supply voltage too low: attic'),
+  );
   await sh('robonet alerts acknowledge under-voltage; robonet alerts silence --on attic --for 2h');
   expect(await sh('robonet alerts')).toMatch(/acknowledged by laptop[^]*all rules on attic until/);
 });

@@ -52,9 +52,14 @@ export class Absences {
       Promise.race([workloads.holdings(member.aid), systemClock.sleep(HOLDINGS_MS_MAX, { ref: false })]),
     ]);
     // Unreplicated changes have their own line beneath the node's problem.
-    const names =
-      holdings?.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'snapshot').map(({ name }) => name) ??
-      UNKNOWN_COPIES;
-    return { port, onlyCopies: [...new Set(names)] };
+    const held = holdings?.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'snapshot');
+    if (held === undefined) return { port, onlyCopies: UNKNOWN_COPIES };
+    const byKind = {
+      volumes: held.filter(({ kind }) => kind === 'volume').map(({ name }) => name),
+      others: held
+        .filter(({ kind }) => kind !== 'volume')
+        .map(({ kind, name }) => (kind === 'objects' ? 'the file store' : name)),
+    };
+    return { port, onlyCopies: [...new Set(held.map(({ name }) => name))], byKind };
   }
 }

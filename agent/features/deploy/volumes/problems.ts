@@ -4,7 +4,7 @@ import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { dismissal, move, oldCopy, preparation, rescue, show, takeOver, adviceForLostNodeSet } from './advice.ts';
-import type { Problem } from '#agent/platform/health/health.ts';
+import type { Problem, Spare } from '#agent/platform/health/health.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -18,6 +18,8 @@ import { isEmpty, type Loss, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 import { usableCopies } from './placement.ts';
 import type { Sizes } from './sizes.ts';
+import { spareOf } from './spare.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { lowSpace } from './space-problems.ts';
 import { isNodeSet, serviceOfSet } from './public/node-sets.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -43,6 +45,8 @@ export class Problems {
 
   /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
+  /** The ages of those copies. */
+  readonly #spares = new Map<string, Spare>();
 
   constructor(parts: Parts, local: LocalVolumes, sizes: Sizes) {
     this.#sizes = sizes;
@@ -60,10 +64,19 @@ export class Problems {
         set.damage.length > 0;
       if (!isInTrouble || isRemote(parts.platform.members.self())) {
         this.#newest.delete(set.service);
+        this.#spares.delete(set.service);
         continue;
       }
+      const askedAt = systemClock.now();
       const [copy] = await usableCopies(parts, set.service, set.record);
       this.#newest.set(set.service, copy && nameOf(parts, copy.node));
+      if (copy === undefined || !canMove(set.record)) {
+        const hasBackup = parts.platform.restoreAdvice(set.service, 'lost') !== undefined;
+        this.#spares.set(set.service, { kind: hasBackup ? 'backup' : 'none' });
+        continue;
+      }
+      const lastSeen = isOnline(parts, set.record.holder) ? null : memberOf(parts, set.record.holder)?.lastSeen;
+      this.#spares.set(set.service, spareOf({ ...copy, node: nameOf(parts, copy.node) }, askedAt, lastSeen ?? null));
     }
   }
 
@@ -146,6 +159,7 @@ export class Problems {
       service,
       text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
       summary: `failed over, and may lack the last changes made on ${node}${extent}`,
+      plain: { data: `The last changes made on ${node} may be lost${extent}.` },
       dependsOn: [fact('online', loss.node), fact('disk', loss.node)],
       ...advice,
     };
@@ -174,11 +188,14 @@ export class Problems {
     const holder = nameOf(parts, record.holder);
     const problem = {
       ...waitingFor(service, record.holder),
+      spare: this.#spares.get(service),
       ...this.#withRescue(`Bring ${holder} back`, service, record),
     };
     if (parts.plans.get(service)?.use !== 'running') {
       const text = `the volumes of ${service}, which is not running, are on ${holder}, which is offline`;
-      return [{ ...problem, severity: 'warning', text, summary: `not running, with volumes on ${holder}` }];
+      return [
+        { ...problem, isOutage: false, severity: 'warning', text, summary: `not running, with volumes on ${holder}` },
+      ];
     }
     const why =
       whyPinned(parts, service, record) ??
@@ -209,6 +226,8 @@ export class Problems {
       ...waitingFor(service, record.holder),
       text: `service ${service} does not run: its ${summary}`,
       summary: `the ${summary}`,
+      spare: this.#spares.get(service),
+      plain: { headline: `${holder} has left the mesh` },
       ...this.#adviceForOrphaned(service, record),
     };
   }
@@ -242,7 +261,16 @@ export class Problems {
         const follow = followRemedy(name, self);
         const summary = `not running, because ${name} has taken over`;
         return [
-          { ...waitingFor(service, successor), text, summary, ...advise`If you repaired the quorum, run ${follow}.` },
+          {
+            ...waitingFor(service, successor),
+            plain: {
+              headline: `${name} says that it has taken over from ${self}`,
+              step: `If you did that, let ${self} rejoin.`,
+            },
+            text,
+            summary,
+            ...advise`If you repaired the quorum, run ${follow}.`,
+          },
         ];
       }
       const [awaited] = guard.awaited(record, lease.isCurrent);
@@ -254,6 +282,7 @@ export class Problems {
       return [
         {
           ...waitingFor(service, awaited),
+          plain: { headline: `${self} is waiting to hear from ${name}`, data: `${name} may have newer data.` },
           text,
           summary,
           ...advise`Bring ${name} back, or switch it off and run ${resume}.`,
@@ -330,6 +359,7 @@ export class Problems {
           service,
           text: `the volumes of ${service} are unavailable: ${cause}`,
           summary: 'the volumes are unavailable',
+          spare: hasChoice ? this.#spares.get(service) : undefined,
           explains: [fact('storing', service)],
           dependsOn: [fact('disk', record.holder)],
           ...(hasChoice ? this.#withRescue(first, service, record) : advise`${first}.`),
@@ -344,6 +374,7 @@ export class Problems {
       const base = {
         code: 'VOLUME_DAMAGED',
         service,
+        spare: holder && this.#spares.get(service),
         explains: [fact(holder === undefined ? 'copied' : 'storing', service)],
         subject: service,
         text: `its copy of ${service}'s volumes is damaged: ${describeDamage(damage)}`,
@@ -440,7 +471,7 @@ export class Problems {
 
 function waitingFor(service: string, node: string): Omit<Problem, 'text' | 'next'> {
   const links = { explains: [fact('storing', service)], dependsOn: [fact('online', node)] };
-  return { code: 'VOLUME_WAITING', severity: 'critical', subject: service, service, ...links };
+  return { code: 'VOLUME_WAITING', severity: 'critical', subject: service, service, isOutage: true, ...links };
 }
 
 function needsOfCopy(service: string, standby: string): readonly string[] {

@@ -24,6 +24,8 @@ import type { Challenge, Hello } from './panels/protocol.ts';
 import { planSentence, runSentence } from './sentences.ts';
 import type { Session } from './session.ts';
 import { Downloads, upload, uploadEnd, uploadStep } from './transfers.ts';
+import { formatDate, knownTimeZone } from './panels/dates.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { forPage } from './panels/wording.ts';
 import { operateFor } from './operate.ts';
 import { freeName } from './pairing.ts';
@@ -151,8 +153,14 @@ function addSessionRoutes(
       const visitor = await visitorOf(c);
       const input = await readJson(c, schema, bytesMax);
       const response = await handle(input, visitor, c.req.raw.signal);
-      const panel = route.safeParse(input).data?.panel ?? click.safeParse(input).data?.route.panel;
-      return sendJson(c, 200, VERBATIM_PANELS.includes(panel ?? '') ? response : forPage(response, methods));
+      const { panel, timeZone } = route.safeParse(input).data ?? click.safeParse(input).data?.route ?? {};
+      const local = (at: number): string => formatDate(at, systemClock.wall(), knownTimeZone(timeZone), 'medium');
+      const formatTime = timeZone === undefined ? undefined : local;
+      return sendJson(
+        c,
+        200,
+        VERBATIM_PANELS.includes(panel ?? '') ? response : forPage(response, methods, formatTime),
+      );
     });
   };
   post('page', route, (input, { pages }, signal) => pages.render(input, signal));

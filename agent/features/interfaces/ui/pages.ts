@@ -91,9 +91,9 @@ export class Pages {
         badge: panel.badge?.(snapshot) ?? 0,
       })),
       // A problem's text may hold a count or a duration that keeps changing.
-      problems: entriesOf(problems).map(({ code, nodes, text }) => ({
+      problems: entriesOf(problems).map(({ code, nodes, text, plain }) => ({
         id: [code, nodes, text.replace(/\b\d[\d.]* ?\w*/g, '')].join(),
-        text,
+        text: plain?.headline ?? text,
       })),
       blocks: [...problemBlocks(this.#session.client, route, snapshot, hidden), ...blocks].map((block) =>
         this.#withButtons(block),

@@ -35,7 +35,7 @@ export const panels: readonly Panel[] = [
       const entries: Entries = [
         ['Recovery key', hasKey ? { text: 'made', tone: 'good' } : MISSING],
         ...(scheduled.length === 0 ? [['Daily backup', MISSING] as const] : []),
-        ...scheduled.map((each) => [each.path, outcomeOf(each)] as const),
+        ...scheduled.map((each) => [each.disk ?? each.path, outcomeOf(each)] as const),
       ];
       const actions = hasKey
         ? [...(await backupDiskActions(api, false)), scheduleAction(api)]
@@ -78,7 +78,9 @@ export const panels: readonly Panel[] = [
     checklist: async (request) => [await restoreBlock(request)],
     async load(request) {
       const { api } = request;
-      const targets = (await api.call('backups.list', {})).map(({ host, path }) => `${path} (${host})`);
+      const targets = (await api.call('backups.list', {})).map(
+        ({ host, path, disk }) => `${path} (${disk === undefined ? host : `${disk} on ${host}`})`,
+      );
       const entries = [
         ['Keep these targets with it', targets.join('\n')],
         ['Without a mesh', "The key's file says how to get your files with the program restic."],
@@ -105,18 +107,19 @@ function outcomeOf(backup: Destination): Cell {
 
 function targetRow(backup: Destination): Row {
   const { host, path, schedule, lastGood, lastFailure } = backup;
+  const name = backup.disk ?? path;
   const start = (label: string, drill: boolean, confirm: string): Action => ({
     label,
     method: 'backups.run',
     input: { node: host, path, drill },
     confirm,
-    run: (context) => runBackup(context, { host, path }, drill),
+    run: (context) => runBackup(context, backup, drill),
   });
   const omitted = (lastGood?.omitted ?? []).join('; ');
-  const question = `End the backups to ${path}? Its files stay.`;
+  const question = `End the backups to ${name}? Its files stay.`;
   return {
     cells: [
-      path,
+      name,
       outcomeOf(backup),
       lastGood === null ? NEVER : { value: lastGood.at, unit: 'time' },
       { value: lastGood?.bytes ?? null, unit: 'bytes' },
@@ -129,11 +132,11 @@ function targetRow(backup: Destination): Row {
       schedule === null
         ? []
         : [
-            start('Back up now', false, `Back up to ${path} now?`),
+            start('Back up now', false, `Back up to ${name} now?`),
             start(
               'Run a drill',
               true,
-              `Back up to ${path}, then start a copy of each app from that backup? The real apps keep running.`,
+              `Back up to ${name}, then start a copy of each app from that backup? The real apps keep running.`,
             ),
             ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
             { label: 'End', method: 'backups.forget', input: { node: host, path }, confirm: question, danger: true },
@@ -153,15 +156,15 @@ function keepByTimeAction(input: ReturnType<typeof scheduleByTime>): Action {
 
 async function runBackup(
   { api, progress }: ActionContext,
-  target: Pick<Destination, 'host' | 'path'>,
+  { host, path, disk }: Destination,
   drill: boolean,
 ): Promise<ActionResult> {
   const show = (text: string): void => progress(`You can close this page. Now: ${text}`);
-  const result = await runNow(api, target, { drill, progress: show });
+  const result = await runNow(api, { host, path }, { drill, progress: show });
   if (typeof result === 'string') return { message: `The backup has not finished: ${result}`, tone: 'critical' };
   const { drills = [], omitted, lacksData } = result;
   const sentences = [
-    `The backup to ${target.path} has finished.`,
+    `The backup to ${disk ?? path} has finished.`,
     ...drills.map(({ name, ok, text }) => `${name} ${ok ? 'passed' : 'failed'} the drill: ${text}.`),
     ...(drill && drills.length === 0 ? ['It holds no app that a drill can start.'] : []),
     ...(omitted.length > 0 ? [`Not included: ${omitted.join('; ')}.`] : []),

@@ -330,6 +330,7 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
       ...serviceKeys().flatMap((name) => drillProblem(name, registry.drillOf(name))),
     ],
     obligations: () => backupObligations(holdings(), clock.wall()),
+    backupFolders: () => registry.list(),
     restoreAdvice: (name, state) => restoreAdviceFor(name, state, registry.list(), clock.wall()),
     overview: async () => [
       ...overviewOf(registry.list(), clock.wall()),

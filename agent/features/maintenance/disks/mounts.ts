@@ -8,15 +8,21 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { attachedDisks } from './attached.ts';
 import type { Device } from './public/schemas.ts';
+import { mountPointOf } from './public/use-disk.ts';
 import { DISKS, type Disks } from './port.ts';
 
+/** By it, a new mesh recognises a disk that was formatted for backups. */
+export const BACKUP_LABEL = 'robonet-backup';
 const RETRY_MS = 20 * SECOND;
 
 const mounted = z.object({ path: z.string(), device: z.object({ uuid: z.string(), name: z.string() }) });
 export type Mounted = z.infer<typeof mounted>;
 
+/** False for the root file system. */
+const isBelow = (folder: string, mountPoint: string | null): boolean =>
+  mountPoint !== null && `${folder}/`.startsWith(`${mountPoint}/`);
+
 export class Mounts {
-  devices: readonly Device[] = [];
   /** Why a disk that is needed and plugged in could not be mounted. */
   failure: string | undefined;
   readonly #platform: Platform;
@@ -25,6 +31,7 @@ export class Mounts {
   readonly #abandoned: StateFile;
   readonly #backupDisks: StateFile;
   readonly #queue = new Semaphore(1);
+  #devices: readonly Device[] = [];
   #last: { readonly state: string; readonly at: number } | undefined;
 
   constructor(platform: Platform) {
@@ -32,6 +39,25 @@ export class Mounts {
     this.#port = platform.machine.use(DISKS);
     this.#abandoned = platform.state.file({ name: 'abandoned.json', isCache: true });
     this.#backupDisks = platform.state.file({ name: 'backup-disks.json', isCache: true });
+  }
+
+  /** A backup's folder names its disk's UUID, so that disk is also recognised on another node, or with a new card. */
+  get devices(): readonly Device[] {
+    const folders = this.#platform.backupFolders();
+    const holdsBackup = ({ uuid, mountedAt }: Device['contents'][number]): boolean =>
+      folders.some(({ host, path }) => {
+        const isMountedHere = host === this.#platform.members.self().name && isBelow(path, mountedAt);
+        return isMountedHere || (uuid !== null && isBelow(path, mountPointOf(uuid)));
+      });
+    return this.#devices.map((disk) => (disk.contents.some(holdsBackup) ? { ...disk, isForBackups: true } : disk));
+  }
+
+  /** The name of the disk that has this folder, unless that is the system's. A disk for backups may be unplugged. */
+  nameOf(folder: string): string | undefined {
+    const mountedDisk = this.#devices.find(({ contents }) =>
+      contents.some(({ mountedAt }) => isBelow(folder, mountedAt)),
+    );
+    return mountedDisk?.name ?? this.#kept().find(({ path }) => isBelow(folder, path))?.device.name;
   }
 
   /** Reading a disk starts processes and wakes it, so that happens only after a change, or after `ageMsMax`. */
@@ -56,7 +82,7 @@ export class Mounts {
   }
 
   withUuid(uuid: string): Device['contents'] {
-    return this.devices.flatMap(({ contents }) => contents).filter((content) => content.uuid === uuid);
+    return this.#devices.flatMap(({ contents }) => contents).filter((content) => content.uuid === uuid);
   }
 
   /** Unmounts a disk that the agent has mounted, unless it is needed. */
@@ -88,8 +114,10 @@ export class Mounts {
 
   async #describe(attached: readonly string[]): Promise<void> {
     const known = new Map(Object.entries(this.#readAbandoned()));
-    this.devices = (await this.#port.describe(attached)).map((disk) => ({
+    const kept = this.#kept().map(({ device }) => device.uuid);
+    this.#devices = (await this.#port.describe(attached)).map((disk) => ({
       ...disk,
+      isForBackups: disk.contents.some(({ uuid, label }) => label === BACKUP_LABEL || kept.includes(uuid ?? '')),
       abandoned: disk.contents.flatMap(({ uuid }) => known.get(uuid ?? '') ?? []),
     }));
   }

@@ -17,7 +17,7 @@ export const panels: readonly Panel[] = [
         .filter(({ path, move }) => path === null && move === null)
         .flatMap((report) =>
           report.disks
-            .filter((disk) => roleOf(report, disk) === 'unused')
+            .filter((disk) => roleOf(report, disk) === 'unused' && disk.isForBackups !== true)
             .map((disk) => ({
               ...useDiskAction(api, report.node, requestFor(disk, false)),
               label: `Keep the data of ${report.node} on the disk ${disk.name}`,
@@ -51,9 +51,10 @@ function blocksOf(api: ApiCaller, report: NodeDisks): readonly Block[] {
   const rows = report.disks.map((disk): Row => {
     const role = roleOf(report, disk);
     const canBeUsed = role === 'unused' || (role === 'mounted' && usableOn(disk) !== undefined);
-    const isOffered = canBeUsed && move?.failure !== null;
+    const isForBackups = disk.isForBackups === true && role !== 'data' && role !== 'system';
+    const isOffered = canBeUsed && !isForBackups && move?.failure !== null;
     return {
-      cells: [disk.device, disk.name, describeContents(disk), role],
+      cells: [disk.device, disk.name, describeContents(disk), isForBackups ? 'backups' : role],
       actions: isOffered ? [useDiskAction(api, node, requestFor(disk, problem !== null))] : [],
     };
   });

@@ -18,7 +18,7 @@ export interface FolderCopy {
 export interface Disks {
   describe(devices: readonly string[]): Promise<readonly Device[]>;
   /** Erases the disk, and makes one ext4 on it. Throws if it is in use, or has another ID by now. */
-  format(device: string, id: string): Promise<void>;
+  format(device: string, id: string, label?: string): Promise<void>;
   /** Until the next boot. Null unmounts. */
   mount(path: string, device: string | null): Promise<void>;
   /** False if the owner also uses Podman. */
@@ -63,7 +63,7 @@ export const DISKS: Port<Disks> = {
   },
   linux: ({ stateDirectory }) => ({
     describe: async (words) => (words.length === 0 ? [] : parseDevices(await runAsRoot({ script: LIST, words }))),
-    format: (device, id) => run(FORMAT, device, id),
+    format: (device, id, label = 'robonet') => run(FORMAT, device, id, label),
     mount: (path, device) => {
       const dropIn = dropInFor(path);
       return run(MOUNT, path, device ?? '', dropIn.path, dropIn.text);

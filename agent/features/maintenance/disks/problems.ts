@@ -17,7 +17,9 @@ export function problemsOf(platform: Platform, devices: readonly Device[], move:
   const { dataDisk, members } = platform;
   const { kind } = dataDisk.status();
   const isOwn = ({ contents }: Device): boolean => contents.some(({ uuid }) => uuid === dataDisk.choice?.device?.uuid);
-  const unused = devices.filter((disk) => !isMounted(disk) && !isOwn(disk)).sort((a, b) => b.bytes - a.bytes);
+  const unused = devices
+    .filter((disk) => !isMounted(disk) && !isOwn(disk) && disk.isForBackups !== true)
+    .sort((a, b) => b.bytes - a.bytes);
   const moves = move === null ? [] : [moving(members.self().name, move)];
   // A disk that the owner mounts has no recorded UUID, so one that needs erasing could be the missing one.
   const isSpare = (disk: Device): boolean =>

@@ -3,6 +3,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { stub } from '#test/kit/stub.ts';
 import { Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
+import { panels } from './panels.ts';
+import { problemsOf } from './problems.ts';
 import { checkBeforeErasing } from './plan.ts';
 import { describeUse } from './public/use-disk.ts';
 import { start } from './service.ts';
@@ -24,7 +26,7 @@ const MOVE = {
 };
 
 /** `calls` has what is done to disks and to the stored move. */
-function platformWith({ dataDisk = {}, volumes = {}, port = {}, disks = [] } = {}) {
+function platformWith({ dataDisk = {}, volumes = {}, port = {}, disks = [], folders = [] } = {}) {
   const calls = [];
   const loops = {};
   const relocation = stub({
@@ -45,6 +47,7 @@ function platformWith({ dataDisk = {}, volumes = {}, port = {}, disks = [] } = {
     state: { file: () => stub({ readJson: () => ({}) }) },
     members: { self: () => ({ name: 'attic' }) },
     clock: { mono: () => 0 },
+    backupFolders: () => folders,
     workloads: stub({ imageStorage: stub({ hold: (work) => work() }) }),
     loop: (name, _options, round) => stub(Object.assign(loops, { [name]: round })),
   });
@@ -182,4 +185,24 @@ describe('a move', () => {
     using _progress = vi.spyOn(Mover.prototype, 'progress').mockImplementation(() => progress.shift() ?? null);
     await expect(Array.fromAsync(start(platform).provides.move({}))).rejects.toThrow(message);
   });
+});
+
+test.each([
+  ['another disk', {}, [{ host: 'shed', path: '/mnt/robonet-99999999/backup' }], true],
+  ['a disk that was formatted for backups', { label: 'robonet-backup' }, [], false],
+  ["the disk of another node's backup", {}, [{ host: 'shed', path: '/mnt/robonet-01234567/backup' }], false],
+  ['a mounted disk with a backup', { mountedAt: '/mnt/usb' }, [{ host: 'attic', path: '/mnt/usb/backup' }], false],
+])('whether %s is proposed for data', async (_, content, folders, isProposed) => {
+  const dataDisk = { choice: { path: '/mnt/data' }, status: () => ({ kind: 'missing' }) };
+  const { platform } = platformWith({ disks: [diskWith(content)], folders, dataDisk });
+  const mounts = new Mounts(platform);
+  await mounts.refresh();
+  const report = { node: 'attic', path: null, uuid: null, move: null, problem: null, disks: mounts.devices };
+  const api = { call: async (method) => (method === 'status' ? { nodes: [{ self: true }] } : report) };
+  const offers = [
+    problemsOf(platform, mounts.devices, null),
+    await panels[0].load({ api }),
+    await panels[0].checklist({ api }),
+  ];
+  expect(offers.map((each) => JSON.stringify(each).includes('"disk":"/dev/sdb"'))).toEqual(Array(3).fill(isProposed));
 });

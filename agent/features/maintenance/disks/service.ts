@@ -7,7 +7,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { NodeDisks, UseRequest } from './public/schemas.ts';
 import { describeMove } from './describe.ts';
 import { Losses } from './losses.ts';
-import { type Mounted, Mounts } from './mounts.ts';
+import { BACKUP_LABEL, type Mounted, Mounts } from './mounts.ts';
 import { Mover } from './mover.ts';
 import { checkBeforeErasing, planMove, volumesOf } from './plan.ts';
 import { DISKS } from './port.ts';
@@ -20,7 +20,7 @@ const PROGRESS_MS = 200;
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
-    disks: DataMover & { readonly mover: Mover };
+    disks: DataMover & { readonly mover: Mover; nameOf(folder: string): string | undefined };
   }
 }
 
@@ -62,9 +62,9 @@ export function start(platform: Platform): Service<'disks'> {
       losses: losses.list(),
     };
   };
-  const prepare = async (before: NodeDisks, { disk: device, erase }: UseRequest): Promise<Mounted> => {
+  const prepare = async (before: NodeDisks, { disk: device, erase }: UseRequest, label?: string): Promise<Mounted> => {
     describePreparation(before, device, erase);
-    if (erase !== undefined) await machine.use(DISKS).format(device, erase);
+    if (erase !== undefined) await machine.use(DISKS).format(device, erase, label);
     const disk = findDisk(erase === undefined ? before : await report(0), device);
     const usable = usableOn(disk);
     if (usable?.uuid == null) throw refusal(`${device} did not keep its new file system`, 'Use another disk.');
@@ -103,7 +103,7 @@ export function start(platform: Platform): Service<'disks'> {
     operations: {
       'disks.use': (request) => use(request).then(() => 'the move has begun'),
       'disks.mount': async (request) => {
-        await mounts.keep(await prepare(await report(0), request));
+        await mounts.keep(await prepare(await report(0), request, BACKUP_LABEL));
         return 'mounted';
       },
       'disks.control': async ({ action }) => {
@@ -113,6 +113,7 @@ export function start(platform: Platform): Service<'disks'> {
     },
     provides: {
       mover,
+      nameOf: (folder) => mounts.nameOf(folder),
       async *move(request, signal) {
         await mover.begin(request);
         const { bytes = 0, to } = dataDisk.move ?? {};

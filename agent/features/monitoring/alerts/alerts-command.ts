@@ -20,9 +20,7 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
   if (invocation.flag('follow')) {
     for await (const alert of client.stream('alerts.watch', {}, { signal })) {
       output.document('alert', alert);
-      output.line(
-        `${formatTimestamp(systemClock.wall())}  ${alert.id}  ${stateOf(alert)}  ${printable(alert.summary)}`,
-      );
+      output.line(`${formatTimestamp(systemClock.wall())}  ${alert.id}  ${stateOf(alert)}  ${describe(alert)}`);
     }
     return undefined;
   }
@@ -34,7 +32,7 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
     alert.severity,
     stateOf(alert),
     formatRelative(alert.startedAt, systemClock.wall()),
-    printable(alert.summary),
+    describe(alert),
   ]);
   const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'];
   output.line(...(rows.length === 0 ? ['No alerts are firing.'] : renderTable(columns, rows, output.palette.dim)));
@@ -88,4 +86,8 @@ export async function unsilence(invocation: Invocation, { output, signal }: Verb
   output.document('alert-silence', ended);
   output.line(`${dryRun ? 'Would end' : 'Ended'} the silence of ${scopeOf(ended)}.`);
   return undefined;
+}
+
+function describe({ plain, summary }: AlertView): string {
+  return printable(plain === undefined ? summary : `${plain.headline} ${summary}`);
 }

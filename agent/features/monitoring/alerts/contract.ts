@@ -1,3 +1,4 @@
+import { plainSchema } from '#agent/features/cluster/status/public/plain.ts';
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
@@ -18,6 +19,7 @@ const alertView = z.object({
   state: z.enum(['firing', 'resolved', 'notification']),
   severity,
   summary: z.string().describe('one sentence'),
+  plain: plainSchema.optional().describe("its problem in the owner's words, as in `status`"),
   nodes: z.array(z.string()).describe('names of the affected nodes'),
   startedAt: z.number(),
   endedAt: z.number().nullable(),

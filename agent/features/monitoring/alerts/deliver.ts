@@ -1,4 +1,5 @@
 /** Sends one alert to one receiver. Throws unless the receiver accepted it. */
+import { leadOf } from './plain-text.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { actingFor } from './authorship.ts';
 import type { AlertView } from './contract.ts';
@@ -45,6 +46,7 @@ async function runCommand(
     STATE: alert.state,
     SEVERITY: alert.severity,
     SUMMARY: alert.summary,
+    TEXT: leadOf(alert) ?? alert.summary,
   };
   const { task } = await api.call('run', {
     command: receiver.command,

@@ -1,5 +1,7 @@
 /** Decides when alerts fire, repeat and resolve. Pure. */
 import { hash } from 'node:crypto';
+import type { Plain } from '#agent/platform/health/health.ts';
+import { joinPlain } from './plain-text.ts';
 import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
@@ -21,6 +23,7 @@ export interface Observation {
   readonly aid: string;
   readonly name: string;
   readonly detail: string;
+  readonly plain?: Plain | undefined;
   /** A subject that the alert does not yet have for this node is news. */
   readonly subjects?: readonly string[];
   readonly forMs: number;
@@ -94,6 +97,7 @@ export function viewOf(alert: Alert, silences: readonly Silence[], now: number):
     state,
     severity: level,
     summary,
+    ...(alert.plain && { plain: alert.plain }),
     nodes: names,
     startedAt,
     endedAt,
@@ -180,14 +184,17 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   const summary = summaryOf(rule, nodes, observed);
   // Other summaries hold figures, whose every change would be written to the store.
   const hasOtherServices = rule.name === 'failed-service' && observed.size > 0 && summary !== alert.summary;
-  let next =
-    hasOtherServices || added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
+  const plain = plainOf(nodes, observed);
+  const isOfMembership = rule.problem === undefined && rule.when === undefined;
+  const hasOtherEffects = isOfMembership && plain !== undefined && plain.headline !== alert.plain?.headline;
+  const hasOtherNodes = added.length > 0 || kept.length < alert.nodes.length;
+  let next: Alert = hasOtherServices || hasOtherEffects || hasOtherNodes ? { ...alert, nodes, summary, plain } : alert;
   if (added.length > 0 && (alert.queuedAt === null || !isSilenced({ rule: rule.name, nodes: added }, silences, now)))
     next = { ...next, hasNews: true, acknowledgedBy: null };
   const isRepeatDue =
     next.acknowledgedBy === null && next.queuedAt !== null && Math.abs(now - next.queuedAt) >= settings.repeatMs;
   return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now)
-    ? queued({ ...next, summary }, settings.receivers, now)
+    ? queued({ ...next, summary, plain }, settings.receivers, now)
     : next;
 }
 
@@ -200,6 +207,10 @@ function resolved(alert: Alert, { now, settings }: Situation): Alert {
     alert.queuedAt === null ? [] : settings.receivers,
     now,
   );
+}
+
+function plainOf(nodes: Alert['nodes'], observed: ReadonlyMap<string, Observation>): Plain | undefined {
+  return joinPlain(nodes.flatMap(({ aid }) => observed.get(aid)?.plain ?? []));
 }
 
 function summaryOf(rule: Rule, nodes: Alert['nodes'], observed: ReadonlyMap<string, Observation>): string {

@@ -1,4 +1,6 @@
 /** The HTTP request that each kind of receiver expects. Pure. */
+import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
+import { headlineOf, leadOf } from './plain-text.ts';
 import type { AlertView } from './contract.ts';
 import type { HttpReceiver } from './records.ts';
 
@@ -12,6 +14,9 @@ const SLACK_CHARACTERS_MAX = 4000;
 const TELEGRAM_CHARACTERS_MAX = 4096;
 /** ntfy turns a message above 4,096 bytes into an attachment. */
 const NTFY_CHARACTERS_MAX = 1365;
+
+/** The body repeats a headline that is cut. */
+const TITLE_CHARACTERS_MAX = 150;
 
 export interface Message {
   readonly mesh: string;
@@ -28,8 +33,26 @@ export interface HttpMessage {
 
 export const deliveryIdOf = ({ id, sequence }: AlertView): string => `${id}-${String(sequence)}`;
 
-export const titleOf = ({ mesh, alert }: Message): string =>
+const ruleLineOf = ({ mesh, alert }: Message): string =>
   `${mesh}: ${alert.rule}${alert.state === 'notification' ? '' : ` ${alert.state}`}`;
+
+/** In the sending node's time zone, which is named because the reader's may differ. */
+const inLocalTime = (text: string): string =>
+  withLocalTimes(text, (at) =>
+    new Date(at).toLocaleString('en', { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' }),
+  );
+
+export function titleOf(message: Message): string {
+  const headline = headlineOf(message.alert);
+  if (headline === undefined) return ruleLineOf(message);
+  return cut(inLocalTime(`${message.mesh}: ${headline}`).replace(/\s+/g, ' '), TITLE_CHARACTERS_MAX);
+}
+
+export function bodyOf(message: Message): string {
+  const { alert } = message;
+  const lead = leadOf(alert);
+  return inLocalTime(lead === undefined ? alert.summary : `${lead}\n\n${ruleLineOf(message)}\n${alert.summary}`);
+}
 
 export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessage {
   const { mesh, alert, token } = message;
@@ -46,10 +69,11 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
   const append = (segment: string | undefined): void => {
     if (segment !== undefined) url.pathname = `${url.pathname.replace(/\/+$/, '')}/${segment}`;
   };
-  const text = `${title}\n${alert.summary}`;
+  const content = bodyOf(message);
+  const text = alert.plain === undefined ? `${title}\n${content}` : content;
   switch (receiver.kind) {
     case 'webhook':
-      return json({ deliveryId, mesh, ...alert, text: `${title}. ${alert.summary}` }, bearer);
+      return json({ deliveryId, mesh, ...alert, text: `${ruleLineOf(message)}. ${alert.summary}` }, bearer);
     case 'ntfy':
       // Query parameters, unlike headers, can hold any text.
       url.searchParams.set('title', title);
@@ -58,7 +82,7 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
       return {
         url,
         headers: { ...common, ...bearer, 'Content-Type': 'text/plain; charset=utf-8' },
-        body: cut(alert.summary, NTFY_CHARACTERS_MAX),
+        body: cut(content, NTFY_CHARACTERS_MAX),
       };
     case 'discord':
       append(token);
@@ -80,7 +104,7 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
       return json(
         {
           title,
-          message: alert.summary,
+          message: content,
           priority: GOTIFY_PRIORITY[alert.state === 'resolved' ? 'notice' : alert.severity],
         },
         token === undefined ? {} : { 'X-Gotify-Key': token },

@@ -14,6 +14,12 @@ import { mayBeAway } from '#agent/platform/peers/absence.ts';
 /** A dead node sends one alert: that of the most serious rule which names it. */
 const COVERING_RULES: Readonly<Record<string, string>> = { 'quorum-at-risk': 'node-down', 'node-down': 'quorum-lost' };
 
+/** The problems that `status` shows for these rules on metrics. For any other, it shows the alert's summary. */
+const PROBLEM_CODES = new Map([
+  ['heat', 'HOT'],
+  ['under-voltage', 'UNDER_VOLTAGE'],
+]);
+
 export class MeshWatch {
   /** The leader; without a quorum, or if its alerts feature has failed, the first reachable voter. Undefined during an election and outside a mesh. */
   coordinator: NodeView | undefined;
@@ -93,6 +99,7 @@ export class MeshWatch {
           aid,
           name,
           ...(rule.name === 'quorum-at-risk' ? { detail: '' } : this.problems.consequencesOf(aid)),
+          plain: this.problems.plainOf('NODE_DOWN', aid) ?? this.problems.plainOf('QUORUM_STALLED', ''),
           forMs: mono - since,
           ageMs: 0,
           isConsequence: !isCustom && isReported(COVERING_RULES[rule.name] ?? '', aid),
@@ -104,7 +111,8 @@ export class MeshWatch {
       const { detail, forMs, subjects } = breach;
       const mayRepeat = rule.name === 'failed-service' && !isCustom && isCritical(CRITICAL_PROBLEM, aid);
       const isConsequence = mayRepeat && subjects?.every((service) => this.problems.isDown(service, aid)) === true;
-      return [{ aid, name, detail, forMs, ageMs: mono - at, isConsequence, ...(subjects && { subjects }) }];
+      const plain = this.problems.plainOf(PROBLEM_CODES.get(rule.name) ?? '', aid);
+      return [{ aid, name, detail, plain, forMs, ageMs: mono - at, isConsequence, ...(subjects && { subjects }) }];
     });
   }
 

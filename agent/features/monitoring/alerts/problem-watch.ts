@@ -2,9 +2,11 @@
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import { type Check, type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import type { Plain } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import type { Observation } from './engine.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { joinPlain } from './plain-text.ts';
 import type { Alert } from './records.ts';
 import { COVERED_CODES } from './rules.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -96,6 +98,19 @@ export class ProblemWatch {
     this.problems = [];
   }
 
+  /** The sentences under which `status` lists the node's problems with this code. */
+  plainOf(code: string, aid: string): Plain | undefined {
+    return this.#plainOf(this.problems.filter((each) => keyOf(each) === `${code} ${aid}`));
+  }
+
+  #plainOf(problems: readonly Located[]): Plain | undefined {
+    const causes = problems.map((each) => each.causes?.at(-1) ?? each);
+    const listed = this.problems.filter((each) =>
+      causes.some((cause) => keyOf(cause) === keyOf(each) && cause.problem.text === each.problem.text),
+    );
+    return joinPlain(listed.flatMap(({ plain }) => plain ?? []));
+  }
+
   /** What follows from the absence of a node, for its alert. */
   consequencesOf(aid: string): Pick<Observation, 'detail' | 'subjects'> {
     const key = `NODE_DOWN ${aid}`;
@@ -138,6 +153,7 @@ export class ProblemWatch {
         aid,
         name,
         detail: `${summary}. ${group[0]?.problem.next.slice(0, DETAIL_CHARACTERS_MAX) ?? ''}`.trim(),
+        plain: this.#plainOf(group),
         subjects: [...subjects, ...losses.flatMap((each) => lossSubjectOf(each) ?? [])],
         forMs: mono - (this.#since.get(`${code} ${aid}`) ?? mono),
         ageMs: 0,

@@ -1,4 +1,5 @@
 /** What alerts keep in the replicated store. */
+import { plainSchema } from '#agent/features/cluster/status/public/plain.ts';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -83,6 +84,7 @@ export const alertRecord = z.object({
   state: z.enum(['firing', 'resolved', 'notification']),
   severity,
   summary: z.string(),
+  plain: plainSchema.optional(),
   nodes: z.array(z.object({ aid: z.string(), name: z.string(), subjects: z.array(z.string()).optional() })),
   startedAt: z.number(),
   endedAt: z.number().nullable(),

@@ -2,7 +2,7 @@
 import { domainToASCII } from 'node:url';
 import { createTransport } from 'nodemailer';
 import { connectOutgoing, hostOf, isLoopback, systemTrust } from '#core/node/outgoing.ts';
-import { deliveryIdOf, type Message, titleOf } from './formats.ts';
+import { bodyOf, deliveryIdOf, type Message, titleOf } from './formats.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import type { Receiver } from './records.ts';
 import { Refusal } from './refusal.ts';
@@ -41,7 +41,7 @@ export async function sendEmail(
         to: [...to],
         envelope: { from, to: recipients },
         subject: titleOf(message),
-        text: `${message.alert.summary}\n`,
+        text: `${bodyOf(message)}\n`,
         messageId: `<${deliveryIdOf(message.alert)}@${from.split('@').at(-1) ?? ''}>`,
         headers: { 'Auto-Submitted': 'auto-generated' },
       })

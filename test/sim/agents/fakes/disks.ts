@@ -57,13 +57,13 @@ export class FakeDisks {
     };
     return {
       describe: (devices) => call('describe', 50, () => devices.map((device) => this.#describe(device))),
-      format: (device, id) =>
+      format: (device, id, label = 'robonet') =>
         call('format', 500, () => {
           if (this.#describe(device).id !== id) throw new Error(`${device} is not what was confirmed`);
           if (this.#describe(device).contents[0]?.mountedAt != null) throw new Error('Device or resource busy');
           this.#formats += 1;
           const uuid = `${String(this.#formats).padStart(8, '0')}-0000-4000-8000-000000000000`;
-          this.contents.set(device, { type: 'ext4', uuid, label: 'robonet' });
+          this.contents.set(device, { type: 'ext4', uuid, label });
         }),
       mount: (path, device) =>
         call('mount', 100, () => {

@@ -92,7 +92,7 @@ export const scenarios: Record<string, Scenario> = {
     }
     const { out } = await world.robonet('status');
     assert.match(out, /will be full in about 5 days.*app1 grows most/);
-    assert.equal(out.match(/will be full/g).length, 1);
+    assert.equal(out.match(/^warning .*will be full/gm).length, 1);
     assert.match(await world.must('volume list'), /12 GiB +\+4 GiB\/day/);
   },
 

@@ -1,5 +1,6 @@
 /** Finds the problems that follow from others. Pure. */
 import type { Located } from '#agent/features/cluster/status/public/verdict.ts';
+import { fact as factOf } from '#agent/platform/health/obligation.ts';
 import { isVague } from './obligations.ts';
 
 /** Leaves out a vague problem whose cause is known, unless it would send an alert. */
@@ -9,12 +10,13 @@ export function withCauses(problems: readonly Located[]): readonly Located[] {
   for (const each of specificFirst)
     for (const fact of each.problem.explains ?? []) if (!explanations.has(fact)) explanations.set(fact, each);
 
-  const causeOf = ({ problem }: Located): Located | undefined => {
+  const causeOf = ({ node, problem }: Located): Located | undefined => {
     const { explains = [], dependsOn = [] } = problem;
     const explaining = (facts: readonly string[]): Located[] => facts.flatMap((fact) => explanations.get(fact) ?? []);
     const better = isVague(problem) ? explaining(explains).filter((other) => !isVague(other.problem)) : [];
     const causes = explaining(dependsOn).filter((other) => isVague(problem) || !isVague(other.problem));
-    return better[0] ?? causes[0] ?? explaining(failoverFactsOf(problem, problems))[0];
+    const implied = [...failoverFactsOf(problem, problems), ...diskFactsOf({ node, problem })];
+    return better[0] ?? causes[0] ?? explaining(implied)[0];
   };
   const chainOf = (start: Located): readonly Located[] => {
     const chain: Located[] = [];
@@ -38,7 +40,8 @@ function withReplacement(down: Located['problem'], problems: readonly Located[])
   const offer = offers.find(({ dependsOn = [] }) => dependsOn.some((fact) => down.explains?.includes(fact)));
   if (offer === undefined) return down;
   const remedies = [...(offer.remedies ?? []), ...(down.remedies ?? [])];
-  return { ...down, next: `${offer.text}. ${offer.next} Otherwise: ${down.next}`, remedies };
+  const plain = { step: 'It seems to be back with a new system. If you wrote its card again, restore it.' };
+  return { ...down, plain, next: `${offer.text}. ${offer.next} Otherwise: ${down.next}`, remedies };
 }
 
 /** A service that is starting after a failover, and is not overdue, shares the cause of that failover. */
@@ -48,6 +51,11 @@ function failoverFactsOf({ code, service }: Located['problem'], problems: readon
     ({ problem }) => problem.code === 'VOLUME_CHANGES_LOST' && problem.service === service,
   );
   return losses.flatMap(({ problem }) => problem.dependsOn ?? []);
+}
+
+/** Much background work fails without the data disk. What fails for another reason is listed again once the disk is back. */
+function diskFactsOf({ node, problem: { code, severity } }: Located): readonly string[] {
+  return node !== null && code === 'BACKGROUND_FAILING' && severity !== 'critical' ? [factOf('mounted', node.aid)] : [];
 }
 
 /** Leaves out a step that would fail while the cause lasts, such as a dismissal that waits for its service's health. */

@@ -216,6 +216,7 @@ describe('the mesh-wide list', () => {
           code: 'X',
           severity: 'critical',
           text: 'b: it fails',
+          plain: { headline: 'b: it fails.', data: 'Whether data is affected is not known.', step: null },
           next: 'On b: Fix it.',
           remedies: [],
           node: 'b',

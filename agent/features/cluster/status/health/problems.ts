@@ -1,4 +1,5 @@
 /** The problems that follow from a node's view of itself, of the mesh and of each member. Pure. */
+import type { OnlyCopies } from '../plain/data-safety.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -25,7 +26,17 @@ export interface Absence {
   readonly port: PortAnswer;
   /** The names of the data that may exist on no reachable node. */
   readonly onlyCopies: readonly string[];
+  /** The same; undefined if its holdings have not been read. */
+  readonly byKind?: OnlyCopies | undefined;
 }
+
+/** The machine has power and a network if its port answers. */
+const STEPS_BY_PORT: Readonly<Partial<Record<PortAnswer, string>>> = {
+  'disk-full': 'Its system disk is full: free space on it, or give it a larger card.',
+  'disk-read-only': 'Its system disk is failing: switch it off and on, or replace that card or disk.',
+  closed: 'Its address answers, but roboNet does not run there: switch it off and on.',
+  open: 'Its address answers, but roboNet does not: switch it off and on.',
+};
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
 export function ownProblems(
@@ -270,7 +281,11 @@ export function memberProblems(
   const offline = { explains: [fact('online', node.aid)], dependsOn: [fact('connected')] };
   if (drain !== undefined) problems.push({ ...drainProblem(node, drain), ...(isGone(node) && offline) });
   else if (isGone(node) && !isAsleep(node))
-    problems.push({ ...offlineProblem(node, now, port, removalAdvice(status, node, onlyCopies)), ...offline });
+    problems.push({
+      ...offlineProblem(node, now, port, removalAdvice(status, node, onlyCopies)),
+      ...offline,
+      plain: { step: STEPS_BY_PORT[port] },
+    });
   if (!node.self && node.contest?.believed === false)
     problems.push(
       problem(

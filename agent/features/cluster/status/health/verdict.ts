@@ -1,4 +1,5 @@
 /** The one list of problems behind `status`, `doctor`, alerts, the web page and sentences. Pure. */
+import { withPlainWords } from '../plain/explain.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -55,10 +56,13 @@ export function locateProblems(
       return reporters.get(problem.code) === node ? [{ node: null, problem }] : [];
     }),
   );
+  const onlyCopies = [...(absences ?? [])].flatMap(([aid, { byKind }]) => (byKind ? [[aid, byKind] as const] : []));
+  const knowledge = { self: status.self.name, onlyCopies: new Map(onlyCopies) };
   const away = awayProblem(status, absences);
   if (away !== undefined) {
     const own = reported.filter(({ node, problem }) => node?.self === true && problem.dependsOn === undefined);
-    return [{ node: null, problem: away }, ...own].sort((a, b) => worstFirst(a.problem, b.problem));
+    const known = [{ node: null, problem: away }, ...own].sort((a, b) => worstFirst(a.problem, b.problem));
+    return withPlainWords(known, knowledge);
   }
   const isExpected = (node: NodeView, { code, dependsOn = [] }: Problem): boolean => {
     const isOutdated = isGone(node) && dependsOn.includes(fact('online', node.aid));
@@ -88,7 +92,7 @@ export function locateProblems(
         }));
       }),
   ];
-  return withCauses(all.sort((a, b) => worstFirst(a.problem, b.problem)));
+  return withPlainWords(withCauses(all.sort((a, b) => worstFirst(a.problem, b.problem))), knowledge);
 }
 
 export function verdictOf(
@@ -105,7 +109,7 @@ export function verdictOf(
   const keys = [...alike.keys()];
   const problems = [...alike.values()].flatMap(([first, ...others]): ListedProblem[] => {
     if (first === undefined) return [];
-    const { code, severity, text, next, service, summary, remedies } = first.problem;
+    const { code, severity, text, next, service, summary, remedies, isOutage } = first.problem;
     const root = first.causes?.at(-1);
     const nodes = [...new Set([first, ...others].flatMap(({ node }) => node?.name ?? []))];
     const needsName = first.isNamed !== true && nodes.length > 0 && members.length > 1;
@@ -122,6 +126,8 @@ export function verdictOf(
         service,
         summary,
         remedies,
+        isOutage,
+        plain: first.plain,
         cause: root && keys.indexOf(wordingOf(root)),
       },
     ];

@@ -1,4 +1,5 @@
 /** What the status commands print with `--json`, and what the API returns. */
+import { plainSchema } from './plain.ts';
 import * as z from 'zod';
 import { barred, closed, mesh } from '#agent/platform/documents/mesh.ts';
 import { node } from '#agent/platform/documents/node.ts';
@@ -64,6 +65,8 @@ const problem = z.strictObject({
   severity: z.enum(['notice', 'warning', 'critical']),
   text,
   next: text.describe('suggested fix'),
+  plain: plainSchema.optional().describe("in the owner's words; that of a cause covers its consequences"),
+  isOutage: z.boolean().optional().describe('`service` is down'),
   node: name.nullable().describe('null unless it is on exactly one node'),
   nodes: z.array(name).describe('all nodes that have it; empty for the mesh as a whole'),
   cause: count.optional().describe('for a consequence, the index in `problems` of its root cause'),

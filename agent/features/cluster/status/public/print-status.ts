@@ -1,3 +1,5 @@
+import { formatLocal } from '#agent/cli/moment.ts';
+import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
 import { conditionWords, isRestricted, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -6,6 +8,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { federatedLines } from './federated.ts';
 import type { StatusAnswer } from './status-answer.ts';
 import { quorumWords } from './quorum-text.ts';
+import { plainText } from './plain.ts';
 import { entriesOf } from './entries.ts';
 import { namesOf, uncheckedText, unconfirmedText } from './verdict.ts';
 
@@ -13,6 +16,7 @@ const INDENT = ' '.repeat('critical '.length);
 /** Without --verbose. */
 const AVAILABILITY_LINES_MAX = 3;
 const CONSEQUENCES_MAX = 6;
+const LEADS_MAX = 5;
 
 /** The status document or page; also what `init` and `join` end with. */
 export function printStatus(
@@ -36,8 +40,9 @@ export function printStatus(
     ...listed.flatMap(({ text, lines = [] }) => (output.verbose ? lines : [text])).filter((line) => line !== ''),
   ];
   output.line(
+    ...leadLines(status, output).map(inLocalTime),
     headline(status),
-    ...problemLines(status, output),
+    ...problemLines(status, output).map(inLocalTime),
     ...figures,
     ...details.map((line) => printable(`  ${line}`)),
   );
@@ -52,6 +57,16 @@ export function printStatus(
       ),
     );
   }
+}
+
+const inLocalTime = (line: string): string => withLocalTimes(line, (at) => formatLocal(at).slice(0, 19));
+
+/** The sentences of the page's cards. Notices have theirs only with --verbose. */
+function leadLines({ problems }: StatusAnswer, { verbose }: Output): readonly string[] {
+  const entries = entriesOf(problems);
+  const shown = verbose ? entries : entries.filter(({ severity }) => severity !== 'notice').slice(0, LEADS_MAX);
+  const lines = new Set(shown.flatMap(({ plain }) => (plain === undefined ? [] : printable(plainText(plain)))));
+  return lines.size === 0 ? [] : [...lines, ''];
 }
 
 /** Services that fare alike share a line. Those that survive the least come first. */

@@ -21,6 +21,14 @@ export const remedySchema = z.object({
   assumesOff: words.describe('nodes that must first be switched off, or be lost'),
 });
 
+const sentence = z.string().max(TEXT_MAX).optional();
+/** In milliseconds, up to the year 9999. */
+const time = z.number().min(0).max(2.5e14);
+const spare = z.union([
+  z.object({ kind: z.literal('copy'), node: z.string().max(TEXT_MAX), at: time, behindMs: time.optional() }),
+  z.object({ kind: z.enum(['backup', 'none']) }),
+]);
+
 const problem = z.object({
   code: z.string().max(64),
   severity: z.enum(SEVERITIES).catch('warning'),
@@ -35,6 +43,10 @@ const problem = z.object({
   dependsOn: words.optional(),
   waitsForCause: z.boolean().optional(),
   risks: words.optional(),
+  isOutage: z.boolean().optional(),
+  spare: spare.optional().catch(undefined),
+  title: sentence.catch(undefined),
+  plain: z.object({ headline: sentence, data: sentence, step: sentence }).optional().catch(undefined),
   remedies: z.array(remedySchema).readonly().optional().catch(undefined),
 });
 

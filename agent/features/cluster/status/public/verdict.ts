@@ -1,4 +1,4 @@
-import type { Problem } from '#agent/platform/health/health.ts';
+import type { Plain, Problem } from '#agent/platform/health/health.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ObligationKind } from '#agent/platform/health/obligation.ts';
 import type { HealthReport, OBLIGATION_STATES } from './report.ts';
@@ -18,6 +18,7 @@ export interface Located {
   readonly isNamed?: true;
   /** The problem that it follows from, then the one that this follows from, and so on. */
   readonly causes?: readonly Located[];
+  readonly plain?: Plain;
 }
 
 export interface Unchecked {
@@ -27,8 +28,10 @@ export interface Unchecked {
 
 export interface ListedProblem extends Pick<
   Problem,
-  'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies'
+  'code' | 'severity' | 'text' | 'next' | 'service' | 'summary' | 'remedies' | 'isOutage'
 > {
+  /** That of a cause covers its consequences. Absent from agents up to release 0.4. */
+  readonly plain?: Plain | undefined;
   /** For a consequence, the position in the list of its root cause. */
   readonly cause?: number | undefined;
   /** Null unless it is on exactly one node. */
@@ -103,6 +106,10 @@ export function unconfirmedText(obligations?: readonly ListedObligation[]): stri
       `${namesOf([...new Set(group.map(({ subject }) => subject))].sort())} (${OBLIGATION_WORDS[kind]})`,
   );
   return groups.length === 0 ? null : `not confirmed yet: ${groups.join('; ')}`;
+}
+
+export function isDown(problems: readonly Pick<Problem, 'service' | 'isOutage'>[], name: string): boolean {
+  return problems.some(({ service, isOutage }) => service === name && isOutage === true);
 }
 
 /** Whether a service works for its users now. Its copies and backups do not count. */

@@ -1,5 +1,5 @@
 /** The services' figure in `robonet status`. */
-import { serviceState } from '#agent/features/cluster/status/public/verdict.ts';
+import { isDown, serviceState } from '#agent/features/cluster/status/public/verdict.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Parts } from '../cluster/parts.ts';
 
@@ -9,12 +9,15 @@ const WORDS = { met: 'healthy', pending: 'starting', failed: 'degraded', unknown
 export async function overviewOf({ platform, records }: Parts): Promise<readonly OverviewItem[]> {
   const entries = records.all();
   if (entries.length === 0) return [];
-  const obligations = await (await platform.use('status')).obligations();
+  const status = await platform.use('status');
+  const obligations = await status.obligations();
+  const problems = status.current().problems.map(({ problem }) => problem);
+  const wordOf = (name: string): string => (isDown(problems, name) ? 'down' : WORDS[serviceState(obligations, name)]);
   const { healthy = [], ...others } = Object.groupBy(entries, ({ key, value }) =>
-    value.spec.replicas === 0 ? 'stopped' : WORDS[serviceState(obligations, key)],
+    value.spec.replicas === 0 ? 'stopped' : wordOf(key),
   );
   const total = `${entries.length} ${entries.length === 1 ? 'service' : 'services'}`;
-  const otherCounts = Object.entries(others).map(([state, { length }]) => `${length} ${state}`);
+  const otherCounts = Object.entries(others).map(([state, { length } = []]) => `${length} ${state}`);
   const text = [`${healthy.length} of ${total} healthy`, ...otherCounts].join(', ');
   return [{ name: 'services', value: entries.length, text }];
 }

@@ -1,4 +1,5 @@
 /** What services add to the mesh-wide list of problems. */
+import { basename } from 'node:path';
 import { acceptance, acceptedRisks } from '#agent/features/cluster/status/public/risks.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUneven } from '../placement/capacity.ts';
@@ -111,9 +112,15 @@ export class Problems {
         this.#afterCrashLoop(replica)[0];
       if (problem === undefined) return [];
       const isDown = state === 'failing' || replica.isServing === true || problem.severity === 'critical';
+      const needsDisk = device === undefined && (replica.isBlocked === true || replica.failedToStart === true);
+      const isOnlyReplica = this.#parts.nodes.replicasOf(name).length <= 1;
       const links = isDown && {
+        isOutage: isOnlyReplica && state !== 'healthy' && replica.isServing !== true,
         explains: [fact('serving', name)],
-        dependsOn: [fact('storing', this.#parts.volumes.setOf(name))],
+        dependsOn: [
+          fact('storing', this.#parts.volumes.setOf(name)),
+          ...(needsDisk ? [fact('mounted', this.#parts.platform.members.self().aid)] : []),
+        ],
       };
       return [{ ...problem, subject: name, service: name, ...links }];
     });
@@ -201,13 +208,15 @@ export class Problems {
       const possibleHosts = spec.on.length > 0 ? spec.on : platform.members.list().map(({ aid }) => aid);
       const hosts = [...replicas.map(({ node }) => node), ...possibleHosts].filter((node) => !nodes.isOnline(node));
       const links = {
+        isOutage: placed.length === 0,
         explains: [fact('serving', name)],
         dependsOn: [fact('storing', name), ...hosts.slice(0, 4).map((node) => fact('online', node))],
       };
       const isAbsent = (device: string): boolean =>
         platform.members.online().every((node) => lackedDevices(node, spec).includes(device));
       const ofDevice = missingDevice(name, followedDevicesOf(spec).find(isAbsent));
-      if (ofDevice !== undefined) return [{ ...ofDevice, severity, service: name, explains: links.explains }];
+      if (ofDevice !== undefined)
+        return [{ ...ofDevice, severity, service: name, explains: links.explains, isOutage: links.isOutage }];
       return [
         {
           code: 'SERVICE_DEGRADED',
@@ -243,6 +252,10 @@ export class Problems {
           severity: 'warning',
           subject: name,
           text: `the update of ${name} to version ${undone.version.slice(0, 7)} was undone: ${undone.undo.reason}`,
+          plain: {
+            headline: `The update of ${name} failed, and was undone`,
+            data: 'What the failed version saved may be gone.',
+          },
           dependsOn: [fact('storing', name), fact('serving', name)],
           ...advise`Correct the app, or keep the present version with ${keeping(this.#parts, name)}.`,
         },
@@ -303,7 +316,11 @@ function missingDevice(name: string, device: string | undefined): Problem | unde
   const text = `service ${name} does not run: ${summary}`;
   const next =
     'Plug it in; the service then starts by itself. If you have replaced the device, name the new one in the app.';
-  return { code: 'SERVICE_FAILING', severity: 'critical', subject: name, text, summary, next };
+  const plain = {
+    headline: `The device ${basename(device)} is not plugged in`,
+    step: 'Plug it in. The app then starts by itself.',
+  };
+  return { code: 'SERVICE_FAILING', severity: 'critical', subject: name, text, summary, next, plain };
 }
 
 function ulimits({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {

@@ -1,13 +1,14 @@
 /** What the Apps page and an app's own page both show. */
 import { isIPv4 } from 'node:net';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
-import { serviceState, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
+import { isDown, serviceState, type Verdict } from '#agent/features/cluster/status/public/verdict.ts';
 import { stateCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { TagCheck } from '#agent/features/deploy/images/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Cell, Entries, Subject } from '#agent/platform/contract/panel.ts';
 import type { ContainerSpec } from '#agent/platform/workloads/container-spec.ts';
+import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
 export interface Facts {
@@ -97,13 +98,19 @@ function addressOf({ spec, replicas }: ServiceView, { nodes, self }: StatusAnswe
 }
 
 /** Why it is not running as defined. */
-export function troubleOf({ state, stalled, unplaced, replicas }: ServiceView): string | undefined {
+export function troubleOf({ name, state, stalled, unplaced, replicas }: ServiceView): string | undefined {
   if (state === 'healthy') return undefined;
-  return stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail ?? undefined;
+  const cause = stalled ?? unplaced ?? replicas.find((replica) => replica.state !== 'healthy')?.detail;
+  return cause == null ? undefined : withoutJargon(cause, [name]);
 }
 
 /** An app whose checks pass is not healthy if, for example, its disk is full. */
-function confirmedState(app: ServiceView, { obligations }: Verdict): Cell {
+function confirmedState(app: ServiceView, { obligations, problems }: Verdict): Cell {
+  const hasServingReplica = app.replicas.some(({ state, isServing }) => state === 'healthy' || isServing === true);
+  const isOutage =
+    isDown(problems, app.name) ||
+    (app.state === 'degraded' && !hasServingReplica && !app.replicas.some(({ isAway }) => isAway));
+  if (isOutage && app.spec.replicas > 0) return { text: 'down', tone: 'critical' };
   if (app.state !== 'healthy' || app.spec.replicas === 0 || obligations === undefined) return stateCell(app);
   const state = serviceState(obligations, app.name);
   if (state === 'unknown') return UNKNOWN;

@@ -4,11 +4,11 @@ import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import type { Button, PageBlock, Route } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CardsView, DetailsView } from './cards.tsx';
-import { CellView, Prose } from './cell.tsx';
+import { CellView } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
-import { Folded, NoticeView } from './notice.tsx';
+import { Consequences, Folded, NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 import { TableView } from './table.tsx';
 import { UploadButton } from './upload.tsx';
@@ -142,31 +142,25 @@ function Preformatted({ title, text }: { title: string; text: string }): JSX.Ele
 }
 
 function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Element {
+  // Beneath a critical problem, mere notices would push the affected apps off the screen.
+  const hasCriticalProblem = notices[0]?.tone === 'critical' && notices[0].consequences !== undefined;
+  const urgent = hasCriticalProblem ? notices.filter(({ tone }) => tone === 'critical' || tone === 'warning') : notices;
+  const shown = Math.min(NOTICES_SHOWN, urgent.length);
   const views = notices.map((notice, index) => (
     <NoticeView key={index} {...notice}>
-      {(notice.consequences ?? []).length > 0 && (
-        <ul>
-          {notice.consequences?.map(({ text, next }) => (
-            <li key={text}>
-              <p>
-                <Prose text={next === '' ? text : `${text}. ${next}`} />
-              </p>
-            </li>
-          ))}
-        </ul>
-      )}
       <Folded lines={notice.details} />
-      {notice.link && <LinkButton link={notice.link} />}
       <Buttons buttons={notice.actions} subject={notice.subject} />
+      {notice.link && <LinkButton link={notice.link} />}
+      <Consequences lines={notice.consequences} />
     </NoticeView>
   ));
   return (
     <div class="notices">
-      {views.slice(0, NOTICES_SHOWN)}
-      {views.length > NOTICES_SHOWN && (
+      {views.slice(0, shown)}
+      {views.length > shown && (
         <details>
-          <summary>{views.length - NOTICES_SHOWN} more</summary>
-          {views.slice(NOTICES_SHOWN)}
+          <summary>{views.length - shown} more</summary>
+          {views.slice(shown)}
         </details>
       )}
     </div>

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import type { Notice } from '#agent/platform/contract/panel.ts';
 import type { Message } from '../panels/protocol.ts';
 import { Prose } from './cell.tsx';
 
@@ -13,6 +14,24 @@ export function NoticeView({ tone, text, next, children }: Message & { children?
       </p>
       {children}
     </div>
+  );
+}
+
+export function Consequences({ lines = [] }: { lines: Notice['consequences'] }): JSX.Element | null {
+  if (lines.length === 0) return null;
+  return (
+    <details class="consequences">
+      <summary>Details</summary>
+      <ul>
+        {lines.map(({ text, next }, index) => (
+          <li key={index}>
+            <p>
+              <Prose text={next === '' ? text : `${text.replace(/\.$/, '')}. ${next}`} />
+            </p>
+          </li>
+        ))}
+      </ul>
+    </details>
   );
 }
 

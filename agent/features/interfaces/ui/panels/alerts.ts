@@ -15,7 +15,7 @@ export const alertsPanel: CorePanel = {
       {
         kind: 'table',
         title: 'Firing',
-        columns: ['Rule', 'Severity', 'Summary', 'Started', 'Handled'],
+        columns: ['Alert', 'Severity', 'Summary', 'Started', 'Handled'],
         rows: alerts
           .filter(({ state }) => state === 'firing')
           .map((alert) => ({ cells: [...cellsOf(alert), handling(alert)], actions: actionsOf(alert) })),
@@ -34,7 +34,7 @@ export const alertsPanel: CorePanel = {
       {
         kind: 'table',
         title: 'History',
-        columns: ['Rule', 'Severity', 'Summary', 'Started', 'Resolved'],
+        columns: ['Alert', 'Severity', 'Summary', 'Started', 'Resolved'],
         rows: alerts
           .filter(({ state }) => state !== 'firing')
           .map((alert) => ({ cells: [...cellsOf(alert), time(alert.endedAt)] })),
@@ -44,8 +44,13 @@ export const alertsPanel: CorePanel = {
   },
 };
 
-function cellsOf({ rule, severity, summary, startedAt }: AlertView): readonly Cell[] {
-  return [rule, { text: severity, tone: SEVERITY_TONES[severity] }, summary, time(startedAt)];
+function cellsOf({ rule, severity, summary, plain, startedAt }: AlertView): readonly Cell[] {
+  return [
+    plain?.headline ?? rule,
+    { text: severity, tone: SEVERITY_TONES[severity] },
+    plain?.data ?? summary,
+    time(startedAt),
+  ];
 }
 
 function handling({ acknowledgedBy, silenced }: AlertView): Cell {

@@ -1,4 +1,5 @@
 /** The mesh's problems: one notice for each cause, with its consequences and the buttons of its remedies. */
+import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import { entriesOf } from '#agent/features/cluster/status/public/entries.ts';
 import {
   type ListedProblem,
@@ -17,6 +18,7 @@ const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
   [/^(?:APPROVAL_WANTED|REQUESTS_WAITING|COMMAND_PENDING)$/, 'approvals', 'Approvals'],
   [/^(?:BACKUP_MISSING|ALERT_RECEIVER_MISSING|ALERT_UNDELIVERED|DISK_UNUSED)$/, 'setup', 'Set-up'],
   [/^(?:BACKUP|RESTORE)_/, 'backups', 'Backups'],
+  [/^(?:DATA_DISK_|VOLUME_DISK_LOW$|DISK_FILLING$)/, 'disks', 'Disks'],
   [/^CLOCK_/, 'time', 'Time'],
   [/^FIXED_ADDRESS_/, 'network', 'Network'],
   [/^OBJECT_/, 'store', 'Storage'],
@@ -35,12 +37,12 @@ export function problemNotices(
   const notices = entriesOf(problems)
     .filter(({ code }) => !hiddenCodes.includes(code))
     .map((entry): Notice => {
-      const consequences = entry.consequences.map((each) => noticeOf(api, each));
+      const consequences = entry.consequences.map((each) => inFull(api, each));
       const notice = noticeOf(api, entry);
       return {
         ...notice,
         link: linkOf(entry),
-        consequences: consequences.map(({ text, next }) => ({ text, next })),
+        consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
       };
     });
@@ -54,7 +56,19 @@ export function problemNotices(
 }
 
 /** One problem by itself, for the page of its subject. */
-export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
+export function noticeOf(api: ApiCaller, problem: ListedProblem): Notice {
+  const full = inFull(api, problem);
+  const { plain, nodes, service = '' } = problem;
+  if (plain === undefined) return full;
+  return {
+    ...full,
+    text: plain.headline,
+    next: `${plain.data} ${plain.step ?? withoutJargon(full.next, [...nodes, service])}`,
+    consequences: [{ text: full.text, next: full.next }],
+  };
+}
+
+function inFull(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
   let advice = next
     .replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.')
     .replace(/ \(`[^`]*--help`\)| In a terminal, that takes an admin\./g, '');
@@ -70,8 +84,9 @@ export function noticeOf(api: ApiCaller, { severity, text, next, remedies = [] }
   return { tone: SEVERITY_TONES[severity], text, next: advice, actions };
 }
 
-function linkOf({ code, service }: ListedProblem): LabelledLink | undefined {
+function linkOf({ code, service, node }: ListedProblem): LabelledLink | undefined {
   const [, panel, title = ''] = PAGES.find(([codes]) => codes.test(code)) ?? [];
   if (panel !== undefined) return { panel, label: `Open ${title}` };
-  return service === undefined ? undefined : { panel: 'apps', item: service, label: `Open ${service}` };
+  if (service !== undefined) return { panel: 'apps', item: service, label: `Show ${service}` };
+  return node === null ? undefined : { panel: 'nodes', item: node, label: `Show ${node}` };
 }

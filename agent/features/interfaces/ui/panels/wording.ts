@@ -1,4 +1,5 @@
 /** The agent words its messages for a terminal. The page shows them without flags, environment variables and methods. Pure. */
+import { withLocalTimes } from '#core/node/command-line/timestamp.ts';
 
 const ANY_FLAG = /(?<![\w-])--[a-z]|\bROBONET_[A-Z]/;
 /** A statement may quote an app's command or log, whose flags must stay. These are the ways in which we name our own. */
@@ -31,12 +32,13 @@ export const statementForPage = (text: string): string =>
   withoutClauses(text.replaceAll('named by --on', 'chosen for it'), OWN_FLAG, true);
 
 /** Rewords the messages in a response. Fields, questions, logs and code stay as they are. */
-export function forPage(response: unknown, methods: ReadonlySet<string>): unknown {
+export function forPage(response: unknown, methods: ReadonlySet<string>, formatTime?: (at: number) => string): unknown {
   // A kind of operation may have the name of a method.
   const withoutMethods = (text: string): string =>
     text.replace(/['`]?(?<![\w./-]|the operation )([a-z]\w*\.[a-z-]+)\b['`]?/g, (all, name: string) =>
       methods.has(name) ? 'a request' : all,
     );
+  const local = (text: string): string => (formatTime === undefined ? text : withLocalTimes(text, formatTime));
   const reword = (value: unknown, key: string): unknown => {
     if (Array.isArray(value)) return value.map((item) => reword(item, key));
     if (typeof value === 'object' && value !== null) {
@@ -45,9 +47,9 @@ export function forPage(response: unknown, methods: ReadonlySet<string>): unknow
       return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, reword(each, name)]));
     }
     if (typeof value !== 'string') return value;
-    if (/^(?:next|empty)$/.test(key)) return withoutMethods(adviceForPage(value));
+    if (/^(?:next|empty)$/.test(key)) return local(withoutMethods(adviceForPage(value)));
     const isStatement = /^(?:message|progress|note|text|summary|steps|details|warnings|cells|entries)$/.test(key);
-    return isStatement && value.includes(' ') ? withoutMethods(statementForPage(value)) : value;
+    return isStatement && value.includes(' ') ? local(withoutMethods(statementForPage(value))) : value;
   };
   return reword(response, '');
 }

@@ -133,6 +133,7 @@ export const destination = z.strictObject({
     .string()
     .describe('the node or computer that has the disk; for a remote target, `any node` unless one was chosen'),
   path: z.string(),
+  disk: z.string().optional().describe('the model and size of its disk, from its first run on'),
   schedule: z
     .strictObject({
       everyMs: count,

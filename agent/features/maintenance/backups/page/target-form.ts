@@ -20,7 +20,10 @@ export async function targetFields(api: ApiCaller, isRestore: boolean): Promise<
     }),
   );
   const choices = [
-    ...known.map(({ path }) => ({ value: `known - ${path}`, label: path })),
+    ...known.map(({ path, disk }) => ({
+      value: `known - ${path}`,
+      label: disk === undefined ? path : `${disk}, folder ${posix.basename(path)}`,
+    })),
     ...disks,
     { value: 'remote', label: 'S3 storage' },
   ];

@@ -50,6 +50,7 @@ export const toStored = <Own extends Omit<Schedule, 'author'>>(own: Own): Own =>
 const hasFormerDefault = ({ keep, keepRuns, everyMs }: Schedule): boolean =>
   keepRuns === undefined && keep === daysOfRuns(everyMs);
 const result = location.extend({
+  disk: z.string().optional(),
   lastGood: good.extend({ at: z.number() }).nullable(),
   lastFailure: failure.extend({ at: z.number() }).nullable(),
 });
@@ -131,6 +132,7 @@ export class Registry {
     return {
       host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
       path: where.path,
+      ...(last?.disk !== undefined && { disk: last.disk }),
       schedule:
         planned === undefined
           ? null
@@ -177,8 +179,10 @@ export class Registry {
    */
   async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean, by: Principal): Promise<void> {
     const at = await this.#platform.clock.agreedWall();
-    const where = location.parse(place);
+    const present = await this.#diskOf(place);
     const known = this.find(place);
+    const disk = present ?? known?.disk;
+    const where = { ...location.parse(place), ...(disk !== undefined && { disk }) };
     if (outcome === undefined) {
       if (known === undefined)
         await this.#results.as(by).put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
@@ -259,6 +263,14 @@ export class Registry {
         .then(() => null);
     const reason = `end the backups to ${where.path} on ${where.hostName}`;
     return (await this.#platform.store.requestApproval({ writes: deletionOf(key) }, reason)).request;
+  }
+
+  /** Only the node that has the disk knows its name. */
+  async #diskOf({ host, path }: Location): Promise<string | undefined> {
+    const mayBeOwnDisk = /^\/(?:mnt|media|srv)\//.test(path) && host === this.#platform.members.self().aid;
+    if (!mayBeOwnDisk) return undefined;
+    const disks = await this.#platform.use('disks').catch(() => undefined); // `status` reports a failed start
+    return disks?.nameOf(path);
   }
 
   #needsFormerKey(where: Location): boolean {

@@ -5,7 +5,7 @@ import { namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import { type Advice, advise, remedy } from '#agent/platform/health/remedy.ts';
 import { DAY, type Millis } from '#core/time/time.ts';
 import type { AppBackup, Destination, Drill, LastRestore } from '../model/schemas.ts';
-import { ageOf, lastGoodText, shellWord } from './report.ts';
+import { ageOf, labelOf, lastGoodText, shellWord } from './report.ts';
 import { SERVICE } from '../state/manifest.ts';
 import { isNodeSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
@@ -114,10 +114,12 @@ export function drillProblem(name: string, drill: Drill | undefined): Problem[] 
   ];
 }
 
-export function lostFilesProblem({ path }: Destination): Problem {
+export function lostFilesProblem(backup: Destination): Problem {
+  const { path } = backup;
   const restore = remedy('repairs', `backup restore --from ${shellWord(path)} --missing`, null, { role: 'admin-key' });
   return {
     code: 'RESTORE_NEEDED',
+    title: labelOf(backup),
     severity: 'critical',
     scope: 'mesh',
     text: `the store has lost its files, which the backup in ${path} holds`,

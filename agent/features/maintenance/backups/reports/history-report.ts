@@ -12,7 +12,7 @@ import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
 import { isReported, type Loss } from '../model/holds.ts';
 import { ANY_NODE } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
-import { shellWord, titleOf } from './report.ts';
+import { labelOf, shellWord, titleOf } from './report.ts';
 import { isNearlyFull, msUntilFull } from '../model/space.ts';
 
 const DATA_LOST = 'BACKUP_DATA_LOST';
@@ -69,6 +69,8 @@ function lossProblem(loss: Loss, backup: Destination): Problem {
     : advise`List that copy with ${list}, and give the same --as-of to get or restore it.`;
   return {
     code: DATA_LOST,
+    title: labelOf(backup),
+    plain: { headline: `Much of the data in ${path} has disappeared` },
     severity: 'warning',
     scope: 'mesh',
     subject: `${backup.path} ${keyOfLoss(loss)}`,
@@ -89,6 +91,7 @@ function fillingProblem(backup: Destination): Problem[] {
   return [
     {
       code: FILLING,
+      title: labelOf(backup),
       severity: 'warning',
       scope: 'mesh',
       subject,
@@ -106,6 +109,7 @@ function shortHistoryProblem(backup: Destination): Problem[] {
   return [
     {
       code: SHORT_HISTORY,
+      title: labelOf(backup),
       severity: 'notice',
       scope: 'mesh',
       subject,

@@ -4,6 +4,7 @@ import type { OverviewItem } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
 import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import type { Destination } from '../model/schemas.ts';
@@ -26,6 +27,11 @@ export function shellWord(text: string): string {
 }
 
 const placeText = ({ host, path }: Destination): string => (host === ANY_NODE ? path : `${path} on ${host}`);
+
+/** What the owner calls its place. */
+export function labelOf(backup: Destination): string {
+  return backup.disk === undefined ? placeText(backup) : `${backup.disk} on ${backup.host}`;
+}
 
 export const titleOf = (backup: Destination): string => `the backup to ${placeText(backup)}`;
 
@@ -69,9 +75,14 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const words = `backup run ${shellWord(path)}${isAnywhere ? '' : ` --on ${host}`}`;
   const place = { path, ...(!isAnywhere && { node: host }) };
   const off = remedy('dismisses', `${words} --off`, ['backups.forget', place], { role: 'admin-key' });
+  const data =
+    lastGood === null
+      ? 'It has never finished, so do not rely on it.'
+      : `Changes since ${formatTimestamp(lastGood.at)} may not be in it.`;
   const base = {
     scope: 'mesh',
     subject: `${host}:${path}`,
+    title: labelOf(backup),
     severity: schedule === null ? 'warning' : 'critical',
   } as const;
   if (schedule?.ended != null) {
@@ -84,6 +95,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} no longer runs: ${schedule.ended} (${last})`,
+      plain: { headline: `The backup to ${labelOf(backup)} no longer runs`, data, step: 'Set it up again.' },
       ...advice,
       explains,
     };
@@ -97,6 +109,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_FAILED',
       text: `${what} failed: ${lastFailure.cause} (${last})`,
+      plain: { data },
       explains,
       ...(lastFailure.service !== undefined && {
         dependsOn: [fact('storing', lastFailure.service)],
@@ -111,6 +124,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       code: 'BACKUP_OVERDUE',
       trustsClock: true,
       text: `${what} is overdue (${last})`,
+      plain: { data },
       explains,
       ...advise`Check that ${isAnywhere ? 'a node with its secret' : host} is on and its clock is right, then run ${run}.`,
     };
@@ -179,7 +193,17 @@ export function archiveProblem(backup: Destination): Problem[] {
   const text = `${titleOf(backup)} is slow: ${found.cause}`;
   const advice = advise`${found.next} Then run ${runOf(backup)}.`;
   const subject = `${backup.host}:${backup.path}`;
-  return [{ code: 'BACKUP_WITHOUT_RESTIC', severity: 'notice', scope: 'mesh', subject, text, ...advice }];
+  return [
+    {
+      code: 'BACKUP_WITHOUT_RESTIC',
+      severity: 'notice',
+      scope: 'mesh',
+      subject,
+      title: labelOf(backup),
+      text,
+      ...advice,
+    },
+  ];
 }
 
 /** The value is the age in seconds of the newest good backup, or -1 without one. */
@@ -187,6 +211,6 @@ export function overviewOf(backups: readonly Destination[], now: Millis): Overvi
   const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
   if (newest === undefined) return [];
   const age = ageOf(newest.lastGood?.at, now);
-  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${placeText(newest)})`}`;
+  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${labelOf(newest)})`}`;
   return [{ name: 'backupAgeSeconds', value: age === Infinity ? -1 : Math.round(age / 1_000), text }];
 }

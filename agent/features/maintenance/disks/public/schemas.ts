@@ -9,6 +9,7 @@ const device = z.object({
   name: z.string().describe('its model and size'),
   bytes: z.number(),
   abandoned: z.array(z.string()).optional().describe('the services whose volumes it held when it was replaced'),
+  isForBackups: z.boolean().optional().describe('it is never proposed for data'),
   contents: z.array(
     z.object({
       device: z.string(),

@@ -1,0 +1,94 @@
+/** What a cause and its consequences mean for the owner's data. It reassures only if all of them do. Pure. */
+import type { Located } from '#agent/features/cluster/status/public/verdict.ts';
+import { counted } from '#agent/platform/contract/answers.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { HOUR, type Millis, MINUTE, SECOND } from '#core/time/time.ts';
+import { appsOf, distinct, listOf, sentencesOf } from './sentences.ts';
+import { UNAFFECTED, UNKNOWN } from './wording.ts';
+
+/** These are said whatever else is known. */
+const LOSS_CODES = ['VOLUME_CHANGES_LOST', 'VOLUME_DAMAGED', 'SERVICE_DATA_LEFT', 'DATA_DISK_LOSS', 'STATE_LOST'];
+
+export interface Knowledge {
+  /** The name of the node that is asked. */
+  readonly self: string;
+  /** By identity, for the offline members whose holdings were read: the data that may exist nowhere else. */
+  readonly onlyCopies: ReadonlyMap<string, OnlyCopies>;
+}
+
+export interface OnlyCopies {
+  readonly volumes: readonly string[];
+  /** Such as host folders and stored files, which no standby has. */
+  readonly others: readonly string[];
+}
+
+/** `family` has the cause first. `down` are the apps that the headline calls so. */
+export function dataSafetyOf(family: readonly Located[], down: readonly string[], knowledge: Knowledge): string {
+  const statementsOf = (problems: readonly Located[]): readonly string[] =>
+    [
+      ...Map.groupBy(problems, ({ problem }) => `${problem.code} ${problem.severity} ${problem.plain?.data}`).values(),
+    ].flatMap((alike) => (alike[0] === undefined ? [] : sentencesOf(alike[0], alike, knowledge.self).data));
+  const compared = family.filter(({ problem }) => problem.spare !== undefined);
+  const offline = family.filter(({ problem }) => problem.code === 'NODE_DOWN');
+  const others = statementsOf(family.filter((each) => !offline.includes(each)));
+  const specific = [...sparesOf(compared, down), ...statementsOf(family.filter(isLoss))];
+  const risks = others.filter((statement) => statement !== UNAFFECTED && statement !== UNKNOWN);
+  const isCovered = offline.length > 0 && specific.length > 0;
+  const statements = distinct([
+    ...(isCovered ? [] : risks.slice(0, 1)),
+    ...specific,
+    ...outOfReach(offline, appsOf(compared), knowledge),
+  ]);
+  if (statements.length > 0) return statements.join(' ');
+  if (offline.length > 0) return `No data is known to exist only on ${nodesOf(offline)}.`;
+  return others.includes(UNKNOWN) ? UNKNOWN : UNAFFECTED;
+}
+
+function isLoss({ problem: { code, severity } }: Located): boolean {
+  return LOSS_CODES.includes(code) || (code === 'OBJECT_REDUNDANCY' && severity === 'critical');
+}
+
+const nodesOf = (problems: readonly Located[]): string => listOf(problems.flatMap(({ node }) => node?.name ?? []));
+
+/** `compared` are the apps whose volumes have a statement of their own. */
+function outOfReach(
+  offline: readonly Located[],
+  compared: readonly string[],
+  { onlyCopies }: Knowledge,
+): readonly string[] {
+  const known = offline.flatMap(({ node }) => onlyCopies.get(node?.aid ?? '') ?? []);
+  if (known.length < offline.length) return [`Any data that is only on ${nodesOf(offline)} is out of reach.`];
+  const names = known.flatMap(({ volumes, others }) => [
+    ...volumes.filter((name) => !compared.includes(name)),
+    ...others,
+  ]);
+  return names.length === 0 ? [] : [`Some data of ${listOf(distinct(names))} may be only on ${nodesOf(offline)}.`];
+}
+
+/** Apps whose copies are on one node share a statement, with the oldest of those copies. */
+function sparesOf(compared: readonly Located[], down: readonly string[]): readonly string[] {
+  const groups = Map.groupBy(compared, ({ problem: { spare } }) =>
+    spare?.kind === 'copy' ? `on ${spare.node}` : spare?.kind,
+  );
+  return [...groups.values()].map((group) => {
+    const apps = appsOf(group);
+    const isNamed = apps.length === down.length && apps.every((app) => down.includes(app));
+    const pronoun = apps.length === 1 ? 'its' : 'their';
+    const data = isNamed ? `${pronoun} data` : `the data of ${listOf(apps)}`;
+    const copies = group.flatMap(({ problem: { spare } }) => (spare?.kind === 'copy' ? [spare] : []));
+    if (copies[0] === undefined) {
+      const backup = group[0]?.problem.spare?.kind === 'backup' ? 'but there is a backup' : 'and no backup is known';
+      return `No other node can supply ${data} now, ${backup}.`;
+    }
+    const behindMs = Math.max(...copies.map((copy) => copy.behindMs ?? Infinity));
+    const oldestAt = Math.min(...copies.map(({ at }) => at));
+    return `${copies[0].node} has ${data} from ${behindMs < HOUR ? `${spanOf(behindMs)} before` : formatTimestamp(oldestAt)}.`;
+  });
+}
+
+/** Rounded up, so that a copy never seems newer than it is. */
+function spanOf(ms: Millis): string {
+  return ms < 2 * MINUTE
+    ? counted(Math.max(1, Math.ceil(ms / SECOND)), 'second')
+    : counted(Math.ceil(ms / MINUTE), 'minute');
+}

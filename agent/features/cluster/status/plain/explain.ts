@@ -1,0 +1,101 @@
+/** Says for each problem what has stopped, whether the data is safe, and what to do. A cause speaks for its consequences. Pure. */
+import type { Located } from '#agent/features/cluster/status/public/verdict.ts';
+import type { Plain, Problem } from '#agent/platform/health/health.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
+import { dataSafetyOf, type Knowledge } from './data-safety.ts';
+import { appsOf, fill, listOf, sentencesOf } from './sentences.ts';
+
+type Effect = readonly [template: string, applies: (problem: Problem) => boolean];
+
+/** Worst first. An app is named only with the first that applies to it. */
+const APP_EFFECTS: readonly Effect[] = [
+  ['{apps} {is|are} down', ({ isOutage }) => isOutage === true],
+  ['{apps} cannot save data', ({ code }) => code === 'VOLUME_UNAVAILABLE'],
+  ['{apps} {is|are} not working properly', ({ explains = [], service }) => explains.includes(fact('serving', service))],
+  ['{apps} moved to another node', ({ code }) => code === 'VOLUME_CHANGES_LOST'],
+];
+
+/** Said only if no app is affected. */
+const OTHER_EFFECTS: readonly Effect[] = [
+  ['nothing can be changed', ({ explains = [] }) => explains.includes(fact('quorum'))],
+  ['a backup does not run', ({ code }) => code === 'BACKUP_FAILED' || code === 'BACKUP_OVERDUE'],
+];
+
+/** As in `entriesOf`, causes that fare alike share an entry, and so its sentences. */
+const entryOf = ({ problem: { code, summary, severity, text } }: Located): string =>
+  `${code} ${summary ?? `${severity} ${text}`}`;
+
+const isFailover = ({ problem }: Located): boolean => problem.code === 'VOLUME_CHANGES_LOST';
+const isCause = ({ causes = [] }: Located): boolean => causes.length === 0;
+
+export function withPlainWords(problems: readonly Located[], knowledge: Knowledge): readonly Located[] {
+  const families = Map.groupBy(problems, (each) => entryOf(each.causes?.at(-1) ?? each));
+  const ofEntries = new Map<string, Plain>();
+  return problems.map((each) => {
+    if (!isCause(each)) return { ...each, plain: explain(each, [each], [], knowledge) };
+    const entry = entryOf(each);
+    const family = families.get(entry) ?? [];
+    const plain =
+      ofEntries.get(entry) ??
+      explain(
+        each,
+        family.filter(isCause),
+        family.filter((other) => !isCause(other)),
+        knowledge,
+      );
+    ofEntries.set(entry, plain);
+    return { ...each, plain };
+  });
+}
+
+function explain(
+  first: Located,
+  causes: readonly Located[],
+  consequences: readonly Located[],
+  knowledge: Knowledge,
+): Plain {
+  const { headline, step } = sentencesOf(first, causes, knowledge.self);
+  const family = [...causes, ...consequences];
+  const down = appsOf(family.filter(({ problem }) => problem.isOutage === true));
+  const effects = effectsOf(causes, consequences, headline);
+  return {
+    headline: effects.length === 0 ? `${headline}.` : `${headline}, so ${effects.join(', and ')}.`,
+    data: dataSafetyOf(family, down, knowledge),
+    step: step === null ? null : step + alternativeOf(first, consequences),
+  };
+}
+
+function effectsOf(causes: readonly Located[], consequences: readonly Located[], headline: string): readonly string[] {
+  // The headline of a cause names its own apps, unless it is about their disk.
+  const subjects = appsOf(causes.filter(({ problem }) => problem.code !== 'VOLUME_UNAVAILABLE'));
+  const said = new Set<string>();
+  const ofApps = APP_EFFECTS.flatMap(([template, applies]) => {
+    const matching = [...causes, ...consequences].filter(({ problem }) => applies(problem));
+    const news = matching.filter(
+      ({ problem }) => problem.isOutage === true || !subjects.includes(problem.service ?? ''),
+    );
+    const apps = appsOf(news).filter((app) => !said.has(app));
+    for (const app of apps) said.add(app);
+    const isSubject = subjects.length > 0 && headline.startsWith(`${listOf(apps)} `);
+    const effect = fill(template, { apps });
+    if (effect === null) return [];
+    return isSubject ? effect.replace(listOf(apps), apps.length > 1 ? 'they' : 'it') : effect;
+  });
+  if (ofApps.length > 0) return ofApps;
+  return OTHER_EFFECTS.flatMap(([text, applies]) =>
+    consequences.some(({ problem }) => applies(problem)) ? [text] : [],
+  );
+}
+
+/** What to do if an offline node does not return. */
+function alternativeOf({ problem: { code } }: Located, consequences: readonly Located[]): string {
+  if (code !== 'NODE_DOWN' && code !== 'ISOLATED') return '';
+  const offers = consequences.filter(
+    ({ problem }) => problem.code !== 'NODE_DOWN' && problem.remedies?.some(({ assumesOff }) => assumesOff.length > 0),
+  );
+  if (offers.length === 0)
+    return consequences.some(isFailover) ? ' If you can do without the lost changes, dismiss them.' : '';
+  if (code === 'ISOLATED') return ' If they are gone for good, unplug them and go on without them.';
+  const needsBackup = offers.every(({ problem }) => problem.spare?.kind === 'backup');
+  return ` If it stays offline, unplug it and ${needsBackup ? 'restore the backup' : 'go on without it'}.`;
+}

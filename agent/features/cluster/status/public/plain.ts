@@ -1,0 +1,27 @@
+/** A problem in the owner's words, for the terminal, the page and alerts. Pure. */
+import * as z from 'zod';
+import type { Plain } from '#agent/platform/health/health.ts';
+
+export const plainSchema = z.object({
+  headline: z.string().describe('the cause, and what has stopped'),
+  data: z.string().describe('whether data is safe'),
+  step: z.string().nullable().describe("what to do; null if the problem's `next` says it"),
+});
+
+const TERMS: Readonly<Record<string, string>> = {
+  voter: 'deciding node',
+  quorum: 'majority',
+  replica: 'running instance',
+  lease: 'permission',
+};
+/** A command, or a term that is no part of a name or path. */
+const COMMAND_OR_TERM = /`[^`]*`|(?<![\w/.-])(voter|quorum|replica|lease)(s?)(?![\w/-]|\.\w)/g;
+
+/** For a text that quotes an error. The `names` of nodes and apps stay. */
+export function withoutJargon(text: string, names: readonly string[]): string {
+  return text.replace(COMMAND_OR_TERM, (all, term: string | undefined, plural: string) =>
+    term === undefined || names.includes(all) ? all : `${TERMS[term] ?? term}${plural}`,
+  );
+}
+
+export const plainText = ({ headline, data, step }: Plain): string => `${headline} ${data} ${step ?? ''}`.trim();
