@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { afterAll, expect, test, vi } from 'vitest';
 import { withDeadlines } from './deadlines.ts';
 
@@ -34,4 +36,13 @@ test('a stream has the deadline for each item, and is closed after a timeout', a
   onClosed.mockClear();
   expect(await outcomeOf(Array.fromAsync(port.stream([900, 1_100, 1])))).toContain('did not respond');
   expect(onClosed).toHaveBeenCalledOnce();
+});
+
+test('a socket that arrives after the deadline is closed', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const ports = withDeadlines('ports', { open: (ms) => after(ms).then(() => server) }, { open: 1_000 });
+  expect((await outcomeOf(ports.open(900))).listening).toBe(true);
+  expect(await outcomeOf(ports.open(1_100))).toContain('did not respond');
+  expect(server.listening).toBe(false);
 });

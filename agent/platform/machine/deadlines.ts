@@ -16,13 +16,21 @@ export class DeadlineExceeded extends Error {
   }
 }
 
+const dispose = (value: unknown): PromiseLike<void> | undefined =>
+  (value as Partial<AsyncDisposable> | undefined)?.[Symbol.asyncDispose]?.();
+
 export function withDeadlines<Calls extends object>(port: string, calls: Calls, deadlines: Deadlines<Calls>): Calls {
   const limited = (name: string, method: Method): Method => {
     const deadlineMs = (deadlines as Readonly<Record<string, Millis | undefined>>)[name];
     if (deadlineMs === undefined) return method;
     const within = <Value>(work: Promise<Value>): Promise<Value> =>
       new Promise((resolve, reject) => {
-        const timer = systemClock.after(deadlineMs, () => reject(new DeadlineExceeded(port, name, deadlineMs))).unref();
+        const giveUp = (): void => {
+          reject(new DeadlineExceeded(port, name, deadlineMs));
+          // A socket that arrives now has no owner, and would keep its port for ever.
+          work.then(dispose).catch(() => undefined);
+        };
+        const timer = systemClock.after(deadlineMs, giveUp).unref();
         work.finally(() => clearTimeout(timer)).then(resolve, reject);
       });
     return (...input) => {
