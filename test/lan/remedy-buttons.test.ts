@@ -71,9 +71,10 @@ test('Renew the certificate keeps the settings of the domain', async () => {
   });
 });
 
-test('Reboot restarts the node', async () => {
-  await press('act', { action: 'reboot', on: ['b'] });
+test('Restart reboots the node', async () => {
+  const pressed = press('act', { action: 'reboot', on: ['b'] });
   expect(await b.followDown(180_000)).toBe('reboot');
+  expect(await pressed).toBe('b restarted.');
 });
 
 test('Update now starts a run, and keeps the schedule', async () => {

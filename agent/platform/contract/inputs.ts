@@ -15,3 +15,4 @@ export const acceptLosses = z
   .max(1_000)
   .optional()
   .describe('the ids of the losses that the caller accepts, from `approvals.losses` or from a refusal');
+export const skipRemote = z.boolean().optional().describe('ask no remote device, and use what is known of it');

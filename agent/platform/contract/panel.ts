@@ -32,6 +32,8 @@ export type Cell =
       readonly link?: Link | undefined;
       readonly url?: string;
       readonly code?: boolean;
+      /** From 0 to 1, drawn as a bar under the text. */
+      readonly progress?: number;
     }
   | { readonly value: number | null; readonly unit: Unit };
 
@@ -157,6 +159,10 @@ export interface Figures {
 
 export interface Row<Button = Action> {
   readonly cells: readonly Cell[];
+  /** Lets it be selected for the table's actions. It has no comma. */
+  readonly id?: string;
+  /** The page offers a filter for each. */
+  readonly labels?: readonly string[];
   readonly actions?: readonly Button[];
 }
 
@@ -166,6 +172,8 @@ export interface Table<Button = Action> {
   readonly title: string;
   readonly columns: readonly string[];
   readonly rows: readonly Row<Button>[];
+  /** For the selected rows, whose ids they get in the value `selected`, joined by commas. Each needs a `preview`. */
+  readonly actions?: readonly Button[];
   /** 25 by default. */
   readonly pageRows?: number;
   /** Shown above the rows, for example to say that they are incomplete. */

@@ -4,6 +4,7 @@ const cron = '0 4 29 2 *';
 
 export const api: Examples = {
   'autoupdate.list': {},
+  'autoupdate.node-schedule': {},
   'autoupdate.schedule-app': onApps((_scene, name) => ({ name, cron }), { from: 'c' }),
   'autoupdate.schedule-nodes': example(
     { cron },

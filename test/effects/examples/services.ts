@@ -79,6 +79,7 @@ export const peer: Examples = {
   'services.job': onApps(named),
   'services.witness-update': onApps((_scene, name) => ({ name, pins: {} }), { fails: /no approval lets/ }),
   'services.report': {},
+  'services.known-reports': {},
   'services.progress': {},
   'services.folders': {},
   'services.missing-here': { paths: ['/srv/vault'] },

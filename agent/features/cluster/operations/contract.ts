@@ -44,7 +44,9 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: nothing,
+      input: z.strictObject({
+        knownHere: z.boolean().optional().describe('ask no node for the operations that only it records'),
+      }),
       output: z.array(operationView),
     },
     'operations.prepare': {

@@ -67,8 +67,10 @@ export function start(platform: Platform): Service<'operations'> {
       admit: (caller, call, isApi) => mandates.admit(caller, call, isApi),
     },
     api: {
-      'operations.list': async () =>
-        [...list(), ...(await localOfOthers(platform))].sort((a, b) => a.startedAt - b.startedAt),
+      'operations.list': async ({ knownHere }) =>
+        [...list(), ...(knownHere === true ? [] : await localOfOthers(platform))].sort(
+          (a, b) => a.startedAt - b.startedAt,
+        ),
       'operations.prepare': () => control.prepare(),
       'operations.start': (input, { principal }) => startAnywhere(parts, input as Start, principal),
       'operations.follow': ({ id, node }, { signal }) => follow(parts, id, signal, node),

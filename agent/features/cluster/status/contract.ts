@@ -5,7 +5,7 @@ import type { StatusAnswer } from './public/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import type { Availability, OverviewItem } from '#agent/platform/feature.ts';
-import { address, nothing, nodeReference } from '#agent/platform/contract/inputs.ts';
+import { address, nothing, nodeReference, skipRemote } from '#agent/platform/contract/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
@@ -56,7 +56,7 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: nothing,
+      input: z.strictObject({ skipRemote }),
       output: z.custom<StatusAnswer>(),
     },
     'status.accept': {

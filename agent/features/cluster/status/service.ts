@@ -138,13 +138,17 @@ export function start(platform: Platform): Service<'status'> {
     };
   };
   let checkedIndex: number | undefined;
-  const checkedAnswer = async (): Promise<StatusAnswer> => {
+  const checkedAnswer = async (skipRemote = false): Promise<StatusAnswer> => {
     // A change to the mesh may have ended a problem that an earlier answer reports.
     const index = node.ownStatus().mesh?.commitIndex;
-    const maxAgeMs = index === checkedIndex ? FRESH_MS : 0;
-    checkedIndex = index;
-    const [absences] = await Promise.all([offline.read(), checks.refresh(() => maxAgeMs)]);
-    return answer(Infinity, absences);
+    const maxAgeMs = index === checkedIndex || skipRemote ? FRESH_MS : 0;
+    if (!skipRemote) checkedIndex = index;
+    const refreshed = checks.refresh(
+      () => maxAgeMs,
+      (member) => !skipRemote || !isRemote(member),
+    );
+    const [absences] = await Promise.all([offline.read(), refreshed]);
+    return answer(skipRemote ? VALID_MS : Infinity, absences);
   };
   return {
     provides: {
@@ -180,7 +184,8 @@ export function start(platform: Platform): Service<'status'> {
     },
     api: {
       status: async (_, { principal }) => addressedTo(platform, principal, await answer(VALID_MS, offline.known)),
-      'status.checked': async (_, { principal }) => addressedTo(platform, principal, await checkedAnswer()),
+      'status.checked': async ({ skipRemote }, { principal }) =>
+        addressedTo(platform, principal, await checkedAnswer(skipRemote)),
       'status.accept': async (input, { principal }) => {
         await checks.refresh(() => 0);
         return acceptRisks(

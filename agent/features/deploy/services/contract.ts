@@ -7,7 +7,7 @@ import { digestSchema, containerName, containerSpec, imagePin } from '#agent/pla
 import type { PlannedMove } from './public/operations.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
-import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { approvalReason, nodeReference, nothing, skipRemote } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { terminalSize } from '#agent/platform/workloads/terminal.ts';
 import { errors } from './public/errors.ts';
@@ -389,7 +389,7 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: z.strictObject({ name: serviceName.optional() }),
+      input: z.strictObject({ name: serviceName.optional(), skipRemote }),
       output: z.array(serviceView),
     },
     'services.stop': {
@@ -494,6 +494,14 @@ export const contract = {
     },
   },
   streams: {
+    'services.known-reports': {
+      summary: 'The last report of each remote device that responds to this node. It asks none of them.',
+      access: 'read',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing.loose(),
+      output: z.object({ node: z.string(), report: nodeReport }),
+    },
     'services.private-source': {
       summary: "Decrypt the private part of an app's source for an admin.",
       access: 'work',

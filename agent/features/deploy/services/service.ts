@@ -52,6 +52,7 @@ import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { reportsViaLeader } from './status/leader-reports.ts';
 
 export async function start(platform: Platform): Promise<Service<'services'>> {
   const { store, members, health } = platform;
@@ -221,7 +222,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
-      'services.list': ({ name }) => listServices(parts, name),
+      'services.list': ({ name, skipRemote }) =>
+        listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
       'services.versions': ({ name }) => listVersions(parts, name),
       'services.catalog-updates': ({ name }) => listCatalogUpdates(parts, name),
       'services.delegated': () =>
@@ -257,6 +259,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
+      async *'services.known-reports'() {
+        yield* nodes.remoteReports.latest();
+      },
       'services.private-source': ({ name, digest }) => sendPrivatePart(platform, name, digest),
       async *'services.compare-files'(query, { upload }) {
         for await (const listing of upload) yield await compareHere(platform, query, listing);

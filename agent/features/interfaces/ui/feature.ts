@@ -6,9 +6,11 @@ import { commands } from './commands.ts';
 export const ui: Feature = {
   name: 'ui',
   requires: [
+    'actions',
     'alerts',
     'approvals',
     'apps',
+    'autoupdate',
     'backups',
     'board',
     'catalog',
@@ -26,6 +28,7 @@ export const ui: Feature = {
     'secrets',
     'services',
     'status',
+    'support',
     'tasks',
     'update',
     'volumes',

@@ -17,13 +17,15 @@ import { errors } from './errors.ts';
 import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
 import { logsPanel, timelinePanel } from './panels/logs.ts';
-import { overviewPanel } from './panels/overview.ts';
+import { overviewPanel } from './nodes/overview.ts';
+import { releaseFilePanel, updatesPanel } from './nodes/updates-panel.ts';
 import { type Blocks, type CorePanel, failureBlock, type Snapshot, type Tiles } from './panels/shared.ts';
 import { tasksPanel } from './panels/tasks.ts';
 import { trustPanel } from './panels/trust.ts';
 import { formatDate, knownTimeZone } from './panels/dates.ts';
 import { noticeOf, problemNotices } from './panels/problems.ts';
 import { type Button, MORE_PANEL, type Page, type PageBlock, type Route, START_PANEL } from './panels/protocol.ts';
+import { callNearby, FLEET_PANELS } from './panels/nearby.ts';
 import { recent } from './recent.ts';
 import { operatorText, type Session } from './session.ts';
 
@@ -37,6 +39,8 @@ const CORE_PANELS = [
   setupPanel,
   catalogPanel,
   overviewPanel,
+  updatesPanel,
+  releaseFilePanel,
   alertsPanel,
   approvalsPanel,
   tasksPanel,
@@ -51,7 +55,9 @@ export class Pages {
   readonly #session: Session;
   readonly #panels: readonly CorePanel[];
   readonly #methods: ReadonlyMap<string, ApiMethodSpec>;
-  readonly #metrics = recent(5 * SECOND, () => this.#session.client.call('metrics.current', {}));
+  readonly #metrics = recent(5 * SECOND, () => callNearby(this.#session.client, 'metrics.current'));
+  readonly #apps = recent(3 * SECOND, () => callNearby(this.#session.client, 'services.list'));
+  readonly #nearbyHealth = recent(3 * SECOND, () => callNearby(this.#session.client, 'status.checked'));
   readonly #health = recent(3 * SECOND, () => readCheckedStatus(this.#session.client));
   readonly #alerts = recent(SECOND, () => this.#session.client.call('alerts.list', {}));
 
@@ -71,7 +77,7 @@ export class Pages {
 
   /** A panel that fails shows its error; only an unreachable mesh fails the whole page. */
   async render(route: Route, signal: AbortSignal): Promise<Page> {
-    const snapshot = await this.#snapshot();
+    const snapshot = await this.#snapshot(route);
     const blocks = await this.#session.whileReachable(
       this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
     );
@@ -106,7 +112,7 @@ export class Pages {
     { route, id }: { readonly route: Route; readonly id: string },
     signal: AbortSignal,
   ): Promise<Action> {
-    const snapshot = await this.#snapshot();
+    const snapshot = await this.#snapshot(route);
     const blocks = [
       ...problemBlocks(this.#session.client, route, snapshot),
       ...(await this.#load(route, snapshot, signal)),
@@ -119,14 +125,15 @@ export class Pages {
     return action;
   }
 
-  async #snapshot(): Promise<Snapshot> {
+  async #snapshot({ panel }: Route): Promise<Snapshot> {
     // The agent keeps the members' answers, and the status that follows includes them.
-    await this.#health();
+    await (FLEET_PANELS.includes(panel) ? this.#nearbyHealth() : this.#health());
     return {
       status: await this.#session.status(),
       operator: this.#session.operator?.name ?? '',
       alerts: (await this.#alerts())?.alerts,
       metrics: async () => (await this.#metrics())?.nodes ?? [],
+      apps: this.#apps,
     };
   }
 
@@ -171,7 +178,7 @@ export class Pages {
         .map(buttonOf)
         .filter(({ id }, index, all) => all.findIndex((each) => each.id === id) === index),
     });
-    if (block.kind === 'table') return { ...block, rows: block.rows.map(convert) };
+    if (block.kind === 'table') return { ...convert(block), rows: block.rows.map(convert) };
     if (block.kind === 'cards') return { ...block, cards: block.cards.map(convert) };
     if (block.kind === 'notices') return { ...block, notices: block.notices.map(convert) };
     if (block.kind === 'details') return convert(block);
@@ -204,7 +211,7 @@ interface HasActions {
 }
 
 function partsWithActions(block: PageBlock<Action>): readonly HasActions[] {
-  if (block.kind === 'table') return block.rows;
+  if (block.kind === 'table') return [block, ...block.rows];
   if (block.kind === 'cards') return block.cards;
   if (block.kind === 'notices') return block.notices;
   return block.kind === 'details' || block.kind === 'toolbar' ? [block] : [];

@@ -41,6 +41,17 @@ export const overview = z.object({
 });
 export type Overview = z.infer<typeof overview>;
 
+const nodeSchedule = z.object({
+  cron,
+  timezone,
+  mayReboot: z.boolean(),
+  nodes: z.array(z.string()).describe('the identities of the nodes that it covers'),
+  nextAt: z.number().nullable(),
+  suspended: z.string().nullable().describe('why it does not run'),
+  runningSince: z.number().nullable(),
+});
+export type NodeSchedule = z.infer<typeof nodeSchedule>;
+
 const scheduling = {
   isOff: z.boolean().default(false),
   cron: cron.optional(),
@@ -69,6 +80,14 @@ export const contract = {
       touches: 'unprotected',
       input: nothing,
       output: overview,
+    },
+    'autoupdate.node-schedule': {
+      summary: "The approved schedule for the nodes' packages, or null. Asks no other node.",
+      role: 'viewer',
+      risk: 'read',
+      touches: 'unprotected',
+      input: nothing,
+      output: nodeSchedule.nullable(),
     },
     'autoupdate.schedule-app': {
       summary: "Let this node update an app's images on a schedule. Omitted fields keep their values.",

@@ -9,8 +9,9 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { takeBaseline } from './baseline.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
-import type { State } from './node-state.ts';
+import { hasEnded, type State } from './node-state.ts';
 import type { SystemTrial } from './system-trial.ts';
+import { systemSkills } from './public/system-state.ts';
 
 const NAMES_SHOWN = 5;
 
@@ -31,18 +32,20 @@ export class NodeSteps {
     const { phase, preparation } = state;
     const boot = this.#platform.machine.use(POWER).bootId();
     const hasRebooted = state.boot !== boot;
-    this.setDrained(state.isDrained && phase !== 'checking');
+    this.announce(state, state.isDrained && phase !== 'checking');
     if (phase === 'checking') return this.#check(state, signal);
     if (phase === 'rebooting') return this.#reboot(state, hasRebooted);
     if (preparation === 'downloading') return { ...(await this.#download(state, signal)), boot };
     if (hasRebooted) return this.#beginAgain(state, signal);
     if (preparation === 'copying') return this.#copy(state);
     if (phase === 'installing') return this.#install(state);
-    return { phase: 'installing', isDrained: await this.#drain(state.healthy, signal) };
+    return { phase: 'installing', isDrained: await this.#drain(state, signal) };
   }
 
-  setDrained(isDrained: boolean): void {
-    this.#platform.announce({ skills: isDrained ? [MAINTENANCE_SKILL] : [] });
+  announce(state: State, isDrained = false): void {
+    const update = { state: hasEnded(state) ? state.phase : 'running', startedAt: state.at };
+    const skills = systemSkills({ update, needsReboot: hasEnded(state) && this.#packages.needsReboot() });
+    this.#platform.announce({ skills: isDrained ? [MAINTENANCE_SKILL, ...skills] : skills });
   }
 
   async #download(state: State, signal: AbortSignal): Change {
@@ -108,7 +111,7 @@ export class NodeSteps {
   }
 
   /** Returns false if the workloads stay, because they have nowhere to go or one would leave its data behind. */
-  async #drain(healthy: readonly string[], signal: AbortSignal): Promise<boolean> {
+  async #drain(state: State, signal: AbortSignal): Promise<boolean> {
     const { workloads, members, clock } = this.#platform;
     const { aid } = members.self();
     const holdings = await workloads.holdings(aid);
@@ -117,7 +120,7 @@ export class NodeSteps {
       ({ kind, name, folder }) => kind === 'service' && folder !== undefined && wouldMove(name),
     );
     if (leavesData || members.online().length === 1) return false;
-    this.setDrained(true);
+    this.announce(state, true);
     let fewest = Infinity;
     let deadline = Infinity;
     while (fewest > 0 && clock.mono() < deadline) {
@@ -126,7 +129,7 @@ export class NodeSteps {
       if (remaining < fewest) deadline = clock.mono() + LIMITS.drainMs;
       fewest = Math.min(fewest, remaining);
     }
-    await this.#awaitHealthy(healthy, signal);
+    await this.#awaitHealthy(state.healthy, signal);
     return true;
   }
 

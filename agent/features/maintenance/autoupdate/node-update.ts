@@ -54,7 +54,9 @@ export class NodeUpdate {
 
   /** Release 0.4 began its updates without an operation. */
   async resume(): Promise<void> {
-    if (this.#state !== undefined && !hasEnded(this.#state)) await this.#start(this.#state);
+    if (this.#state === undefined) return;
+    if (hasEnded(this.#state)) this.#steps.announce(this.#state);
+    else await this.#start(this.#state);
   }
 
   /** Begins the update of this run, or reports on the one that has begun. */
@@ -169,6 +171,6 @@ export class NodeUpdate {
   #save(state: State): void {
     this.#file.writeJson(state);
     this.#state = state;
-    if (hasEnded(state)) this.#steps.setDrained(false);
+    if (hasEnded(state)) this.#steps.announce(state);
   }
 }

@@ -8,7 +8,7 @@ import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { nodeProgress, type Overview, type Scheduled } from './contract.ts';
+import { nodeProgress, type NodeSchedule, type Overview, type Scheduled } from './contract.ts';
 import { stopped } from './errors.ts';
 import { isCovered, mustBeOnline, type NodePolicy, NODES_KEY, type Records, UNCHECKED } from './records.ts';
 import { describePolicy } from './request-text.ts';
@@ -126,6 +126,25 @@ export class Schedules {
     const covered = members.online().filter((node) => isCovered(policy, node));
     const groups = Map.groupBy(await Promise.all(covered.map(ask)), ({ text }) => text);
     return [...groups].map(([text, nodes]) => `${nodes.map(({ name }) => name).join(', ')}: ${text}.`);
+  }
+
+  async nodeSchedule(): Promise<NodeSchedule | null> {
+    const { api, members } = this.#platform;
+    const policy = this.#records.nodePolicy.local.get('nodes')?.value;
+    if (policy === undefined) return null;
+    const { workflows, runs } = await api.call('workflows.list', { name: NODES_WORKFLOW });
+    const [workflow] = workflows;
+    if (workflow === undefined) return null;
+    const { cron, timezone, mayReboot } = policy;
+    return {
+      cron,
+      timezone,
+      mayReboot,
+      nodes: members.list().flatMap((node) => (isCovered(policy, node) ? node.aid : [])),
+      nextAt: workflow.nextAt,
+      suspended: workflow.suspended ?? null,
+      runningSince: runs.find(({ state }) => state === 'running')?.startedAt ?? null,
+    };
   }
 
   async list(): Promise<Overview> {

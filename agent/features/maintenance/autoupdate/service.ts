@@ -25,6 +25,7 @@ export function start(platform: Platform): Service<'autoupdate'> {
     provides: own,
     api: {
       'autoupdate.list': () => new Schedules(platform, records).list(),
+      'autoupdate.node-schedule': () => new Schedules(platform, records).nodeSchedule(),
       'autoupdate.schedule-app': (input, { principal }) =>
         new Schedules(platform.as(principal), records).ofApp(input, principal),
       'autoupdate.schedule-nodes': (input, { principal }) =>

@@ -5,6 +5,11 @@ import { addressText, UNMANAGED, wifiText } from './model/describe.ts';
 import { networkChange } from './kind.ts';
 import { type ChangeRequest, planChange } from './plan.ts';
 import { type NetworkState, type NodeNetwork, outcomes } from './model/schemas.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { refusal } from './model/errors.ts';
+
+type Radio = NonNullable<NetworkState['wifi']>;
 
 interface Form {
   readonly label: string;
@@ -16,45 +21,68 @@ export const panels: readonly Panel[] = [
   {
     id: 'network',
     title: 'Network',
-    async load({ api }) {
-      const nodes = await api.call('network.list', {});
-      const states = nodes.flatMap(({ network }) => (network?.manager ? network : []));
-      const forAll: Block = {
-        kind: 'details',
-        title: 'All nodes',
-        entries: [],
-        actions: actionsOf(api, 'all', states),
-      };
-      return [...nodes.map((node) => blockOf(api, node)), ...(states.length > 1 ? [forAll] : [])];
+    async load({ api, item }) {
+      const { self, nodes } = await api.call('status', {});
+      const only = item ?? (nodes.length > 1 ? undefined : self.aid);
+      if (only === undefined) return overview(api, nodes);
+      return (await api.call('network.list', { nodes: [only] })).map((node) => blockOf(api, node));
     },
   },
 ];
 
-function blockOf(api: ApiCaller, { node, aid, network, error }: NodeNetwork): Block {
+/** It asks no node before a dialog opens, because each answer takes a root script. */
+function overview(api: ApiCaller, nodes: readonly NodeView[]): readonly Block[] {
+  const rows = nodes
+    .toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+    .map(({ name, address }) => ({
+      cells: [
+        { text: name, link: { panel: 'network', item: name } },
+        address && { text: address.replace(/:\d+$/, ''), code: true },
+      ],
+    }));
+  const radios = async (): Promise<readonly Radio[]> => {
+    const nearby = nodes.filter((node) => !isRemote(node)).map(({ aid }) => aid);
+    const found = (await api.call('network.list', { nodes: nearby })).flatMap(({ network }) => network?.wifi ?? []);
+    if (found.length === 0) throw refusal('no node at this site has Wi-Fi');
+    return found;
+  };
+  const withRadios = (formOf: (radios: readonly Radio[]) => Form): Action => ({
+    ...actionOf(api, 'all', formOf([])),
+    fields: undefined,
+    form: async () => formOf(await radios()).fields,
+  });
+  const actions = [actionOf(api, 'all', addressForm(undefined)), withRadios(wifiForm), withRadios(removalForm)];
+  const note = 'Open a node to see or change its Wi-Fi and address.';
+  return [
+    { kind: 'table', title: 'Nodes', note, columns: ['Node', 'Address'], rows, pageRows: 10, empty: '' },
+    { kind: 'details', title: 'All nodes at this site', entries: [], actions },
+  ];
+}
+
+function blockOf(api: ApiCaller, { aid, network, error }: NodeNetwork): Block {
   if (network === null || network.manager === null)
-    return { kind: 'details', title: node, entries: [['Settings', `It ${error ?? UNMANAGED}.`]] };
+    return { kind: 'details', title: 'Wi-Fi and address', entries: [['Settings', `It ${error ?? UNMANAGED}.`]] };
   return {
     kind: 'details',
-    title: node,
+    title: 'Wi-Fi and address',
     entries: [
       ...network.interfaces.map((link) => [link.name, addressText(link)] as const),
       ['Gateway', network.interfaces[0]?.gateway ?? null],
       ['Name servers', network.dns.join(', ') || null],
       ['Wi-Fi', wifiText(network) || null],
     ],
-    actions: actionsOf(api, [aid], [network]),
+    actions: formsOf(network).map((form) => actionOf(api, [aid], form)),
   };
 }
 
-function actionsOf(api: ApiCaller, nodes: string[] | 'all', states: readonly NetworkState[]): readonly Action[] {
-  const radios = states.flatMap(({ wifi }) => wifi ?? []);
-  const saved = [...new Set(radios.flatMap((radio) => radio.saved))];
-  const forms = [
-    addressForm(nodes === 'all' ? undefined : states[0]),
-    ...(radios.length > 0 ? [wifiForm(radios)] : []),
-    ...(saved.length > 0 ? [removalForm(saved)] : []),
-  ];
-  return forms.map((form) => ({
+function formsOf(state: NetworkState): readonly Form[] {
+  const { wifi } = state;
+  if (wifi === null) return [addressForm(state)];
+  return [addressForm(state), wifiForm([wifi]), ...(wifi.saved.length > 0 ? [removalForm([wifi])] : [])];
+}
+
+function actionOf(api: ApiCaller, nodes: string[] | 'all', form: Form): Action {
+  return {
     label: form.label,
     fields: form.fields,
     method: 'network.change',
@@ -68,7 +96,7 @@ function actionsOf(api: ApiCaller, nodes: string[] | 'all', states: readonly Net
       const done = outcomes.parse(await operate(networkChange, input)).map(({ node, text }) => `${node}: ${text}.`);
       return { message: [...done, ...skipped].join(' '), tone: skipped.length > 0 ? 'warning' : 'good' };
     },
-  }));
+  };
 }
 
 const given = (text: string | undefined): string | undefined => text?.trim() || undefined;
@@ -110,7 +138,7 @@ function addressForm(state: NetworkState | undefined): Form {
   };
 }
 
-function wifiForm(radios: readonly NonNullable<NetworkState['wifi']>[]): Form {
+function wifiForm(radios: readonly Radio[]): Form {
   const inRange = [...new Set(radios.flatMap((radio) => radio.inRange))].slice(0, 10);
   const hasCountry = radios.every(({ country }) => country !== null);
   const uses = { now: 'Now, if it is in range', fallback: 'When the present network or password fails' };
@@ -137,7 +165,8 @@ function wifiForm(radios: readonly NonNullable<NetworkState['wifi']>[]): Form {
   };
 }
 
-function removalForm(saved: readonly string[]): Form {
+function removalForm(radios: readonly Radio[]): Form {
+  const saved = [...new Set(radios.flatMap((radio) => radio.saved))];
   return {
     label: 'Remove a Wi-Fi network',
     fields: [{ name: 'name', label: 'Name', choices: saved.map((name) => ({ value: name, label: name })) }],

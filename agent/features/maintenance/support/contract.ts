@@ -10,8 +10,20 @@ const section = z.object({
 });
 export type Section = z.output<typeof section>;
 
+const findings = z.array(
+  z.object({ level: z.string(), subject: z.string(), text: z.string(), next: z.string().nullable() }),
+);
+
 export const contract = {
   api: {
+    'support.check': {
+      summary: 'What `doctor` finds on a node, without the checks that pass.',
+      role: 'user',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.strictObject({ node: nodeReference }),
+      output: findings,
+    },
     'support.bundle': {
       summary:
         "The sections of a support bundle: the mesh's problems, and each node's checks and logs, without secrets.",
@@ -21,6 +33,16 @@ export const contract = {
       input: z.strictObject({ nodes: z.array(nodeReference).max(1_000).default([]) }),
       output: section,
       streams: 'items',
+    },
+  },
+  rpc: {
+    'support.check-here': {
+      summary: 'What `doctor` finds on this node.',
+      access: 'work',
+      risk: 'read',
+      touches: 'unprotected',
+      input: z.object({}),
+      output: findings,
     },
   },
   streams: {

@@ -9,6 +9,8 @@ export function start(platform: Platform): Service<'support'> {
   const { members } = platform;
   return {
     api: {
+      'support.check': ({ node }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'support.check-here', {}, { signal, timeoutMs: LIMITS.silenceMs }),
       async *'support.bundle'({ nodes }, { principal, signal }) {
         const asCaller = platform.as(principal);
         const everyone = members.list().filter(({ liveness }) => liveness !== 'left');
@@ -17,6 +19,12 @@ export function start(platform: Platform): Service<'support'> {
         for (const batch of batchesOf(chosen, LIMITS.parallelNodes))
           yield* (await Promise.all(batch.map((node) => sectionsOf(asCaller, node, signal)))).flat();
       },
+    },
+    rpc: {
+      'support.check-here': async () =>
+        (await platform.api.call('doctor', {})).findings
+          .filter(({ level }) => level !== 'ok')
+          .map(({ level, subject, text, next }) => ({ level, subject, text, next })),
     },
     streams: { 'support.sections': () => ownSections(platform) },
   };

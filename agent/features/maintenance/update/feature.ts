@@ -13,7 +13,6 @@ export const update: Feature = {
   operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   requestText: () => import('./request-text.ts'),
-  panels: () => import('./panels.ts'),
   background: ({ stateDirectory, store }, wake) => {
     const check = (): void => {
       if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
-import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { nodeReference, nothing, skipRemote } from '#agent/platform/contract/inputs.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import type { Parts, Reading, Values } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
@@ -117,7 +117,7 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       touches: 'unprotected',
-      input: nothing,
+      input: z.strictObject({ skipRemote }),
       output: z.object({ nodes: z.array(nodeMetrics) }),
     },
     'metrics.history': {

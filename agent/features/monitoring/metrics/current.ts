@@ -4,6 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 type Answer = OutputOf<Rpc['metrics.read']> & { readonly at: number };
 
@@ -23,11 +24,12 @@ export class CurrentValues {
   }
 
   /** A request that takes longer than `waitMs` continues, and serves the next caller. */
-  async read(waitMs: number): Promise<readonly NodeAnswer[]> {
+  async read(waitMs: number, skipRemote = false): Promise<readonly NodeAnswer[]> {
     const { members, streams } = this.#platform;
     const ageOf = (aid: string): number => Math.abs(systemClock.wall() - (this.#answers.get(aid)?.at ?? 0));
     const due = members
       .online()
+      .filter((node) => !skipRemote || !isRemote(node))
       .filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
     await Promise.race([
       Promise.all(due.map(({ aid }) => this.#request(aid))),

@@ -41,16 +41,18 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
   return {
     provides: { onSample: (listener) => void recorder.listeners.push(listener) },
     api: {
-      'metrics.current': async () => ({
-        nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name, liveness }, answer, stale }) => ({
-          aid,
-          name,
-          liveness,
-          at: answer?.at ?? null,
-          stale,
-          values: answer?.values ?? {},
-          workloads: stale ? [] : (answer?.workloads ?? []),
-        })),
+      'metrics.current': async ({ skipRemote }) => ({
+        nodes: (await current.read(LIMITS.currentMs, skipRemote)).map(
+          ({ node: { aid, name, liveness }, answer, stale }) => ({
+            aid,
+            name,
+            liveness,
+            at: answer?.at ?? null,
+            stale,
+            values: answer?.values ?? {},
+            workloads: stale ? [] : (answer?.workloads ?? []),
+          }),
+        ),
       }),
       'metrics.cost': async () => ({
         nodes: (await current.read(LIMITS.currentMs)).map(({ node: { aid, name }, answer, stale }) => ({

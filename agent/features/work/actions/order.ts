@@ -14,6 +14,7 @@ import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { wordsFault } from './public/orderable.ts';
 import { type Action, type ActionName, actionOf, ACTIONS } from './public/registry.ts';
+import { turnOf } from './public/turn.ts';
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 
@@ -75,11 +76,6 @@ export async function order(
     unattended,
   );
   return { ...plan, request };
-}
-
-/** The least important nodes go first, so that a faulty command fails there. This node goes last, because the user is waiting on it. */
-function turnOf({ self, leader, voter }: NodeView): number {
-  return self ? 3 : leader ? 2 : voter ? 1 : 0;
 }
 
 async function lookAt(

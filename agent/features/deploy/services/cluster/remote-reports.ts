@@ -41,6 +41,13 @@ export class RemoteReports {
     return report;
   }
 
+  /** Without the devices that have missed a response since. */
+  latest(): readonly { readonly node: string; readonly report: NodeReport }[] {
+    return [...this.#responses].flatMap(([node, { report, missedAt }]) =>
+      missedAt === undefined ? { node, report } : [],
+    );
+  }
+
   expire(node: string): void {
     const known = this.#known.get(node);
     if (known !== undefined) known.answeredAt = -Infinity;

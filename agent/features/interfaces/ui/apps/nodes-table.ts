@@ -7,33 +7,39 @@ import { nodeLink } from '../panels/shared.ts';
 import { restartAction } from './changes.ts';
 
 export function nodesTable(api: PanelRequest['api'], app: ServiceView): Block {
-  const { name, replicas, stoppedOn = [] } = app;
-  const action = (label: string, node: string, change: object, confirm: string): Action => ({
+  const { replicas, stoppedOn = [] } = app;
+  const running = replicas.map((replica): Row => {
+    const { node, state, isAway } = replica;
+    return {
+      cells: [nodeLink(node), isAway === true ? 'away' : toneCell(state), versionWord(app, replica)],
+      actions: actionsOnNode(api, app, node),
+    };
+  });
+  const stopped = stoppedOn.map((node): Row => ({
+    cells: [nodeLink(node), 'stopped', null],
+    actions: actionsOnNode(api, app, node),
+  }));
+  const rows = [...running, ...stopped];
+  return { kind: 'table', title: 'Nodes', columns: ['Node', 'State', 'Version'], rows, empty: 'It runs on no node.' };
+}
+
+export function actionsOnNode(api: PanelRequest['api'], app: ServiceView, node: string): readonly Action[] {
+  const { name, stoppedOn = [] } = app;
+  const action = (label: string, change: object, confirm: string): Action => ({
     label,
     method: 'services.set-on-node',
     input: { name, node, ...change },
     confirm,
   });
-  const running = replicas.map((replica): Row => {
-    const { node, state, isPinned, isAway, containers = [] } = replica;
-    const pin =
-      isPinned === true
-        ? action('Unpin', node, { isPinned: false }, `Update ${name} on ${node} again?`)
-        : action('Pin version', node, { isPinned: true }, `Leave ${node} out of the updates of ${name}?`);
-    const canRestart = containers.some((container) => container.state !== 'completed');
-    return {
-      cells: [nodeLink(node), isAway === true ? 'away' : toneCell(state), versionWord(app, replica)],
-      actions: [
-        ...(canRestart ? [restartAction(api, { ...app, replicas: [replica] }, node)] : []),
-        pin,
-        action('Stop here', node, { isStopped: true }, `Stop ${name} on ${node}? Its data stays.`),
-      ],
-    };
-  });
-  const stopped = stoppedOn.map((node): Row => ({
-    cells: [nodeLink(node), 'stopped', null],
-    actions: [action('Start here', node, { isStopped: false }, `Start ${name} on ${node}?`)],
-  }));
-  const rows = [...running, ...stopped];
-  return { kind: 'table', title: 'Nodes', columns: ['Node', 'State', 'Version'], rows, empty: 'It runs on no node.' };
+  const replica = app.replicas.find((each) => each.node === node);
+  if (replica === undefined || stoppedOn.includes(node))
+    return [action('Start here', { isStopped: false }, `Start ${name} on ${node}?`)];
+  const canRestart = replica.containers?.some(({ state }) => state !== 'completed') === true;
+  return [
+    ...(canRestart ? [restartAction(api, { ...app, replicas: [replica] }, node)] : []),
+    replica.isPinned === true
+      ? action('Unpin', { isPinned: false }, `Update ${name} on ${node} again?`)
+      : action('Pin version', { isPinned: true }, `Leave ${node} out of the updates of ${name}?`),
+    action('Stop here', { isStopped: true }, `Stop ${name} on ${node}? Its data stays.`),
+  ];
 }

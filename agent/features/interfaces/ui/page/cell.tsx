@@ -17,6 +17,15 @@ export function CellView({ cell }: { cell: Cell | undefined }): JSX.Element {
         content
       );
     const linked = cell.link ? <a href={hrefOf(cell.link)}>{content}</a> : outside;
+    if (cell.progress !== undefined)
+      return (
+        <span class={`rollout ${cell.tone ?? 'active'}`}>
+          {linked}
+          <span class="track" role="progressbar" aria-label={text} aria-valuenow={Math.round(100 * cell.progress)}>
+            <span style={{ width: `${100 * cell.progress}%` }} />
+          </span>
+        </span>
+      );
     return <span class={cell.tone && `status ${cell.tone}`}>{linked}</span>;
   }
   const { value, unit } = cell;

@@ -33,6 +33,7 @@ export function ActionDialog({ route, hasLeft, button, draft = {}, onConfirm, on
   const clocks = fields.filter(({ kind }) => kind === 'clock');
   const valuesNow = (): Values => ({
     ...values,
+    ...(button.selected !== undefined && { selected: button.selected }),
     ...Object.fromEntries(clocks.map(({ name }) => [name, String(Date.now())])),
   });
   const shown = fields.filter(({ shownFor = '' }) => values[fields[0]?.name ?? '']?.startsWith(shownFor));

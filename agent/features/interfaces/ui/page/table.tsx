@@ -6,6 +6,7 @@ import type { Button } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CellView, Prose } from './cell.tsx';
 import { capitalized, isEmpty, textOf } from './format.ts';
+import { SelectAll, SelectionBar, SelectRow, useSelection } from './selection.tsx';
 
 const PAGE_ROWS = 25;
 const FILTER_ROWS_MIN = 8;
@@ -29,18 +30,23 @@ function compare(a: Cell | undefined, b: Cell | undefined, direction: number): n
 }
 
 export function TableView({
-  table: { title, note, columns, rows, empty, pageRows = PAGE_ROWS },
+  table: { title, note, columns, rows, empty, actions: bulk = [], pageRows = PAGE_ROWS },
 }: {
   table: Table<Button>;
 }): JSX.Element {
   const [filter, setFilter] = useState('');
+  const [wantedLabel, setLabel] = useState('');
   const [sort, setSort] = useState<{ column: number; direction: number }>();
   const [wantedPage, setPage] = useState(0);
   const needle = filter.trim().toLowerCase();
-  const matching = rows.filter(
-    ({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)),
-  );
+  const labels = [...new Set(rows.flatMap((row) => row.labels ?? []))].sort(collator.compare);
+  const label = labels.includes(wantedLabel) ? wantedLabel : '';
+  const matching = rows
+    .filter((row) => label === '' || row.labels?.includes(label))
+    .filter(({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)));
   if (sort !== undefined) matching.sort((a, b) => compare(a.cells[sort.column], b.cells[sort.column], sort.direction));
+  const selection = useSelection(bulk.length === 0 ? [] : matching);
+  const canSelect = selection.offered.length > 0;
   const lastPage = Math.max(0, Math.ceil(matching.length / pageRows) - 1);
   const page = Math.min(wantedPage, lastPage);
   const shown = matching.slice(page * pageRows, (page + 1) * pageRows);
@@ -53,7 +59,7 @@ export function TableView({
     setPage(0);
   };
   return (
-    <section class="card">
+    <section class={rows[0]?.id === undefined ? 'card' : 'card list'}>
       <header>
         <h2>
           {title} {rows.length > 0 && <span class="count">{matching.length}</span>}
@@ -69,6 +75,17 @@ export function TableView({
         )}
       </header>
       {note !== undefined && <p class="note">{note}</p>}
+      <div class="row list-tools">
+        {canSelect && <SelectAll {...selection} />}
+        {labels.length > 0 && (
+          <select aria-label="Filter by label" value={label} onChange={(event) => setLabel(event.currentTarget.value)}>
+            <option value="">Any label</option>
+            {labels.map((each) => (
+              <option key={each}>{each}</option>
+            ))}
+          </select>
+        )}
+      </div>
       {shown.length === 0 ? (
         <p class="empty">
           <Prose text={rows.length === 0 ? empty : 'No row matches the filter.'} />
@@ -95,7 +112,7 @@ export function TableView({
               </tr>
             </thead>
             <tbody>
-              {shown.map(({ cells, actions }) => (
+              {shown.map(({ id, cells, actions }) => (
                 <tr key={keyOf(textOf(cells[0]))}>
                   {filled.map(([index, column]) => {
                     const Tag = index === 0 ? 'th' : 'td';
@@ -107,6 +124,9 @@ export function TableView({
                         data-label={capitalized(column)}
                         class={length > 24 ? 'long' : undefined}
                       >
+                        {index === 0 && canSelect && id !== undefined && (
+                          <SelectRow id={id} name={textOf(cells[0])} {...selection} />
+                        )}
                         <CellView cell={cells[index]} />
                       </Tag>
                     );
@@ -135,6 +155,7 @@ export function TableView({
           </button>
         </footer>
       )}
+      {selection.chosen.length > 0 && <SelectionBar buttons={bulk} {...selection} />}
     </section>
   );
 }

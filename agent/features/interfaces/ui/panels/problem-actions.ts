@@ -17,6 +17,8 @@ import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
+import { powerAction } from './power-actions.ts';
+import { systemUpdateAction } from './system-update-action.ts';
 
 /** `names` are the text fields of the remedy's input. By default the button calls the remedy's method. */
 type Button<Method extends keyof Api> = (
@@ -174,18 +176,12 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: { node, isOver: true },
     confirm: `Let ${node} take work again?`,
   }),
-  act: (_, input) => {
+  act: (_, input, api) => {
     const { data } = nodeAction.safeParse(input);
     if (data === undefined) return undefined;
     const [node] = data.on;
-    if (data.action === 'update-packages')
-      return {
-        label: 'Update again',
-        input: { ...data, words: [] },
-        confirm: `Update all packages of ${node}? It may reboot to undo a failure.`,
-      };
-    const confirm = `Reboot ${node}? Its apps and tasks are interrupted.`;
-    return { label: `Reboot ${node}`, input: { action: 'reboot', words: [], on: [node] }, confirm };
+    if (data.action === 'update-packages') return systemUpdateAction(api, [node], 'Update again');
+    return powerAction(api, 'reboot', [node], `Restart ${node}`);
   },
   'approvals.request': (_, input, api) => {
     const { data } = preparation.safeParse(input);

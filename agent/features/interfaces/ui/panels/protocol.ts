@@ -20,6 +20,8 @@ export interface Button extends ActionLook {
   readonly id: string;
   readonly hasForm: boolean;
   readonly hasPreview: boolean;
+  /** The browser adds the ids of a table's selected rows. */
+  readonly selected?: string;
 }
 
 /** What a device signs to use one node. */

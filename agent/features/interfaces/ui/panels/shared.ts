@@ -6,6 +6,7 @@ import type { Action, Cell, Figures, Notices, Panel, PanelRequest, Tone } from '
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { PageBlock } from './protocol.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 
 /** Read once for each page. */
 export interface Snapshot {
@@ -15,6 +16,8 @@ export interface Snapshot {
   /** The firing ones; undefined if they could not be read. */
   readonly alerts: readonly AlertView[] | undefined;
   metrics(): Promise<readonly NodeMetrics[]>;
+  /** Asks no remote device. Undefined while the first answer is slow, and after a failure. */
+  apps(): Promise<readonly ServiceView[] | undefined>;
 }
 
 export type Blocks = readonly PageBlock<Action>[];

@@ -1,17 +1,21 @@
 /** The page's buttons for releases. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, Field, Values } from '#agent/platform/contract/panel.ts';
 import { type Source, source as sourceSchema } from './schemas.ts';
 
 /** Without a source, the dialog asks for an address. Nothing is fetched before the preview. */
-export function startUpdateAction(api: ApiCaller, source: Source | undefined, url = ''): Action {
+export function startUpdateAction(api: ApiCaller, source: Source | undefined, url?: string): Action {
+  const form = async (): Promise<readonly Field[]> => {
+    const { channel, defaultUrl } = await api.call('update.status', {});
+    return [{ name: 'url', label: 'Address of the release', value: url ?? channel?.url ?? defaultUrl ?? '' }];
+  };
   const sourceOf = (values: Values): Source => source ?? { url: values['url']?.trim() ?? '' };
   return {
-    label: source === undefined ? 'Check for an update' : 'Update roboNet',
+    label: 'Update roboNet',
     submit: 'Update',
     method: 'update.start',
-    input: source === undefined ? {} : { source },
-    fields: source === undefined ? [{ name: 'url', label: 'Address of the release', value: url }] : undefined,
+    input: { source: source ?? { url: url ?? '' } },
+    ...(source === undefined && { form }),
     async preview(values) {
       const plan = await api.call('update.start', { source: sourceOf(values), dryRun: true });
       if (plan.nodes.length === 0) return { steps: [], warnings: [`All nodes already run roboNet ${plan.version}.`] };
@@ -22,7 +26,6 @@ export function startUpdateAction(api: ApiCaller, source: Source | undefined, ur
       await callApproved('update.start', { source: sourceOf(values), build: plan });
       return {
         message: 'The update has started. You can close this page.',
-        tone: 'active',
         link: { panel: 'releases' },
       };
     },
@@ -33,8 +36,7 @@ export function startUpdateAction(api: ApiCaller, source: Source | undefined, ur
 export function retryUpdateAction(api: ApiCaller, input: unknown): Action | undefined {
   const { data } = sourceSchema.safeParse(input);
   if (data === undefined) return undefined;
-  const action = 'url' in data ? startUpdateAction(api, undefined, data.url) : startUpdateAction(api, data);
-  return { ...action, label: 'Update roboNet' };
+  return 'url' in data ? startUpdateAction(api, undefined, data.url) : startUpdateAction(api, data);
 }
 
 export const cancelUpdateAction: Action = {

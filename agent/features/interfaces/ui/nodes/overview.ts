@@ -1,33 +1,51 @@
-/** Problems, the map and all nodes. */
+/** The Nodes page: the list, then the problems, the map and the load. */
 import { type FederatedMesh, federatedWords } from '#agent/features/cluster/status/public/federated.ts';
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
 import { quorumWords } from '#agent/features/cluster/status/public/quorum-text.ts';
-import type { Cell, Figures, Unit } from '#agent/platform/contract/panel.ts';
+import type { Cell, Figures, Table, Unit } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { addNodeBlock, verifyActions } from './add-node.ts';
-import { waitingCount, waitingMachines } from './approvals.ts';
+import { addNodeBlock } from '../panels/add-node.ts';
+import { waitingCount, waitingMachines } from '../panels/approvals.ts';
 import { nodePage } from './node.ts';
-import { problemNotices } from './problems.ts';
-import { type CorePanel, nodeLink, roleOf, type Snapshot, stateOf } from './shared.ts';
-import type { MapNode } from './protocol.ts';
+import { problemNotices } from '../panels/problems.ts';
+import { type CorePanel, roleOf, type Snapshot, stateOf } from '../panels/shared.ts';
+import type { MapNode } from '../panels/protocol.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { readFleet } from './fleet.ts';
+import { nodeList } from './node-list.ts';
+import { rolloutBlocks } from './rollouts.ts';
 
 const SHOWN_UNDER_APPROVALS = ['COMMAND_PENDING', 'REQUESTS_WAITING'];
+const LINKS = [
+  { label: 'Updates', panel: 'releases' },
+  { label: 'Network', panel: 'network' },
+  { label: 'Time', panel: 'time' },
+];
 
 export const overviewPanel: CorePanel = {
   id: 'nodes',
   title: 'Nodes',
   async load(request) {
     if (request.item !== undefined) return nodePage(request, request.item);
-    const { status } = request;
-    const metrics = new Map(
-      (await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])),
-    );
-    const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
-    const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
+    const { api, status } = request;
+    const hasRemote = status.nodes.some(isRemote);
+    // The tiles ask every node.
+    const [fleet, metrics, tiles] = await Promise.all([
+      readFleet(request),
+      request.metrics(),
+      hasRemote ? [] : request.tiles(),
+    ]);
+    const { nodes } = fleet;
     return [
-      { kind: 'notices', notices: problemNotices(request.api, status, SHOWN_UNDER_APPROVALS) },
-      ...(status.requests.length === 0 ? [] : [await waitingMachines(request.api, status.requests)]),
-      figures(request, nodes, await request.tiles()),
+      ...(status.requests.length === 0 ? [] : [await waitingMachines(api, status.requests)]),
+      ...rolloutBlocks(fleet),
+      nodeList(api, fleet),
+      { kind: 'toolbar', links: LINKS },
+      {
+        kind: 'notices',
+        notices: problemNotices(api, hasRemote ? { problems: status.problems } : status, SHOWN_UNDER_APPROVALS),
+      },
+      figures(request, nodes, tiles),
       {
         kind: 'map',
         nodes: nodes
@@ -44,34 +62,36 @@ export const overviewPanel: CorePanel = {
           })
           .concat((status.federated ?? []).map(federatedNode)),
       },
-      {
-        kind: 'table',
-        title: 'All nodes',
-        columns: ['Node', 'State', 'Role', 'CPU', 'Memory', 'Disk', 'Network', ...(hasSensor ? ['Temperature'] : [])],
-        rows: nodes.map((node) => ({
-          cells: row(node, metrics.get(node.aid) ?? {}, hasSensor),
-          actions: verifyActions(node),
-        })),
-        empty: '',
-      },
+      loadTable(
+        nodes.filter((node) => !isRemote(node)),
+        metrics,
+      ),
       addNodeBlock(status),
     ];
   },
 };
 
-const byName = new Intl.Collator('en', { numeric: true }).compare;
+function loadTable(nodes: readonly NodeView[], metrics: readonly NodeMetrics[]): Table {
+  const current = new Map(metrics.flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])));
+  return {
+    kind: 'table',
+    title: 'Load',
+    columns: ['Node', 'CPU', 'Memory', 'Disk', 'Network', 'Temperature'],
+    rows: nodes.flatMap(({ aid, name }) => (current.has(aid) ? { cells: row(name, current.get(aid) ?? {}) } : [])),
+    pageRows: 10,
+    empty: 'No node has reported its load yet.',
+  };
+}
 
-function row(node: NodeView, values: NodeMetrics['values'], hasSensor: boolean): readonly Cell[] {
+function row(node: string, values: NodeMetrics['values']): readonly Cell[] {
   const cell = (name: string, unit: Unit): Cell => ({ value: values[name] ?? null, unit });
   const received = values['network_in'];
   const sent = values['network_out'] ?? 0;
   return [
-    nodeLink(node.name),
-    stateOf(node),
-    node.voter ? roleOf(node) : node.role,
+    node,
     ...['cpu', 'memory', 'disk'].map((name) => cell(name, 'percent')),
     { value: received === undefined ? null : received + sent, unit: 'bytes/s' },
-    ...(hasSensor ? [cell('temperature', 'celsius')] : []),
+    cell('temperature', 'celsius'),
   ];
 }
 

@@ -1,0 +1,191 @@
+/** The page of one node: its state, buttons, apps and charts. */
+import { findNode } from '#agent/cli/find-node.ts';
+import { isRestricted, machineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
+import { describeMetric, isPluginMetric, type SeriesName } from '#agent/features/monitoring/metrics/public/catalog.ts';
+import type { History } from '#agent/features/monitoring/metrics/contract.ts';
+import type { Action, Chart, Details, PanelRequest, Row, Table, Unit } from '#agent/platform/contract/panel.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { forgetAction, remoteActions } from '../panels/node-actions.ts';
+import { verifyActions } from '../panels/add-node.ts';
+import { type Blocks, failureBlock, SEVERITY_TONES, type Snapshot } from '../panels/shared.ts';
+import { absenceAction } from './absence-action.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { isSystemSkill } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
+import { checkAction } from '#agent/features/maintenance/support/public/actions.ts';
+import { toneCell } from '#agent/features/deploy/services/public/panel-parts.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { actionsOnNode } from '../apps/nodes-table.ts';
+import { isOnline } from '../panels/chosen-nodes.ts';
+import { powerAction } from '../panels/power-actions.ts';
+import { systemUpdateAction } from '../panels/system-update-action.ts';
+import {
+  type Fleet,
+  labelsOf,
+  lastContactOf,
+  pendingUpdates,
+  readFleet,
+  stateIn,
+  systemUpdatedCell,
+  versionOf,
+} from './fleet.ts';
+import { labelAction, renameAction } from './naming-actions.ts';
+
+const POINTS = 240;
+const POINTS_MIN = 20;
+
+type ChartSpec = readonly [title: string, unit: Unit, ...metrics: SeriesName[]];
+
+const CHARTS: readonly ChartSpec[] = [
+  ['CPU', 'percent', 'cpu', 'agent_cpu'],
+  ['Memory', 'percent', 'memory'],
+  ['Network', 'bytes/s', 'network_in', 'network_out'],
+  ['Disk I/O', 'bytes/s', 'disk_read', 'disk_write'],
+  ['Disk usage', 'percent', 'disk'],
+  ['Temperature', 'celsius', 'temperature'],
+  ['Power', 'watts', 'power'],
+  ['Load', 'count', 'load'],
+  ['Agent memory', 'bytes', 'agent_memory'],
+];
+
+export async function nodePage(request: PanelRequest & Snapshot, name: string): Promise<Blocks> {
+  const { api, status, sinceMs, query } = request;
+  const node = findNode(status, name);
+  const open = node.conditions.filter(({ until }) => until === null);
+  // Each refresh fetches them from the node.
+  const showsCharts = !isRemote(node) || query === 'charts';
+  const [fleet, charts] = await Promise.all([
+    readFleet(request),
+    showsCharts
+      ? api
+          .call('metrics.history', { node: node.aid, sinceMs, points: POINTS })
+          .then(chartsOf, (error: unknown) => [failureBlock(error)])
+      : [],
+  ]);
+  const links = [
+    { label: 'Wi-Fi and address', panel: 'network', item: node.name },
+    { label: 'Interfaces', panel: 'interfaces', item: node.name },
+    ...(showsCharts ? [] : [{ label: 'Show charts', panel: 'nodes', item: name, query: 'charts' }]),
+  ];
+  return [
+    {
+      kind: 'notices',
+      notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
+    },
+    summary(fleet, node),
+    { kind: 'toolbar', actions: upkeepActions(api, node) },
+    { kind: 'toolbar', links },
+    appsTable(api, fleet, node),
+    details(node, [
+      ...remoteActions(api, node),
+      ...(node.voter ? [] : [absenceAction(node, fleet.absences.get(node.aid) ?? 0)]),
+      ...(isOnline(node) ? [] : [forgetAction(api, node.name)]),
+    ]),
+    ...charts,
+  ];
+}
+
+function summary(fleet: Fleet, node: NodeView): Details {
+  return {
+    kind: 'details',
+    title: 'Overview',
+    entries: [
+      ['State', stateIn(fleet, node)],
+      ['Last contact', lastContactOf(node)],
+      ['roboNet', node.capabilities?.agentVersion ?? null],
+      ['System updated', systemUpdatedCell(node)],
+      ['Pending', pendingUpdates(fleet, node)],
+      ['Labels', labelsOf(node).join(', ')],
+    ],
+  };
+}
+
+function upkeepActions(api: ApiCaller, node: NodeView): readonly Action[] {
+  const chosen = [node.aid];
+  const naming = [renameAction(api, node), labelAction(api, chosen)];
+  if (!isOnline(node)) return naming;
+  return [
+    powerAction(api, 'reboot', chosen),
+    systemUpdateAction(api, chosen),
+    checkAction(node.name, 'Check'),
+    ...naming,
+    powerAction(api, 'shutdown', chosen),
+  ];
+}
+
+function appsTable(api: ApiCaller, { apps }: Fleet, node: NodeView): Table {
+  const rows = (apps ?? []).flatMap((app): Row[] => {
+    const replica = app.replicas.find(({ aid }) => aid === node.aid);
+    if (replica === undefined && app.stoppedOn?.includes(node.name) !== true) return [];
+    const title = { text: app.name, link: { panel: 'apps', item: app.name } };
+    const cells =
+      replica === undefined ? [title, 'stopped', null] : [title, toneCell(replica.state), versionOf(app, replica)];
+    return [{ cells, actions: app.spec.mode === 'global' ? actionsOnNode(api, app, node.name) : [] }];
+  });
+  const empty = apps === undefined ? 'Its apps are not known yet.' : 'No app runs here.';
+  return { kind: 'table', title: 'Apps', columns: ['App', 'State', 'Version'], rows, empty };
+}
+
+function chartsOf({ times, series }: History): Blocks {
+  // A history that is shorter than the range starts at its first sample, so that it stays readable.
+  const first = Math.min(
+    times.findIndex((_, index) => series['memory']?.[index] != null),
+    times.length - POINTS_MIN,
+  );
+  const shown = <Value>(values: readonly Value[] = []): readonly Value[] => values.slice(Math.max(0, first));
+  const charts = [...CHARTS, ...pluginCharts(series)].map(([title, unit, ...names]): Chart => {
+    const measured = names.filter((name) => series[name]?.some((value) => value !== null));
+    return {
+      kind: 'chart',
+      title,
+      unit,
+      times: shown(times),
+      series: measured.map((name) => ({ label: describeMetric(name).title, values: shown(series[name]) })),
+    };
+  });
+  // The first chart stays when it is empty, so that another time range can be chosen.
+  return charts.filter((chart, index) => index === 0 || chart.series.length > 0);
+}
+
+/** One for each metric, with a line for each row of its query. */
+function pluginCharts(series: History['series']): readonly ChartSpec[] {
+  const byMetric = Map.groupBy(
+    Object.keys(series).filter(isPluginMetric),
+    (name) => name.replace(/:.*/s, '') as SeriesName,
+  );
+  return [...byMetric].map(([metric, names]) => {
+    const { title, unit } = describeMetric(metric);
+    return unit === 'seconds' || unit === 'flag' ? [`${title} (${unit})`, 'count', ...names] : [title, unit, ...names];
+  });
+}
+
+function details(node: NodeView, more: readonly Action[]): Details {
+  const { name, aid, capabilities } = node;
+  const drain: Action =
+    capabilities?.drain === undefined
+      ? {
+          label: 'Drain',
+          method: 'drain',
+          input: { node: aid, isOver: false },
+          confirm: `Take ${name} out of service? Its work moves to other nodes.`,
+        }
+      : { label: 'Return to service', method: 'drain', input: { node: aid, isOver: true } };
+  return {
+    kind: 'details',
+    title: 'Details',
+    entries: [
+      ['Role', roleWords(node)],
+      ['Address', node.address],
+      ['Connected through', node.via ?? null],
+      ['Hardware', machineWords(node)],
+      ['System', capabilities?.os ?? null],
+      ['Fingerprint', { text: node.fingerprint, code: true }],
+      ['Trust', isRestricted(node) ? { text: trustWords(node), link: { panel: 'trust', item: name } } : null],
+      ['Skills', capabilities?.skills.filter((skill) => !isSystemSkill(skill)).join(', ') || null],
+      ...(capabilities?.devices ?? []).map(
+        ({ kind, path, name: model, stableNames: [text = path] }) =>
+          [`${model || kind} (${path})`, { text, code: true }] as const,
+      ),
+    ],
+    actions: [...verifyActions(node), drain, ...more],
+  };
+}

@@ -1,0 +1,107 @@
+/** The buttons that turn automatic updates of roboNet and of the system on and off. */
+import type { NodeSchedule } from '#agent/features/maintenance/autoupdate/contract.ts';
+import { DEFAULT_CRON, type UpdateStatus } from '#agent/features/maintenance/update/public/schemas.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
+import type { Action, Field, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
+
+const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
+const SYSTEM_CRONS = ['0 2 * * 0', '0 2 * * 3', '0 2 * * *'];
+const RELEASE_CRONS = [DEFAULT_CRON, '0 5 * * 3', '0 5 * * *'];
+/** Begins each choice but "off", so that further fields can be shown for all of them. */
+const ON = 'on:';
+
+interface Timing {
+  readonly cron: string | null;
+  readonly timezone: string;
+}
+
+/** "every Sunday at 02:00". */
+export function describeCron(cron: string): string {
+  const [, minute, hour, weekday] = /^(\d\d?) (\d\d?) \* \* ([0-7*])$/.exec(cron) ?? [];
+  if (minute === undefined || hour === undefined) return `on the schedule "${cron}"`;
+  return `every ${WEEKDAYS[Number(weekday)] ?? 'day'} at ${hour.padStart(2, '0')}:${minute.padStart(2, '0')}`;
+}
+
+function whenField(usual: readonly string[], present: Timing | null, more: Field['choices'] = []): Field {
+  const crons = new Set([...usual, ...(present?.cron ? [present.cron] : [])]);
+  const choices = [
+    ...Array.from(crons, (cron) => ({ value: ON + cron, label: `Install ${describeCron(cron)}` })),
+    ...more,
+    ...(present === null ? [] : [{ value: 'off', label: 'Turn off' }]),
+  ];
+  return { name: 'when', label: 'When', choices, ...(present && { value: ON + (present.cron ?? '') }) };
+}
+
+/** Undefined for "off". A time that stays as it is keeps its zone, wherever the phone is now. */
+function timingIn({ when = '' }: Values, present: Timing | null, timezone: string): Timing | undefined {
+  if (!when.startsWith(ON)) return undefined;
+  const cron = when.slice(ON.length) || null;
+  return { cron, timezone: cron === present?.cron ? present.timezone : timezone };
+}
+
+export function releaseScheduleAction({ timeZone }: PanelRequest, { channel, defaultUrl }: UpdateStatus): Action {
+  const url = channel?.url ?? defaultUrl ?? '';
+  const hint = 'One node will contact it regularly.';
+  return {
+    label: 'Schedule roboNet updates',
+    submit: 'Save',
+    method: 'update.follow',
+    input: {},
+    fields: [
+      whenField(RELEASE_CRONS, channel, [{ value: ON, label: 'Only tell me of new releases' }]),
+      { name: 'url', label: 'Address of the releases', value: url, hint, shownFor: ON },
+    ],
+    async run({ callApproved, values }) {
+      const timing = timingIn(values, channel, timeZone);
+      await callApproved('update.follow', timing ? { url: values['url']?.trim(), ...timing } : { isOff: true });
+      if (timing === undefined) return { message: 'roboNet no longer looks for new releases.' };
+      return {
+        message: `New releases are ${timing.cron === null ? 'reported' : `installed ${describeCron(timing.cron)}`}.`,
+      };
+    },
+  };
+}
+
+export function systemScheduleAction({ api, timeZone }: PanelRequest, present: NodeSchedule | null): Action {
+  const inputOf = (values: Values): InputOf<Api['autoupdate.schedule-nodes']> => {
+    const { cron, timezone } = timingIn(values, present, timeZone) ?? {};
+    return cron == null ? { isOff: true } : { cron, timezone, mayReboot: values['restart'] !== 'never' };
+  };
+  const choices = [
+    { value: 'needed', label: 'When an update needs it' },
+    { value: 'never', label: 'Leave that to me' },
+  ];
+  return {
+    label: 'Schedule system updates',
+    submit: 'Save',
+    method: 'autoupdate.schedule-nodes',
+    input: {},
+    fields: [
+      whenField(SYSTEM_CRONS, present),
+      {
+        name: 'restart',
+        label: 'Restart a node',
+        choices,
+        value: present?.mayReboot === false ? 'never' : 'needed',
+        shownFor: ON,
+      },
+    ],
+    async preview(values) {
+      const input = inputOf(values);
+      const { warnings } = await api.call('autoupdate.schedule-nodes', { ...input, dryRun: true });
+      if (input.cron === undefined) return { steps: ['Stop updating the system automatically.'] };
+      const steps = [
+        `Update the system ${describeCron(input.cron)}, one node at a time.`,
+        `A node restarts ${input.mayReboot === true ? 'when its update needs that' : 'only to undo a failed update'}.`,
+      ];
+      return { steps, warnings };
+    },
+    async run({ callApproved, values }) {
+      const input = inputOf(values);
+      await callApproved('autoupdate.schedule-nodes', input);
+      return {
+        message: `The system is ${input.cron === undefined ? 'no longer updated automatically' : `updated ${describeCron(input.cron)}`}.`,
+      };
+    },
+  };
+}

@@ -1,0 +1,43 @@
+/** The nodes that a button of the web page acts on. */
+import type { ActionContext, Values } from '#agent/platform/contract/panel.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { Fault } from '#core/errors/fault.ts';
+
+const NAMES_SHOWN = 5;
+
+/** Names or identities, or the selected rows of a table. */
+export type Chosen = readonly string[] | 'selected';
+
+export function chosenNodes(status: StatusView, chosen: Chosen, { selected = '' }: Values): readonly NodeView[] {
+  const references = chosen === 'selected' ? selected.split(',').filter(Boolean) : chosen;
+  return references.map((reference) => findNode(status, reference));
+}
+
+/** Those whose identities the plan lists. Never empty, because to `act` an empty list means every node. */
+export function plannedNodes(
+  status: StatusView,
+  chosen: Chosen,
+  { values, plan = '' }: ActionContext,
+): readonly NodeView[] {
+  const planned = new Set(plan.split(','));
+  const nodes = chosenNodes(status, chosen, values).filter(({ aid }) => planned.has(aid));
+  if (nodes.length === 0)
+    throw new Fault('RN-AGENT-008', 'the plan names no node', { next: 'Choose the nodes again.' });
+  return nodes;
+}
+
+export function offlineWarnings(nodes: readonly NodeView[]): readonly string[] {
+  const offline = nodes.filter((node) => !isOnline(node));
+  return offline.length === 0 ? [] : [`Offline, and left out: ${namesOf(offline)}.`];
+}
+
+export const isOnline = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+
+/** "attic and shed", or the first names and a count. */
+export function namesOf(named: readonly { readonly name: string }[]): string {
+  const names = named.map(({ name }) => name);
+  const rest = names.length - NAMES_SHOWN;
+  const shown = rest > 1 ? [...names.slice(0, NAMES_SHOWN), `${rest} more`] : names;
+  return [shown.slice(0, -1).join(', '), ...shown.slice(-1)].filter(Boolean).join(' and ');
+}

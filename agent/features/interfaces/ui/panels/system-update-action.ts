@@ -1,0 +1,60 @@
+/** The button that updates the packages of nodes now. */
+import { doneRequests, packageRollout } from '#agent/features/work/actions/public/package-rollout.ts';
+import { turnOf } from '#agent/features/work/actions/public/turn.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Preview } from '#agent/platform/contract/panel.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { type Chosen, chosenNodes, isOnline, namesOf, offlineWarnings, plannedNodes } from './chosen-nodes.ts';
+
+const OUTCOMES_SHOWN = 5;
+
+export function systemUpdateAction(api: ApiCaller, chosen: Chosen, label = 'Update the system'): Action {
+  return {
+    label,
+    submit: 'Update',
+    method: 'act',
+    input: { action: 'update-packages', on: [chosen].flat() },
+    preview: async (values) => planUpdate(api, chosenNodes(await api.call('status', {}), chosen, values)),
+    async run(context) {
+      const nodes = plannedNodes(await api.call('status', {}), chosen, context)
+        .toSorted((a, b) => turnOf(a) - turnOf(b))
+        .map(({ aid, name }) => ({ aid, name }));
+      const result = await context.operate(packageRollout, { nodes, packages: [], reason: '', nodesPerRequest: 1 });
+      if (nodes.length > OUTCOMES_SHOWN) return { message: `The system is updated on ${nodes.length} nodes.` };
+      const views = await Promise.all(doneRequests.parse(result).map((request) => api.call('request', { request })));
+      return {
+        message: views.flatMap(({ outcomes }) => outcomes.map(({ name, why }) => `${name}: ${why}.`)).join(' '),
+      };
+    },
+  };
+}
+
+/** Each node is asked by itself, so that one without apt or without space holds up no other. */
+async function planUpdate(api: ApiCaller, chosen: readonly NodeView[]): Promise<Preview> {
+  const ask = async (node: NodeView): Promise<{ node: NodeView; isAble: boolean; text: string }> => {
+    try {
+      const { targets } = await api.call('act', { action: 'update-packages', on: [node.aid], dryRun: true });
+      return { node, isAble: true, text: `${node.name}: ${targets[0]?.text ?? ''}` };
+    } catch (error) {
+      if (!isFault(error, 'RN-ACT-001')) throw error;
+      return { node, isAble: false, text: error.message };
+    }
+  };
+  const answers = await Promise.all(chosen.filter(isOnline).map(ask));
+  const able = answers.filter(({ isAble }) => isAble);
+  const steps = [
+    `Download and install the newest system packages on ${namesOf(able.map(({ node }) => node))}.`,
+    ...(able.length > 1 ? ['One node goes at a time, and the first failure stops the rest.'] : []),
+    'A node restarts only to undo a failure. Updates shows afterwards if it needs a restart.',
+  ];
+  return {
+    id: able.map(({ node }) => node.aid).join(),
+    steps: able.length === 0 ? [] : steps,
+    details: able.map(({ text }) => text),
+    warnings: [
+      ...answers.flatMap(({ isAble, text }) => (isAble ? [] : `Left out: ${text}.`)),
+      ...offlineWarnings(chosen),
+    ],
+  };
+}
