@@ -72,8 +72,8 @@ async function measure(browser: Browser, url: string): Promise<Readonly<Record<s
   const busy = (await busySeconds()) - before;
   await page.evaluate(OBSERVE);
   const clickCpuMs: number[] = [];
-  for (const name of ['CPU', 'CPU', 'Node', 'Next', 'Next']) {
-    const button = await page.getByRole('button', { name, exact: true }).elementHandle();
+  for (const name of ['Apps', 'Apps', 'Node', 'Next', 'Next']) {
+    const button = await page.getByRole('button', { name, exact: true }).first().elementHandle();
     const atStart = await busySeconds();
     await button?.press('Enter');
     await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))');

@@ -43,6 +43,20 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
     ...peer,
     name: `node-${index + 2}`,
     aid: `${peer.aid}${index}`,
+    capabilities: peer.capabilities && { ...peer.capabilities, labels: { site: `shop-${index % 10}` } },
+  }));
+  // The first is in the middle of an update.
+  const apps = ['meter', 'kiosk'].map((name, number) => ({
+    name,
+    version: 'new',
+    spec: { mode: 'global', containers: { main: { image: `${name}:2.0` } } },
+    replicas: copies.map(({ aid, name: node }, index) => ({
+      aid,
+      node,
+      state: 'healthy',
+      version: number === 0 && index % 3 === 0 ? 'old' : 'new',
+      images: { main: `${name}:1.9` },
+    })),
   }));
   const status = (): StatusAnswer => ({
     ...real,
@@ -70,6 +84,7 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
       })),
     }),
     'metrics.history': history,
+    'services.list': ({ skipRemote }: { skipRemote?: boolean }) => (skipRemote === true ? apps : []),
   };
   const socket = join(folder, 'synthetic.sock');
   const server = await serveApi({

@@ -12,6 +12,7 @@ import { closeAfterConfirmation } from './stage/closed-tab.ts';
 import { tinyImage } from './stage/container-image.ts';
 import { useLan } from './stage/lan.ts';
 import { launchPhone } from './stage/phone.ts';
+import { upkeepSteps } from './stage/phone-upkeep.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 import { UsbDisk } from './stage/usb-disk.ts';
 
@@ -49,7 +50,7 @@ x-casaos: {title: Notes, tagline: '${MARKUP}', port_map: '8081', category: Offic
 const eventually = async (what, look) => (await waitFor(what, { withinMs: 180_000, everyMs: 1_000 }, look)).value;
 /** The device in hand. */
 let page;
-/** On three nodes, the owner closes the tab after each confirmation. */
+/** On several nodes, the owner closes the tab after each confirmation. */
 let closesTab = false;
 /** The message of the action whose tab is closing. */
 let unwatched;
@@ -116,6 +117,7 @@ async function useDevice(device, route) {
 
 describe.each([
   ['one node', 'firefox-esr', ['pi-kitchen']],
+  ['two nodes', 'chromium', ['pi-kitchen', 'pi-attic']],
   ['three nodes', 'chromium', ['pi-kitchen', 'pi-attic', 'pi-shed']],
 ])('%s, in %s', (_, program, nodes) => {
   const isAlone = nodes.length === 1;
@@ -219,6 +221,15 @@ describe.each([
     const Endpoint = `http://${lan.host('nas').address}:9000`;
     await fill({ Address: 's3://bucket/home', Endpoint, 'Access key': 'backupkey', 'Secret key': 'backupsecret' });
   }
+
+  function upkeep() {
+    const gestures = { click, confirm, confirmPlan, dialog, eventually, fill, follow, inspect, reports, shows };
+    const phone = { ...gestures, page: () => page, open: (route) => useDevice(admin, route) };
+    upkeepSteps({ lan, nodes, site, folder: SITE, phone });
+  }
+
+  // The other steps are those of one node or of three.
+  if (nodes.length === 2) return void describe('upkeep', upkeep);
 
   test('the checklist gives a data disk', async () => {
     disks.push(await UsbDisk.make(lan.host(nodes[0]), 'data', 3_000));
@@ -456,6 +467,9 @@ describe.each([
       'files',
       'backups',
       'nodes',
+      'nodes/pi-kitchen',
+      'releases',
+      'network',
       'setup',
       'devices',
       'more',
@@ -506,6 +520,8 @@ describe.each([
       await inspect(`${name}-${colorScheme}-${route.replace('/', '-')}`);
     }
   });
+
+  describe.skipIf(isAlone)('upkeep', upkeep);
 
   test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
 

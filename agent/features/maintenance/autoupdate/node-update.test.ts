@@ -96,7 +96,7 @@ test.each([
       track: (_identity, work) => work,
       holdings: () => [{ kind: 'service', name: 'db', folder, blocks: !steps.has('drain') }],
     },
-    announce: ({ skills }) => skills.length > 0 && steps.add('drain'),
+    announce: ({ skills }) => skills.includes('in-maintenance') && steps.add('drain'),
     machine: { use: () => ports },
     use: () => ({ reboot: async () => void steps.add('reboot') }),
     state: {

@@ -11,7 +11,7 @@ const RETUNE_MS = 3_600_000;
 
 export const network: Feature = {
   name: 'network',
-  requires: ['approvals', 'operations', 'secrets'],
+  requires: ['approvals', 'operations', 'secrets', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

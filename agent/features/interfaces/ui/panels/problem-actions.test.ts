@@ -1,51 +1,99 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
+import { adviceActions, adviceLink } from './advice.ts';
 import { actionsFor } from './problem-actions.ts';
 
-/** Each pattern matches the arguments of `remedy`. */
+/** What has neither a button nor a link to one. A pattern matches a command's words, or the arguments of `remedy`. */
 const EXCEPTIONS = {
-  "it needs one node's own socket": /role: 'local'|store rebuild/,
-  'it prints credentials': /store s3 --rotate/,
-  '`store prune` frees stored data for good': /objects\/health.ts: 'discards', words, call/,
-  'the request is answered on its own page': /\['(answer|workflows\.(approve|answer))'/,
-  "the private key is made on the admin's computer": /https local --renew|name certificate|backup key/,
-  "it installs the command's own release": /update --everywhere/,
-  'the owner must tell the clones apart at the machines': /\['settle'/,
-  'the page of the backups has its button, "Keep a year of backups"': /history-report.ts: 'repairs', words/,
-  'the command reads or writes the backup itself': /^agent\/features\/maintenance\/backups\/.*, null\b/s,
+  'a physical act does the same: reconnect the power': /^agent start/,
+  'a physical act does the same: write the card again, and use its set-up page': /^(?:init|join|leave|identity rotate)/,
+  'the owner must tell the clones apart at the machines': /^identity settle .* --copy/,
+  'it only prints more of what the problem says': /^(?:status|explain|sentinel explain|volume show|alerts rules|node \$)/,
+  'it concerns something that only a terminal sets up':
+    /^(?:app up|colonize|https domain|name certificate|node unbar|run --needs|store s3)/,
+  'a backup without a schedule was started from a terminal, maybe to that computer': /report.ts: 'repairs', words, null/,
+  'it copies data or a key to a computer': /^(?:volume (?:get|export)|store key)/,
+  'the new certificate would cut off the page that ordered it': /^https local --renew/,
+  'the page may be served by the very node that is to lose its rights': /^(?:node bar|voters remove)/,
+  "it acts on one node's own index, and the page may be served by another": /^store rebuild/,
+  'the command reads the backup itself; the page restores files only with the whole mesh': /^backup restore .*--missing/,
+  'it is a later step, and has its button in the problem that is then reported':
+    /^(?:voters follow|volume (?:dismiss|move|recover))/,
 };
+const INPUTS = {
+  'update.start': { source: { url: 'http://nas.lan/' } },
+  act: { action: 'reboot', on: ['a'] },
+  'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
+  'objects.free': { what: 'purged' },
+};
+/** For the calls of `remedy` that take their words or method from a variable. */
+const INDIRECT = [
+  [/objects\/health.ts: 'discards', words, call/, { method: 'objects.free' }],
+  [/history-report.ts: 'repairs', words/, { words: 'backup run /b --keep-by-time' }],
+  [/\$\{words\} --every/, { words: 'backup run /b --every 1d' }],
+  [/\$\{words\} --resume/, { words: 'backup restore --resume' }],
+  [/'workflows.approve'/, { words: 'workflow approve' }],
+];
+
+const sources = globSync('agent/**/*.ts')
+  .filter((path) => !/\.test\.ts$|health\/remedy\.ts$/.test(path))
+  .map((path) => [path, readFileSync(path, 'utf8')]);
 
 function* changingRemedies() {
-  for (const path of globSync('agent/**/*.ts').filter((each) => !each.endsWith('.test.ts'))) {
-    for (const rest of readFileSync(path, 'utf8')
-      .split(/\bremedy\((?!\s*'reads')/)
-      .slice(1)) {
+  for (const [path, text] of sources) {
+    for (const rest of text.split(/\bremedy\((?!\s*'reads')/).slice(1)) {
       let end = 0;
       for (let depth = 1; depth > 0 && end < rest.length; end += 1) depth += { '(': 1, ')': -1 }[rest[end]] ?? 0;
-      yield `${path}: ${rest.slice(0, end)}`;
+      const source = `${path}: ${rest.slice(0, end)}`;
+      const isLocal = source.includes("role: 'local'");
+      yield {
+        source,
+        words: /^\s*'\w+',\s*['`](.*?)['`],/.exec(rest)?.[1] ?? '',
+        method: /\[\s*'([\w.-]+)',/.exec(source)?.[1] ?? null,
+        effect: /\w+/.exec(rest)[0],
+        role: isLocal ? 'local' : 'admin',
+        node: isLocal ? 'a' : null,
+        assumesOff: source.includes('assumesOff') ? ['b'] : [],
+        ...INDIRECT.find(([pattern]) => pattern.test(source))?.[1],
+      };
     }
+  }
+}
+
+/** The commands that the files with problems name in plain text. */
+function* namedCommands() {
+  for (const [source, text] of sources.filter(([, each]) => /\bProblem\b/.test(each) && /severity|problem\(/.test(each))) {
+    const code = text.replace(/^\s*(?:\/\*|\/\/|\*).*/gm, '');
+    for (const [, words] of code.matchAll(/(?<![:=] )`(?:sudo )?robonet ([^`\\]+)/g))
+      yield { source, words, method: null, node: null };
   }
 }
 
 const buttonsOf = (method, input, api = {}) => actionsFor(api, { method, input, node: null });
 
-test('every remedy that changes something has a button, or a reason for having none', () => {
-  const inputs = {
-    'update.start': { source: { url: 'http://nas.lan/' } },
-    act: { action: 'reboot', on: ['a'] },
-    'approvals.request': { name: 'services.prepare-node', input: { name: 'a' } },
-  };
-  const without = [...changingRemedies()].filter((call) => {
-    const method = /\[\s*'([\w.-]+)',/.exec(call)?.[1];
-    return buttonsOf(method, inputs[method] ?? {}).length === 0;
+test('every remedy has a button, a link to one, or a reason for having neither', () => {
+  const without = [...changingRemedies(), ...namedCommands()].filter((remedy) => {
+    const problem = { code: 'ANY', node: 'a', next: `Run \`robonet ${remedy.words}\`.` };
+    const buttons = actionsFor({}, { ...remedy, input: INPUTS[remedy.method] ?? {} });
+    return buttons.length + adviceActions({}, problem).size === 0 && adviceLink(problem) === undefined;
   });
-  expect(without).not.toEqual([]);
-  expect(without.filter((call) => !Object.values(EXCEPTIONS).some((pattern) => pattern.test(call)))).toEqual([]);
+  const reasonFor = ({ words, source }) =>
+    Object.entries(EXCEPTIONS).find(([, pattern]) => pattern.test(words) || pattern.test(source))?.[0];
+  expect(without.filter((remedy) => reasonFor(remedy) === undefined)).toEqual([]);
+  expect(new Set(without.map(reasonFor))).toEqual(new Set(Object.keys(EXCEPTIONS)));
+});
+
+test('a node that does not answer gets no button that needs it', () => {
+  const next = 'Run `robonet doctor`, then `sudo systemctl restart robonet`.';
+  const labelsFor = (code) => [...adviceActions({}, { code, node: 'a', next }).values()].map(({ label }) => label);
+  expect(labelsFor('BACKGROUND_STUCK')).toEqual(['Check a', 'Restart a']);
+  expect(labelsFor('NODE_DOWN')).toEqual([]);
 });
 
 test.each([
   ['act', { action: 'shutdown', on: ['a'] }],
   ['act', { action: 'reboot', on: [] }],
+  ['settle', { node: 'a', copy: 'boot' }],
   ['approvals.request', { name: 'plugins.install', input: { name: 'a' } }],
 ])('a member gets no button for %s with %j', (method, input) => {
   expect(buttonsOf(method, input)).toEqual([]);

@@ -17,7 +17,7 @@ import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { powerAction } from './power-actions.ts';
+import { cancelRequestAction, powerAction } from './power-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 
 /** `names` are the text fields of the remedy's input. By default the button calls the remedy's method. */
@@ -258,6 +258,17 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: {},
     confirm: 'Remove the images that no app uses?',
   }),
+  'objects.free': ({ what }, _, api) =>
+    what === 'old-versions' || what === 'purged' || what === 'uploads' ? freeAction(api, what) : undefined,
+  settle: ({ node = '', copy }) =>
+    copy !== undefined
+      ? undefined
+      : {
+          label: 'I restored it',
+          input: { node, copy: null },
+          confirm: `Trust ${node} again? Do this only if you restored its card from a copy, and no second machine runs that copy.`,
+          danger: true,
+        },
   'objects.scrub': () => ({
     label: 'Check the files',
     input: {},
@@ -277,6 +288,22 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
 
 function removal(method: 'workflows.remove' | 'ingress.remove' | 's3.remove-key', name: string, kind: string): Action {
   return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
+}
+
+const FREED = { 'old-versions': 'earlier versions and deleted files', purged: 'purged files', uploads: 'unfinished uploads' };
+
+function freeAction(api: ApiCaller, what: keyof typeof FREED): Action {
+  return {
+    label: 'Free the space',
+    method: 'objects.free',
+    input: { what },
+    danger: true,
+    async preview() {
+      const { bytes } = await api.call('objects.free', { what, dryRun: true });
+      const steps = [`Delete all ${FREED[what]} for good. They hold ${formatBytes(bytes)}.`];
+      return { steps, warnings: ['Only a backup can then bring them back.'] };
+    },
+  };
 }
 
 function placeAction(api: ApiCaller, name: string, node: string): Action {
@@ -325,6 +352,8 @@ export function actionsFor(
   if (repairsQuorum) return assumesOff.slice(0, 1).map((lost) => takeOverAction(api, lost));
   const rejoins = method === 'follow-log' && effect === 'repairs' && node !== null;
   if (rejoins) return [rejoinAction(api, String(input['node']), node)];
+  // An admin's signature cancels the request of any node.
+  if (method === 'approvals.cancel') return [cancelRequestAction(String(input['request']))];
   const button = Object.entries(BUTTONS).find(([name]) => name === method)?.[1];
   const names = Object.entries(input).flatMap(([key, value]) =>
     typeof value === 'string' ? [[key, value] as const] : [],
