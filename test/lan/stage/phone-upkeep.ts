@@ -31,7 +31,10 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
   afterAll(() => stopRouter?.());
 
   test('a node is renamed, and a name that is taken is refused', async () => {
-    for (const [from, typed, to] of [[last, 'garden shed ', 'garden-shed'], ['garden-shed', last, last]]) {
+    for (const [from, typed, to] of [
+      [last, 'garden shed ', 'garden-shed'],
+      ['garden-shed', last, last],
+    ]) {
       await open(`nodes/${from}`);
       await click('Rename');
       await fill({ 'New name': nodes[0] });
@@ -103,7 +106,10 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await inspect('system-rollout');
     await Promise.all(hosts().map((host) => sh(host, 'touch go')));
     await open('releases');
-    await page().getByText('restart needed').nth(nodes.length - 1).waitFor({ timeout: 300_000 });
+    await page()
+      .getByText('restart needed')
+      .nth(nodes.length - 1)
+      .waitFor({ timeout: 300_000 });
     for (const host of hosts()) expect(await sh(host, 'dpkg-query -W sample')).toBe('sample\t2');
     await inspect('restart-needed');
 
@@ -135,8 +141,14 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     const maintainer = maintainerIn(folder);
     const { agent } = await statusOf(lan.host(nodes[0]));
     const build = 'c'.repeat(agent.build.length);
-    const bytes = changed(readFileSync(robonetProgram()), [[agent.build, build], [agent.version, '9.0.0']]);
-    await maintainer.publish('9.0.0', { build, files: { [`robonet-linux-${process.arch}.gz`]: gzipSync(bytes, { level: 1 }) } });
+    const bytes = changed(readFileSync(robonetProgram()), [
+      [agent.build, build],
+      [agent.version, '9.0.0'],
+    ]);
+    await maintainer.publish('9.0.0', {
+      build,
+      files: { [`robonet-linux-${process.arch}.gz`]: gzipSync(bytes, { level: 1 }) },
+    });
     // A published executable has this key built in.
     for (const host of hosts()) await sh(host, 'cat >/etc/robonet/release.pub', `${maintainer.publicKey()}\n`);
     await open('releases');
@@ -151,21 +163,23 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
   });
 
   test('automatic updates are turned on and off', async () => {
+    const schedule = (name) =>
+      click(/^Schedule/, page().locator('section', { has: page().getByRole('heading', { name, exact: true }) }));
     await open('releases');
-    await click('Schedule system updates');
+    await schedule('System');
     await plan('Save', 'schedule');
     await reports('every Sunday at 02:00');
-    await click('Schedule roboNet updates');
+    await schedule('roboNet');
     await fill({ Address: `${site()}/served/` });
     await confirm('Save');
     await reports('every Sunday at 05:00');
     await shows('every Sunday at 05:00');
     await shows('every Sunday at 02:00');
     await inspect('updates');
-    for (const subject of ['system', 'roboNet']) {
-      await click(`Schedule ${subject} updates`);
+    for (const subject of ['System', 'roboNet']) {
+      await schedule(subject);
       await dialog().getByLabel('When', { exact: true }).selectOption('off');
-      await (subject === 'system' ? plan('Save', 'unschedule') : confirm('Save'));
+      await (subject === 'System' ? plan('Save', 'unschedule') : confirm('Save'));
       await reports('no longer');
     }
   });

@@ -11,7 +11,12 @@ import type { Scenario } from '../world.ts';
 /** Refreshes the routes as a browser does for 30 s, and returns the last page. */
 function watch(machine, routes, role = 'admin') {
   return inFeature(machine, 'ui', async ({ api, signal }) => {
-    const session = { client: api, roleFor: () => role, status: () => api.call('status', {}), whileReachable: (work) => work };
+    const session = {
+      client: api,
+      roleFor: () => role,
+      status: () => api.call('status', {}),
+      whileReachable: (work) => work,
+    };
     const pages = await Pages.load(session, features);
     let page;
     for (let round = 0; round < 10; round += 1) {
@@ -49,8 +54,12 @@ export const scenarios: Record<string, Scenario> = {
     });
     world.history.note(`the link carried ${idle} bytes while idle, and ${open} with the pages open`);
     assert(open < idle + 2_000, `${open} bytes instead of ${idle}`);
-    const lists = pages.map(({ blocks }) => blocks[0]);
-    for (const { rows } of lists) assert.match(rows.find(({ cells }) => cells[0].text === 'c').cells[4], /^sensor \w+$/);
-    assert.deepEqual(lists.map(({ actions }) => actions.length), [4, 0]);
+    const lists = pages.map(({ blocks }) => blocks.find(({ title }) => title === 'All nodes'));
+    for (const { rows } of lists)
+      assert.match(rows.find(({ cells }) => cells[0].text === 'c').cells[4], /^sensor \w+$/);
+    assert.deepEqual(
+      lists.map(({ actions }) => actions.length),
+      [4, 0],
+    );
   },
 };

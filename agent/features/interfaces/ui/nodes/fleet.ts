@@ -11,6 +11,7 @@ import { ignoreFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isOnline } from '../panels/chosen-nodes.ts';
 import { type Snapshot, stateOf, time } from '../panels/shared.ts';
+import { verifyActions } from '../panels/add-node.ts';
 
 const compare = new Intl.Collator('en', { numeric: true }).compare;
 
@@ -65,7 +66,9 @@ export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView
   );
   if (isRestarting && firing === 0) return { text: 'restarting', tone: 'active' };
   if (!isOnline(node) && absences.has(node.aid) && firing === 0) return { text: 'away', tone: 'muted' };
-  return state.tone === 'good' && firing > 0 ? { text: `online, ${counted(firing, 'alert')}`, tone: 'warning' } : state;
+  if (state.tone !== 'good') return state;
+  if (firing > 0) return { text: `online, ${counted(firing, 'alert')}`, tone: 'warning' };
+  return verifyActions(node).length > 0 ? { text: 'online, unconfirmed', tone: 'active' } : state;
 }
 
 export function lastContactOf(node: NodeView): Cell {

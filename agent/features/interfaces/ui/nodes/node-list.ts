@@ -23,7 +23,7 @@ export function nodeList(api: ApiCaller, fleet: Fleet): Table {
     kind: 'table',
     title: 'All nodes',
     note: `${nodes.filter(isOnline).length} of ${nodes.length} online${behind > 0 ? `, ${behind} with pending updates` : ''}`,
-    columns: ['Node', 'State', 'Last contact', 'roboNet', 'Apps', 'Pending'],
+    columns: ['Node', 'State', 'Last contact', 'Version', 'Apps', 'Pending'],
     rows: entries
       .sort((a, b) => Number(b.isInTrouble) - Number(a.isInTrouble))
       .map(({ node, state, pending }) => ({
@@ -40,7 +40,7 @@ export function nodeList(api: ApiCaller, fleet: Fleet): Table {
         actions: verifyActions(node),
       })),
     actions: [
-      systemUpdateAction(api, 'selected'),
+      systemUpdateAction(api, 'selected', 'Update system'),
       labelAction(api, 'selected'),
       powerAction(api, 'reboot', 'selected'),
       powerAction(api, 'shutdown', 'selected'),

@@ -26,7 +26,13 @@ const meter = (replicas) => ({
   name: 'meter',
   version: 'new',
   spec: { containers: { db: { image: 'postgres:17' }, web: { image: 'nas:5000/meter:2.0', ports: [{}] } } },
-  replicas: Object.entries(replicas).map(([aid, more]) => ({ aid, node: aid, version: 'new', state: 'healthy', ...more })),
+  replicas: Object.entries(replicas).map(([aid, more]) => ({
+    aid,
+    node: aid,
+    version: 'new',
+    state: 'healthy',
+    ...more,
+  })),
 });
 
 function apiOf(nodes, more) {
@@ -38,7 +44,11 @@ function apiOf(nodes, more) {
   };
   return { call: vi.fn(async (method, input) => results[method](input)) };
 }
-const voters = (third) => [node('a', { voter: true, self: true }), node('b', { voter: true }), node('c', { voter: true, ...third })];
+const voters = (third) => [
+  node('a', { voter: true, self: true }),
+  node('b', { voter: true }),
+  node('c', { voter: true, ...third }),
+];
 
 test("the list has each node's state, last contact, versions and pending updates, with trouble first", () => {
   const fleet = fleetOf([node('a', {}, { needsReboot: true }), node('b'), node('c', DOWN)], {
@@ -53,7 +63,10 @@ test("the list has each node's state, last contact, versions and pending updates
 });
 
 test('a node is away only until it raises an alert, and unknown apps are not shown as none', () => {
-  const absences = new Map([['b', 1], ['c', 1]]);
+  const absences = new Map([
+    ['b', 1],
+    ['c', 1],
+  ]);
   const more = { absences, alerts: [{ nodes: ['a', 'b'] }], apps: undefined };
   const rows = textsOf(fleetOf([node('a'), node('b', DOWN), node('c', DOWN)], more));
   expect(rows.map(([, state]) => state)).toEqual(['online, 1 alert', 'offline', 'away']);
@@ -125,5 +138,8 @@ test('a schedule from a terminal is saved again as it is', async () => {
   const callApproved = vi.fn();
   await run({ values: Object.fromEntries(fields.map(({ name, value }) => [name, value])), callApproved });
   expect(callApproved).toHaveBeenCalledWith('autoupdate.schedule-nodes', present);
-  expect([present.cron, '0 2 1 * *'].map(describeCron)).toEqual(['every Saturday at 03:30', 'on the schedule "0 2 1 * *"']);
+  expect([present.cron, '0 2 1 * *'].map(describeCron)).toEqual([
+    'every Saturday at 03:30',
+    'on the schedule "0 2 1 * *"',
+  ]);
 });

@@ -37,10 +37,10 @@ export const overviewPanel: CorePanel = {
     ]);
     const { nodes } = fleet;
     return [
+      { kind: 'toolbar', links: LINKS },
       ...(status.requests.length === 0 ? [] : [await waitingMachines(api, status.requests)]),
       ...rolloutBlocks(fleet),
       nodeList(api, fleet),
-      { kind: 'toolbar', links: LINKS },
       {
         kind: 'notices',
         notices: problemNotices(api, hasRemote ? { problems: status.problems } : status, SHOWN_UNDER_APPROVALS),

@@ -45,6 +45,7 @@ export function releaseScheduleAction({ timeZone }: PanelRequest, { channel, def
   return {
     label: 'Schedule roboNet updates',
     submit: 'Save',
+    confirm: 'The nodes can install new releases of roboNet by themselves. Apps keep running.',
     method: 'update.follow',
     input: {},
     fields: [
@@ -74,6 +75,7 @@ export function systemScheduleAction({ api, timeZone }: PanelRequest, present: N
   return {
     label: 'Schedule system updates',
     submit: 'Save',
+    confirm: "The nodes can install their system's security fixes and other updates by themselves.",
     method: 'autoupdate.schedule-nodes',
     input: {},
     fields: [

@@ -64,7 +64,7 @@ async function overview(request: PanelRequest & Snapshot): Promise<readonly Bloc
     // The second call shows why the first has failed.
     releaseBlock(request, fleet.releases ?? (await request.api.call('update.status', {}))),
     systemBlock(request, fleet),
-    { kind: 'table', title: 'Nodes', columns: ['Node', 'roboNet', 'System updated', 'Pending'], rows, empty: '' },
+    { kind: 'table', title: 'Nodes', columns: ['Node', 'Version', 'System updated', 'Pending'], rows, empty: '' },
   ];
 }
 
@@ -111,7 +111,7 @@ function releaseBlock(request: PanelRequest, releases: UpdateStatus): Details {
     ],
     actions: [
       { ...startUpdateAction(request.api, undefined), primary: true },
-      releaseScheduleAction(request, releases),
+      { ...releaseScheduleAction(request, releases), label: 'Schedule' },
     ],
   };
 }
@@ -134,7 +134,7 @@ function systemBlock(request: PanelRequest, { nodes, schedule }: Fleet): Details
         ),
         primary: true,
       },
-      ...(schedule === undefined ? [] : [systemScheduleAction(request, schedule)]),
+      ...(schedule === undefined ? [] : [{ ...systemScheduleAction(request, schedule), label: 'Schedule' }]),
     ],
   };
 }

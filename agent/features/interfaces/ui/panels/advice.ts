@@ -22,7 +22,7 @@ const PAGES: readonly (readonly [command: RegExp, panel: string, title: string])
   [/^node network/, 'network', 'Network'],
   [/^(?:approve|deny|requests)\b/, 'approvals', 'Approvals'],
   [/^workflow approve/, 'workflows', 'Workflows'],
-  [/^(?:node (?:drain|forget|remote|verify)|top)\b/, 'nodes', 'Nodes'],
+  [/^node (?:drain|forget|remote|verify)\b/, 'nodes', 'Nodes'],
   [/^logs/, 'logs', 'Logs'],
 ];
 
@@ -37,13 +37,15 @@ export function adviceActions(api: ApiCaller, { code, next, node }: Advised): Re
     if (words === 'update' || words === 'update --everywhere') actions.set(command, startUpdateAction(api, undefined));
     if (node === null || OUT_OF_REACH.test(code)) continue;
     if (words === 'doctor') actions.set(command, checkAction(node));
-    if (words === 'systemctl restart robonet') actions.set(command, powerAction(api, 'reboot', [node], `Restart ${node}`));
+    if (words === 'systemctl restart robonet')
+      actions.set(command, powerAction(api, 'reboot', [node], `Restart ${node}`));
   }
   return actions;
 }
 
-export function adviceLink({ next }: Advised): LabelledLink | undefined {
+export function adviceLink({ next, node }: Advised): LabelledLink | undefined {
   const pages = commandsIn(next).flatMap((command) => PAGES.filter(([pattern]) => pattern.test(wordsOf(command))));
   const [, panel, title = ''] = pages[0] ?? [];
+  if (panel === 'nodes' && node !== null) return { panel, item: node, label: `Show ${node}` };
   return panel === undefined ? undefined : { panel, label: `Open ${title}` };
 }

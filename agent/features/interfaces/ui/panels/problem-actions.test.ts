@@ -8,15 +8,18 @@ const EXCEPTIONS = {
   'a physical act does the same: reconnect the power': /^agent start/,
   'a physical act does the same: write the card again, and use its set-up page': /^(?:init|join|leave|identity rotate)/,
   'the owner must tell the clones apart at the machines': /^identity settle .* --copy/,
-  'it only prints more of what the problem says': /^(?:status|explain|sentinel explain|volume show|alerts rules|node \$)/,
+  'it only prints more of what the problem says':
+    /^(?:status|top|explain|sentinel explain|volume show|alerts rules|node \$)/,
   'it concerns something that only a terminal sets up':
     /^(?:app up|colonize|https domain|name certificate|node unbar|run --needs|store s3)/,
-  'a backup without a schedule was started from a terminal, maybe to that computer': /report.ts: 'repairs', words, null/,
+  'a backup without a schedule was started from a terminal, maybe to that computer':
+    /report.ts: 'repairs', words, null/,
   'it copies data or a key to a computer': /^(?:volume (?:get|export)|store key)/,
   'the new certificate would cut off the page that ordered it': /^https local --renew/,
   'the page may be served by the very node that is to lose its rights': /^(?:node bar|voters remove)/,
   "it acts on one node's own index, and the page may be served by another": /^store rebuild/,
-  'the command reads the backup itself; the page restores files only with the whole mesh': /^backup restore .*--missing/,
+  'the command reads the backup itself; the page restores files only with the whole mesh':
+    /^backup restore .*--missing/,
   'it is a later step, and has its button in the problem that is then reported':
     /^(?:voters follow|volume (?:dismiss|move|recover))/,
 };
@@ -62,7 +65,9 @@ function* changingRemedies() {
 
 /** The commands that the files with problems name in plain text. */
 function* namedCommands() {
-  for (const [source, text] of sources.filter(([, each]) => /\bProblem\b/.test(each) && /severity|problem\(/.test(each))) {
+  for (const [source, text] of sources.filter(
+    ([, each]) => /\bProblem\b/.test(each) && /severity|problem\(/.test(each),
+  )) {
     const code = text.replace(/^\s*(?:\/\*|\/\/|\*).*/gm, '');
     for (const [, words] of code.matchAll(/(?<![:=] )`(?:sudo )?robonet ([^`\\]+)/g))
       yield { source, words, method: null, node: null };

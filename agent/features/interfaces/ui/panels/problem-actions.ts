@@ -290,7 +290,11 @@ function removal(method: 'workflows.remove' | 'ingress.remove' | 's3.remove-key'
   return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
 }
 
-const FREED = { 'old-versions': 'earlier versions and deleted files', purged: 'purged files', uploads: 'unfinished uploads' };
+const FREED = {
+  'old-versions': 'earlier versions and deleted files',
+  purged: 'purged files',
+  uploads: 'unfinished uploads',
+};
 
 function freeAction(api: ApiCaller, what: keyof typeof FREED): Action {
   return {

@@ -12,6 +12,7 @@ import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import { namesFlag } from './wording.ts';
 import { actionsFor } from './problem-actions.ts';
 import { SEVERITY_TONES } from './shared.ts';
+import { adviceActions, adviceLink } from './advice.ts';
 
 /** By the problem's code. */
 const PAGES: readonly (readonly [RegExp, panel: string, title: string])[] = [
@@ -41,7 +42,7 @@ export function problemNotices(
       const notice = noticeOf(api, entry);
       return {
         ...notice,
-        link: linkOf(entry),
+        link: notice.link ?? linkOf(entry),
         consequences: [...(notice.consequences ?? []), ...consequences.map(({ text, next }) => ({ text, next }))],
         actions: [notice, ...consequences].flatMap(({ actions = [] }) => actions),
       };
@@ -68,7 +69,7 @@ export function noticeOf(api: ApiCaller, problem: ListedProblem): Notice {
   };
 }
 
-function inFull(api: ApiCaller, { severity, text, next, remedies = [] }: ListedProblem): Notice {
+function inFull(api: ApiCaller, { code, node, severity, text, next, remedies = [] }: ListedProblem): Notice {
   let advice = next
     .replace(/^(On [^:]+: )?(robonet .*)/, '$1Run `$2`.')
     .replace(/ \(`[^`]*--help`\)| In a terminal, that takes an admin\./g, '');
@@ -79,9 +80,19 @@ function inFull(api: ApiCaller, { severity, text, next, remedies = [] }: ListedP
     if (remedy.method === 'services.logs') advice = advice.replace(command, 'its log');
     return buttons;
   });
+  for (const [command, action] of adviceActions(api, { code, node, next: advice })) {
+    advice = advice.replaceAll(command, () => `“${action.label}”`);
+    actions.push(action);
+  }
   advice = advice.replaceAll('Run “', 'Choose “').replace(/(?:run|accept \w+ with) “/g, 'choose “');
   if (namesFlag(advice)) advice += ' In a terminal, `robonet status` names further steps.';
-  return { tone: SEVERITY_TONES[severity], text, next: advice, actions };
+  return {
+    tone: SEVERITY_TONES[severity],
+    text,
+    next: advice,
+    actions,
+    link: adviceLink({ code, node, next: advice }),
+  };
 }
 
 function linkOf({ code, service, node }: ListedProblem): LabelledLink | undefined {
