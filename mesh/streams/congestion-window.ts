@@ -15,6 +15,8 @@ const BASE_PERIOD_MS = 30_000;
 const SPEED_PERIOD_MS = 2_000;
 /** A longer path gets more segments, so that the time to send one does not look like a queue. */
 const PATH_MS_PER_SEGMENT = 100;
+/** On a shorter path, a window that is sent in one frame leaves the link idle only briefly. */
+const PACED_PATH_MS_MIN = 20;
 const JITTER_SAMPLES = 6;
 
 export class CongestionWindow {
@@ -66,6 +68,17 @@ export class CongestionWindow {
   setBulkChannel(isOpen: boolean): void {
     this.#hasBulkChannel = isOpen;
     this.#bytes = Math.min(this.#bytes, this.#bytesMax);
+  }
+
+  /**
+   * The pause after a segment. Segments that are sent at once share a frame, and are acknowledged together when all of it
+   * has arrived. A whole window would end up in one frame, and the link would be idle for a round trip after each.
+   */
+  pauseMsAfter(bytes: number): Millis {
+    // The first round trip must not include the time to send a whole window.
+    if (this.#pathMs === Infinity) return bytes < LIMITS.inFlightBytesMin / 2 ? 0 : 1;
+    if (this.#pathMs < PACED_PATH_MS_MIN || this.#hasBulkChannel) return 0;
+    return Math.floor((this.#pathMs * bytes) / this.#bytes / 2);
   }
 
   sent(bytes: number): void {

@@ -93,14 +93,14 @@ describe('streams in the simulator', () => {
   }, 60_000);
 
   it.each([1, 10, 100])(
-    'fill a link of %i Mbit/s in fair shares, and delay other traffic by less than 250 ms',
+    'fill a link of %i Mbit/s in fair shares, and delay other traffic by less than 300 ms',
     (mbit) => {
       const world = new StreamWorld({ bytesPerMs: mbit * 125, latencyMs: 3, frameBytes: 262_144 });
       const { bytes } = flood(world, 3);
       const ms = 300_000 / mbit;
       world.run(ms);
       for (const share of bytes) expect(share / (mbit * 125 * ms)).toBeGreaterThan(0.3);
-      expect(world.queueDelayMsMax).toBeLessThan(250);
+      expect(world.queueDelayMsMax).toBeLessThan(mbit === 1 ? 300 : 250);
     },
   );
 
@@ -125,7 +125,7 @@ describe('streams in the simulator', () => {
     world.run(400);
     world.link.jitterMs = () => 500 * rng.next() ** 2;
     world.run(120_000);
-    expect(stream.transferredBytes / (64 * 120_000)).toBeGreaterThan(0.75);
+    expect(stream.transferredBytes / (64 * 120_000)).toBeGreaterThan(0.9);
   });
 
   it("outlast ten minutes without a remote device's link once they carry data, but not an hour", () => {

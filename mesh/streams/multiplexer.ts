@@ -40,6 +40,8 @@ interface Peer {
   readonly ready: Set<StreamState>;
   readonly window: CongestionWindow;
   retryAt: Millis;
+  /** The end of the pause after the last segment. */
+  sendAt: Millis;
   usedAt: Millis;
 }
 
@@ -75,6 +77,8 @@ export class Multiplexer {
   #nextId: number;
   #servedCount = 0;
   #sweepAt: Millis = NEVER;
+  /** The first `sendAt` that a stream waits for. */
+  #sendAt: Millis = NEVER;
 
   /** `firstId` must be random, so that peers do not confuse streams from before and after a restart. */
   constructor(firstId: number, hooks?: Hooks) {
@@ -84,7 +88,7 @@ export class Multiplexer {
 
   /** When `poll` is next needed, if nothing else happens. */
   get wakeAt(): Millis {
-    return this.#sweepAt;
+    return Math.min(this.#sweepAt, this.#sendAt);
   }
 
   /** The server learns of the stream with its first message. */
@@ -186,6 +190,7 @@ export class Multiplexer {
   /** The segments to send now. */
   poll(now: Millis): readonly Transmission[] {
     if (now >= this.#sweepAt) this.#sweep(now);
+    this.#sendAt = NEVER;
     const out = this.#cancelled.splice(0).map(({ stream, peer }) => transmit(stream, peer, CANCEL, now));
     for (const [aid, peer] of this.#peers) {
       if (now < peer.retryAt) continue;
@@ -193,6 +198,10 @@ export class Multiplexer {
       // A stream that has sent goes to the back of the set, where this loop reaches it again.
       for (const stream of peer.ready) {
         if (!peer.window.hasRoom) break;
+        if (now < peer.sendAt) {
+          this.#sendAt = Math.min(this.#sendAt, peer.sendAt);
+          break;
+        }
         peer.ready.delete(stream);
         const wasFull = stream.outgoing.isFull;
         const fragment =
@@ -256,6 +265,7 @@ export class Multiplexer {
         ready: new Set(),
         window: new CongestionWindow(),
         retryAt: now,
+        sendAt: now,
         usedAt: now,
       };
       this.#peers.set(aid, peer);
@@ -315,6 +325,7 @@ function transmit(stream: StreamState, peer: Peer, { kind, offset, data }: Fragm
   };
   stream.isProbeDue = false;
   peer.usedAt = now;
+  peer.sendAt = now + peer.window.pauseMsAfter(data.length);
   peer.window.sent(costOf(segment));
   return { stream, segment, window: peer.window, epoch: stream.outgoing.epoch, sentAt: now };
 }

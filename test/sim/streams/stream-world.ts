@@ -14,6 +14,10 @@ interface LinkModel {
 }
 
 const HEADER_BYTES = 100;
+const BATCH_BYTES = 65_536;
+
+const bytesOf = (frame: readonly Transmission[]): number =>
+  frame.reduce((sum, { segment }) => sum + segment.data.length + HEADER_BYTES, 0);
 
 export class StreamWorld {
   readonly nodes: Record<Side, Multiplexer>;
@@ -52,31 +56,44 @@ export class StreamWorld {
       this.#poll('server', 'client');
       if (this.now >= end) return;
       this.now = Math.min(end, this.#events.nextAt ?? end, this.nodes.client.wakeAt, this.nodes.server.wakeAt);
-      if (this.#events.nextAt === this.now) this.#events.take()?.();
+      while (this.#events.nextAt === this.now) this.#events.take()?.();
     }
   }
 
   #poll(from: Side, to: Side): void {
     for (;;) {
-      for (const transmission of this.nodes[from].poll(this.now)) this.#send(from, to, transmission);
+      this.#send(from, to, this.nodes[from].poll(this.now));
       const changed = this.nodes[from].takeChanged();
       if (changed.length === 0) return;
       for (const stream of changed) this.onChanged(from, stream);
     }
   }
 
-  #send(from: Side, to: Side, transmission: Transmission): void {
-    const { stream, segment } = transmission;
+  /** As on a real link, the segments of one turn share a frame, so they arrive together, and so do their receipts. */
+  #send(from: Side, to: Side, transmissions: readonly Transmission[]): void {
     const node = this.nodes[from];
-    const bytes = segment.data.length + HEADER_BYTES;
-    if (this.now < this.#downUntil) return this.after(0, () => node.settle(transmission, 'link-failed', this.now));
-    if (bytes > this.link.frameBytes) return this.after(0, () => node.settle(transmission, 'too-large', this.now));
-    this.#inFlight.set(transmission, node);
-    this.#carry(from, bytes, () => {
-      if (!this.#inFlight.has(transmission)) return;
-      const receipt = this.nodes[to].receive(from, stream.isClient ? stream.method : null, segment, this.now);
+    const frame: Transmission[] = [];
+    for (const transmission of transmissions) {
+      if (this.now < this.#downUntil) this.after(0, () => node.settle(transmission, 'link-failed', this.now));
+      else if (bytesOf([transmission]) > this.link.frameBytes)
+        this.after(0, () => node.settle(transmission, 'too-large', this.now));
+      else frame.push(transmission);
+      if (bytesOf(frame) >= BATCH_BYTES) this.#sendFrame(from, to, frame.splice(0));
+    }
+    if (frame.length > 0) this.#sendFrame(from, to, frame);
+  }
+
+  #sendFrame(from: Side, to: Side, frame: readonly Transmission[]): void {
+    const node = this.nodes[from];
+    for (const transmission of frame) this.#inFlight.set(transmission, node);
+    this.#carry(from, bytesOf(frame), () => {
+      if (!frame.every((transmission) => this.#inFlight.has(transmission))) return;
+      const receipts = frame.map(({ stream, segment }) =>
+        this.nodes[to].receive(from, stream.isClient ? stream.method : null, segment, this.now),
+      );
       this.#carry(to, HEADER_BYTES, () => {
-        if (this.#inFlight.delete(transmission)) node.settle(transmission, receipt, this.now);
+        for (const [index, transmission] of frame.entries())
+          if (this.#inFlight.delete(transmission)) node.settle(transmission, receipts[index]!, this.now);
       });
     });
   }
