@@ -2,10 +2,13 @@
 import { systemClock } from '../time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { isRemote } from './remote.ts';
 import { findMember, membersOf } from './selection.ts';
 
 /** Capabilities and trust change without an event, so the cache also expires. */
 const CACHE_MS = 250;
+/** A remote device has no link to other devices and gets none of their facts, so their views rarely change. */
+const OTHER_DEVICES_CACHE_MS = 10_000;
 /** A node that has started hears of every running member within this time. */
 const DISCOVERY_MS = 10_000;
 const MEMBERSHIP_EVENT = /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$)/;
@@ -24,6 +27,8 @@ type Source = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'onEvent'>;
 export class Members {
   readonly #node: Source;
   #snapshot: Snapshot | null = null;
+  /** Only on a remote device: the last list that was read whole. No membership event has come since. */
+  #wholeList: { readonly at: number; readonly all: readonly NodeView[] } | null = null;
   /** This node's present incarnation. */
   #run = { incarnation: null as number | null, since: 0, heardOf: new Set<string>() };
 
@@ -31,6 +36,7 @@ export class Members {
     this.#node = node;
     this.onChange(() => {
       this.#snapshot = null;
+      this.#wholeList = null;
     });
   }
 
@@ -47,7 +53,7 @@ export class Members {
   list(): readonly NodeView[] {
     const snapshot = this.#current();
     if (snapshot.all === null) {
-      snapshot.all = membersOf(this.#node.status());
+      snapshot.all = this.#readAll(snapshot);
       for (const member of snapshot.all) this.#keep(snapshot, member);
     }
     return snapshot.all;
@@ -87,6 +93,16 @@ export class Members {
   onChange(listener: () => void): () => void {
     return this.#node.onEvent(({ code }) => {
       if (MEMBERSHIP_EVENT.test(code)) listener();
+    });
+  }
+
+  #readAll({ at, self }: Snapshot): readonly NodeView[] {
+    if (!isRemote(self)) return membersOf(this.#node.status());
+    if (this.#wholeList === null || at - this.#wholeList.at > OTHER_DEVICES_CACHE_MS)
+      this.#wholeList = { at, all: membersOf(this.#node.status()) };
+    return this.#wholeList.all.map((member) => {
+      if (member.self) return self;
+      return isRemote(member) ? member : (this.#node.memberView(member.aid) ?? member);
     });
   }
 

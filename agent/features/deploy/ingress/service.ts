@@ -20,6 +20,7 @@ import type { Renewal } from './renewal.ts';
 import { listNames, listObligations, listProblems } from './views.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const { members, health, store, config, authority, rpc } = platform;
@@ -28,7 +29,11 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const gateway = new Gateway(platform, directory, secrets);
   const promises = new Promises(systemClock.mono());
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
-  const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
+  // A remote device would otherwise go through its whole fleet for each device that comes or goes.
+  const onMembersChange = (): void => {
+    if (!isRemote(members.self())) sync();
+  };
+  const subscriptions = [store.onChange('', sync), members.onChange(onMembersChange), config.onChange(sync)];
   sync();
   const loading = platform.loop('loading certificates', { every: 2 * SECOND, startNow: true }, async () => {
     const isInformed = gateway.knowsBackends();

@@ -7,8 +7,13 @@ import { isNodeSet, nodeSetName, serviceOfSet } from './public/node-sets.ts';
 /** A set keeps its name when its node is renamed. A node that replaces a removed one waits for that one's set. */
 export function ownSetOf(parts: Parts, service: string): string {
   const { aid, name, fingerprint } = parts.platform.members.self();
-  const { entries } = parts.sets.local.list(`${service}@`);
   const usual = nodeSetName(service, name);
+  // The usual case must not cost more in a large fleet.
+  if (
+    parts.sets.local.list(usual, { limit: 1 }).entries.some(({ key, value }) => key === usual && value.holder === aid)
+  )
+    return usual;
+  const { entries } = parts.sets.local.list(`${service}@`);
   const isTaken = entries.some(({ key, value }) => key === usual && memberOf(parts, value.holder) !== undefined);
   return entries.find(({ value }) => value.holder === aid)?.key ?? (isTaken ? `${usual}-${fingerprint}` : usual);
 }

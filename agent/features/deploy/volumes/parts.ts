@@ -28,7 +28,8 @@ export function servicePlanOf({ plans }: Parts, service: string): VolumePlan | u
 }
 
 export function memberOf({ platform }: Parts, node: string): NodeView | undefined {
-  return platform.members.list().find(({ aid, liveness }) => aid === node && liveness !== 'left');
+  const member = platform.members.get(node);
+  return member?.liveness === 'left' ? undefined : member;
 }
 
 export const nameOf = (parts: Parts, node: string): string =>

@@ -1,6 +1,7 @@
 /** Virtual time for the whole JavaScript process. It advances only when nothing else can run. */
 import os from 'node:os';
 import timers from 'node:timers/promises';
+import { SortedList } from '#core/collections/sorted-list.ts';
 import { currentProcess, type Process, runningProcess } from './processes.ts';
 
 export const START_WALL = Date.UTC(2027, 0, 4, 12);
@@ -12,8 +13,10 @@ const realImmediate = setImmediate;
 
 let time = 0;
 let skipped = 0;
-/** The next timer is last. Those with the same time fire in the order in which they were set. */
-let queue: Timer[] = [];
+let timersSet = 0;
+/** Timers with the same time fire in the order in which they were set. */
+const emptyQueue = () => new SortedList<Timer>((a, b) => a.at < b.at || (a.at === b.at && a.order < b.order));
+let queue = emptyQueue();
 
 /** Milliseconds since the run began, without the skipped ones. */
 export const now = (): number => time;
@@ -24,6 +27,7 @@ export const wallNow = (): number => trueWall() + (runningProcess()?.host.wallOf
 
 export class Timer {
   at = 0;
+  order = 0;
   repeats = false;
   /** A skip brings it nearer. Any other timer keeps the delay that it has left. */
   countsSkips = false;
@@ -43,13 +47,14 @@ export class Timer {
     this.cancel();
     this.at = at;
     this.isQueued = true;
-    queue.splice(firstDueBy(at), 0, this);
+    timersSet += 1;
+    this.order = timersSet;
+    queue.add(this);
     return this;
   }
 
   cancel(): void {
-    const index = this.isQueued ? queue.indexOf(this, firstDueBy(this.at)) : -1;
-    if (index >= 0) queue.splice(index, 1);
+    if (this.isQueued) queue.delete(this);
     this.isQueued = false;
   }
 
@@ -62,17 +67,6 @@ export class Timer {
   }
 }
 
-function firstDueBy(at: number): number {
-  let low = 0;
-  let high = queue.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (queue[middle]!.at > at) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => void new Timer(currentProcess(), Math.ceil(delayMs), resolve));
 }
@@ -80,7 +74,7 @@ export function sleep(delayMs: number): Promise<void> {
 /** Advances the wall clock and the monotonic clock at once. A timer that was due meanwhile fires now, and only once. */
 export function skip(spanMs: number): void {
   skipped += spanMs;
-  const nearer = queue.filter(({ countsSkips }) => countsSkips).reverse();
+  const nearer = [...queue.values()].filter(({ countsSkips }) => countsSkips);
   for (const timer of nearer) timer.refresh(Math.max(time, timer.at - spanMs));
 }
 
@@ -92,19 +86,20 @@ export function runInVirtualTime<Result>(
 ): Promise<Result> {
   time = 0;
   skipped = 0;
-  queue = [];
+  for (const timer of queue.values()) timer.isQueued = false;
+  queue = emptyQueue();
   return new Promise((resolve, reject) => {
     let isDone = false;
     let firedNow = 0;
     const fireNext = (): void => {
       if (isDone) return;
-      const timer = queue.pop();
+      const timer = queue.values().next().value;
       firedNow = timer?.at === time ? firedNow + 1 : 0;
       if (timer === undefined || firedNow > TIMERS_PER_INSTANT_MAX) {
         isDone = true;
         return reject(new Error(`time stands still at ${time} ms: ${timer?.work.toString() ?? 'nothing is due'}`));
       }
-      timer.isQueued = false;
+      timer.cancel();
       time = timer.at;
       fire(timer, onCrash);
     };
