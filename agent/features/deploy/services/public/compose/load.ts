@@ -13,7 +13,8 @@ import { APP_LIMITS as LIMITS } from './parser/limits.ts';
 import { buildImages, hasSource } from './build-images.ts';
 import { LocalFiles } from './local-files.ts';
 import { child, Findings, textOf } from './parser/field.ts';
-import { loadProject, type ProjectOptions } from './parser/project.ts';
+import { SINGLE_CONTAINER, TEMPLATE_NAME } from './parser/balena-project.ts';
+import { FILE_NAMES, loadProject, type ProjectOptions } from './parser/project.ts';
 import { locate, type Reading, refusal, sizeProblems } from './read-source.ts';
 import { appOf } from './translation/app.ts';
 
@@ -31,6 +32,9 @@ export function readApp(given: ProjectOptions): LocalReading {
     environment: { PWD: given.workingDirectory, ...given.environment },
   };
   const local = new LocalFiles(portablePath(given.environment['HOME'] ?? homedir()));
+  const folder = resolve(options.workingDirectory, options.files[0] ?? '.');
+  const has = (name: string): boolean => local.kindOf(resolve(folder, name)) === 'file';
+  if (has(TEMPLATE_NAME) && !FILE_NAMES.some(has)) local.implied.set(resolve(folder, 'compose.yaml'), SINGLE_CONTAINER);
   const findings = new Findings();
   const project = loadProject(local, options, findings);
   return { options, local, findings, project, app: project && appOf(project, local, findings) };

@@ -35,20 +35,23 @@ export class LocalFiles implements Host {
   readonly home: string;
   /** By absolute path. All paths of this class are in the portable form. */
   readonly files = new Map<string, SourceFile>();
+  /** Texts that stand in for missing files, by absolute path. */
+  readonly implied = new Map<string, string>();
 
   constructor(home: string) {
     this.home = home;
   }
 
   read(path: string): TextFile {
-    const file: TextFile = isEmptyFile(path)
-      ? { kind: 'text', text: '' }
-      : readTextFile(nativePath(path), LIMITS.fileBytesMax);
+    const text = isEmptyFile(path) ? '' : this.implied.get(path);
+    const file: TextFile =
+      text === undefined ? readTextFile(nativePath(path), LIMITS.fileBytesMax) : { kind: 'text', text };
     if (file.kind === 'text') this.files.set(path, file.text);
     return file;
   }
 
   kindOf(path: string): ReturnType<Host['kindOf']> {
+    if (this.implied.has(path)) return 'file';
     try {
       if (!statSync(nativePath(path)).isDirectory()) return 'file';
       this.files.set(path, { content: null });

@@ -1,12 +1,13 @@
 /** Finds the files of a Compose project and resolves them as `docker compose config` does. Reads only through `Host`. */
 import { basename, dirname, join, resolve as resolvePath } from 'node:path/posix';
 import { fromWindows, isFromWindows } from '#core/node/portable-path.ts';
+import { withBalenaDefaults } from './balena-project.ts';
 import { child, type Field, FieldError, type Findings, type Json, textOf, toJson } from './field.ts';
 import { substitute } from './interpolation.ts';
 import { resolve } from './resolve.ts';
 import { type Context, type Host, loadFiles, parseFile, startOf, withVariables } from './sources.ts';
 
-const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+export const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 const OVERRIDE_NAMES = [
   'compose.override.yml',
   'compose.override.yaml',
@@ -94,7 +95,7 @@ function load(
   // References to what could not be read would only add misleading errors.
   const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, directory, profiles: enabled });
   return {
-    model,
+    model: withBalenaDefaults(host, model),
     directory,
     lookup: context.lookup,
     environmentFiles: context.environmentFiles,

@@ -1,0 +1,35 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { collectSource, readApp } from './load.ts';
+import { readSource } from './read-source.ts';
+
+/** As the agent reads it from the source. */
+function specOf(files) {
+  const folder = mkdtempSync(join(tmpdir(), 'kiosk-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, text] of Object.entries({ 'Dockerfile.template': 'FROM tiny', ...files }))
+    writeFileSync(join(folder, name), text);
+  const { name, source } = collectSource(readApp({ workingDirectory: folder, files: [], environment: {} }));
+  return readSource(name, source, []).app.spec;
+}
+
+const compose = (more = '') => ({ 'docker-compose.yml': `version: '2.1'\nservices: {main: {build: ., ${more}}}` });
+
+test("a folder with only a template gets balena's one container", () => {
+  expect(specOf({})).toMatchObject({
+    mode: 'global',
+    volumes: { 'resin-data': {} },
+    containers: { main: { privileged: true, network: 'host', restart: 'always' } },
+  });
+});
+
+test.each([
+  ['apply to a project with a template', compose(), 'global', true],
+  ['give way to the file', compose("restart: 'no', deploy: {mode: replicated}"), undefined, false],
+  ['leave a project alone that Docker can build', { ...compose(), Dockerfile: 'FROM tiny' }, undefined, false],
+])("balena's defaults %s", (_name, files, expectedMode, restarts) => {
+  const { mode, containers } = specOf(files);
+  expect([mode, containers.main.restart === 'always']).toEqual([expectedMode, restarts]);
+});
