@@ -192,7 +192,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     const process = this.spawn();
     this.agentProcess = process;
     const fatal = (error): void => {
-      if (!process.isKilled) this.#history.fail('no-crash', `${this.name}: ${error.stack}`);
+      if (!process.isKilled) this.onFatal(error);
     };
     const start = async (): Promise<void> => {
       const agent = await startAgent({
@@ -208,6 +208,11 @@ export class SimMachine implements NetworkHost, FakeHost {
       if (!process.isKilled) this.agent = agent;
     };
     process.run(start).catch(fatal);
+  }
+
+  /** A scenario in which the agent is meant to exit replaces this. */
+  onFatal(error): void {
+    this.#history.fail('no-crash', `${this.name}: ${error.stack}`);
   }
 
   /** As for an upgrade. */

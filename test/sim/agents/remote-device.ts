@@ -7,6 +7,8 @@ import { features } from '#agent/features.ts';
 import { unseal } from '#agent/lib/secrets/envelope.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { SimMachine } from './machine.ts';
+import { now } from './os/time.ts';
+import type { Site } from '#test/sim/sites.ts';
 import type { World } from './world.ts';
 
 /** Runs in the machine's agent with a feature's platform, as a modified agent could. */
@@ -22,6 +24,27 @@ export async function joinAsRemote(world: World, machine: SimMachine): Promise<S
   const sees = (each: SimMachine) => inFeature(each, 'members', ({ members }) => members.list().some(isReady));
   for (const each of [world.machines[0], machine]) assert(await world.until(() => sees(each)), 'it has not joined');
   return machine;
+}
+
+/** In a mesh of two, where the one forwarded port leads to the member that does not vote. */
+export async function addRelayedDevice(world: World) {
+  const { sites } = world.network;
+  const { host, port } = sites.forward(world.machines[1]);
+  await world.must(`config set public_addresses ${host}:${port} --yes`);
+  const device = await world.addMachine();
+  const site = sites.add([device]);
+  await joinAsRemote(world, device);
+  assert(await world.until(async () => (await world.must('nodes')).includes('via b'), 60_000, 5_000));
+  return { device, site };
+}
+
+/** The link is down 10 s in every 30, until the returned function is called. */
+export function interruptRegularly(site: Site): () => void {
+  const startedAt = now();
+  const timer = setInterval(() => {
+    site.isUp = (now() - startedAt) % 30_000 < 20_000;
+  }, 1_000);
+  return () => clearInterval(timer);
 }
 
 function* filesUnder(folder: string): Iterable<Buffer> {

@@ -15,6 +15,7 @@ import { problemsOf, statusOf } from './rollout/report.ts';
 import { requestCancel, requestChannel, requestRollout } from './rollout/requests.ts';
 import { watchTrial } from './rollout/working.ts';
 import { publisher } from './install/trusted-keys.ts';
+import { isAway } from '#agent/platform/peers/absence.ts';
 
 const DONE = new Uint8Array(0);
 
@@ -32,7 +33,7 @@ export function start(platform: Platform): Service<'update'> {
   let stopTrial: (() => void) | undefined;
   return {
     provides: installer,
-    problems: () => problemsOf(readRecords(store), members.list(), clock.wall()),
+    problems: () => problemsOf(readRecords(store), members.list(), clock.wall(), (aid) => isAway(platform, aid)),
     streams: { 'update.download': (range, { signal }) => streamRelease(platform, range, signal) },
     rpc: { 'update.install-here': ({ rollout }) => installer.request(rollout) },
     api: {

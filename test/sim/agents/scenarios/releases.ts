@@ -1,7 +1,7 @@
 /** A published release reaches every node. A machine's executable is its version number here. */
 import assert from 'node:assert/strict';
-import { createPrivateKey, createPublicKey, hash, sign } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { createPrivateKey, createPublicKey, hash, randomBytes, sign } from 'node:crypto';
+import { renameSync, writeFileSync } from 'node:fs';
 import { pack } from 'tar-stream';
 import { EXECUTABLE } from '#agent/features/maintenance/update/install/executable.ts';
 import { trialText } from '#agent/features/maintenance/update/install/trial-file.ts';
@@ -12,11 +12,15 @@ import { currentProcess } from '../os/processes.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
+import { HOUR } from '#core/time/time.ts';
+import { RETURNED_NAME } from '#provisioner/plan/gate.ts';
+import { GlobalApp } from '../global-app.ts';
+import { addRelayedDevice, interruptRegularly } from '../remote-device.ts';
 
 const ARCHIVE = `${SHARED_FOLDER}/robonet-update.tar`;
 const PKCS8_ED25519 = '302e020100300506032b657004220420';
 
-async function publish(version: string): Promise<void> {
+async function publish(version: string, executable = 'elf'): Promise<void> {
   const key = createPrivateKey({
     key: Buffer.from(PKCS8_ED25519 + '07'.repeat(32), 'hex'),
     format: 'der',
@@ -32,9 +36,9 @@ async function publish(version: string): Promise<void> {
   const agent = {
     arch: process.arch,
     file: 'agent',
-    bytes: 3,
-    digest: hash('blake2b512', 'elf'),
-    signatures: [signatureOf('elf')],
+    bytes: executable.length,
+    digest: hash('blake2b512', executable),
+    signatures: [signatureOf(executable)],
   };
   const manifest = JSON.stringify({
     product: 'robonet',
@@ -47,7 +51,7 @@ async function publish(version: string): Promise<void> {
   for (const [name, text] of Object.entries({
     'manifest.json': manifest,
     'manifest.json.minisig': signatureOf(manifest),
-    agent: 'elf',
+    agent: executable,
   }))
     archive.entry({ name }, text);
   archive.finalize();
@@ -55,7 +59,7 @@ async function publish(version: string): Promise<void> {
 }
 
 /** Returns the function that undoes it. */
-function fakeExecutables(world: World): () => void {
+function fakeExecutables(world: World, onReplace = (_machine) => undefined): () => void {
   const { linux } = EXECUTABLE;
   const from = { ...buildIdentity };
   const installed = new Map();
@@ -64,21 +68,31 @@ function fakeExecutables(world: World): () => void {
     return by === currentProcess() ? from.version : version;
   };
   Object.defineProperty(buildIdentity, 'version', { get });
+  const restart = (by) =>
+    void world.main.run(async () => {
+      await sleep(1_000);
+      if (by.isKilled) return;
+      const end = world.faults.begin([by.host]);
+      await by.host.stopAgent();
+      by.host.startAgent();
+      await world.until(() => by.host.agent !== undefined);
+      end();
+    });
   EXECUTABLE.linux = () => ({
     checkReplaceable: () => undefined,
     replace({ offer, expected }) {
       const by = currentProcess();
       installed.set(by.host, { version: offer.version, by });
       writeFileSync('/var/lib/robonet/trial', trialText({ from, to: offer, expected }));
-      void world.main.run(async () => {
-        await sleep(1_000);
-        if (by.isKilled) return;
-        const end = world.faults.begin([by.host]);
-        await by.host.stopAgent();
-        by.host.startAgent();
-        await world.until(() => by.host.agent !== undefined);
-        end();
-      });
+      by.host.onFatal = (error) => {
+        assert.equal(error.code, 'RN-AGENT-025', error.stack);
+        world.history.note(error.message);
+        renameSync('/var/lib/robonet/trial', `/var/lib/robonet/${RETURNED_NAME}`);
+        installed.delete(by.host);
+        restart(currentProcess());
+      };
+      onReplace(by.host);
+      restart(by);
     },
   });
   return () => {
@@ -108,4 +122,49 @@ async function rollOut(world: World, nodes: number): Promise<void> {
   }
 }
 
-export const scenarios: Record<string, Scenario> = onEachSize('update.install', rollOut, { quick: 2 });
+/** The link is poor during the download, and down from the device's first restart until `outage` resolves. */
+async function rollOutToDevice(world: World, outage: () => Promise<void>, trialsExpected: number): Promise<void> {
+  await Owner.setUp(world, 2, 0);
+  const { device, site } = await addRelayedDevice(world);
+  const app = Object.assign(new GlobalApp(world), { settings: 'on: [c]', writeMs: Infinity });
+  assert.equal((await app.deploy()).code, 0);
+  const endInterruptions = interruptRegularly(site);
+  let trials = 0;
+  const undo = fakeExecutables(world, (machine) => {
+    if (machine === device) trials += 1;
+  });
+  try {
+    await publish('9.0.0', randomBytes(1_000_000).toString('hex'));
+    void world.robonet(`update start ${ARCHIVE} --yes`);
+    const status = () => world.machines[0].api('update.status');
+    assert(await world.until(() => trials > 0, 600_000), JSON.stringify(await status()));
+    endInterruptions();
+    site.isUp = false;
+    await outage();
+    assert.equal(app.releases(), '-,-,1');
+    site.isUp = true;
+    const isDone = async () => (await status()).rollout.state === 'done';
+    assert(await world.until(isDone, 400_000, 5_000), JSON.stringify(await status()));
+    assert.equal(trials, trialsExpected);
+  } finally {
+    undo();
+  }
+}
+
+export const scenarios: Record<string, Scenario> = {
+  ...onEachSize('update.install', rollOut, { quick: 2 }),
+
+  'a relayed device keeps a release although its link drops during the trial (long)': (world) =>
+    rollOutToDevice(world, () => sleep(150_000), 1),
+
+  'a relayed device that stays cut off undoes the release, and later tries again (long)': (world) =>
+    rollOutToDevice(
+      world,
+      async () => {
+        await sleep(90_000);
+        await world.skip(HOUR);
+        await sleep(30_000);
+      },
+      2,
+    ),
+};

@@ -40,6 +40,9 @@ export function readTrial(text: string): TrialNote | undefined {
   };
 }
 
+/** The earlier agent recognises this cause by its text. */
+export const CUT_OFF = 'no member of its mesh responds to it';
+
 /** How far the new agent has come. */
 export interface Progress {
   readonly runsMs: number;
@@ -59,7 +62,7 @@ export function judgeTrial(
     expected !== 'nothing' && !isMember
       ? 'it is no longer a member of its mesh'
       : expected === 'peers' && peersUp === 0
-        ? 'no member of its mesh responds to it'
+        ? CUT_OFF
         : broken;
   if (missing === null) return runsMs >= minMs ? 'good' : 'open';
   return runsMs >= maxMs ? { bad: missing } : 'open';

@@ -8,9 +8,16 @@ import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { RETURNED_NAME, TRIAL_NAME } from '#provisioner/plan/gate.ts';
-import { ROLLOUT_TRIAL_MS_MIN, SIGNATURE_BYTES_MAX, TRIAL_MS_MAX, TRIAL_MS_MIN } from '../public/limits.ts';
+import {
+  CUT_OFF_TRIAL_MS_MAX,
+  ROLLOUT_TRIAL_MS_MIN,
+  SIGNATURE_BYTES_MAX,
+  TRIAL_MS_MAX,
+  TRIAL_MS_MIN,
+} from '../public/limits.ts';
 import { forgetPlaced, keepPlaced } from './pushed.ts';
 import { judgeTrial, readTrial, type TrialNote } from './trial-file.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export interface TrialParts {
   readonly node: Pick<MeshNode, 'status' | 'record'>;
@@ -54,15 +61,17 @@ export function settleUpdate(parts: TrialParts): () => void {
     return () => undefined;
   }
   const began = systemClock.mono();
+  let maxMs = TRIAL_MS_MAX;
   const timer = systemClock
     .every(LOOK_MS, () => {
-      const { state, nodes } = node.status();
+      const { state, nodes, self: own } = node.status();
       const peersUp = nodes.filter(({ self, liveness }) => !self && liveness === 'up').length;
       const runsMs = (systemClock.mono() - began) * clockRate;
+      if (isRemote(own) && peersUp === 0) maxMs = Math.min(CUT_OFF_TRIAL_MS_MAX, runsMs + TRIAL_MS_MAX);
       const verdict = judgeTrial(
         trial.expected,
         { runsMs, isMember: state === 'member', peersUp, broken: broken?.() ?? null },
-        { minMs: broken === undefined ? TRIAL_MS_MIN : ROLLOUT_TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
+        { minMs: broken === undefined ? TRIAL_MS_MIN : ROLLOUT_TRIAL_MS_MIN, maxMs },
       );
       if (verdict === 'open') return;
       clearInterval(timer);

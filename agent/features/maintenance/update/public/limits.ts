@@ -15,6 +15,10 @@ export const TURN_MS_MAX = 2 * MINUTE;
 export const SELF_TEST_MS_MAX = 30 * SECOND;
 /** How long a new release may take to rejoin its mesh; then it is rolled back. */
 export const TRIAL_MS_MAX = 2 * MINUTE;
+/** The same on a remote device that reaches no member, whose link may be down. */
+export const CUT_OFF_TRIAL_MS_MAX = HOUR;
+/** Such trials that a remote device begins in one rollout; then the release has failed. */
+export const CUT_OFF_TRIALS_MAX = 3;
 /** The shortest trial of a new release. */
 export const TRIAL_MS_MIN = 5 * SECOND;
 /** How long `robonet update` waits for a trial before ending it. */

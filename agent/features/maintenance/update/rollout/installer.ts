@@ -20,10 +20,19 @@ import { isActive, isOnline, quorumSurvives } from './order.ts';
 import { readRecords, type Rollout } from './records.ts';
 import { isNewer, offerFor, verifyManifest } from './verify.ts';
 import { type Working, working, workingNow } from './working.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
+import { CUT_OFF } from '../install/trial-file.ts';
+import { CUT_OFF_TRIALS_MAX } from '../public/limits.ts';
 
 const RETRY_MS_MIN = 10 * SECOND;
 
-const saved = installation.extend({ rollout: z.string(), version: z.string(), before: working.optional() });
+const saved = installation.extend({
+  rollout: z.string(),
+  version: z.string(),
+  before: working.optional(),
+  /** The trials that were undone because this remote device reached no member. */
+  cutOffTrials: z.int().optional(),
+});
 type State = z.output<typeof saved>;
 
 export class Installer {
@@ -98,6 +107,9 @@ export class Installer {
         throw new Fault('RN-AGENT-028', 'the release has failed on another node');
       if (!quorumSurvives(members.self(), members.list()))
         throw new Fault('RN-AGENT-028', 'the mesh needs this node while another is offline');
+      // Its trial would not show whether the release can reach the mesh.
+      if (isRemote(members.self()) && expectedOf(node.status()) !== 'peers')
+        throw new Fault('RN-AGENT-028', 'it waits for its link');
       signal.throwIfAborted();
       this.#isExiting = true;
       this.#save({ ...state, phase: 'restarting', detail: '', before });
@@ -145,12 +157,15 @@ export class Installer {
 
   /** Records the outcome once the trial after the restart has ended. */
   #settle(): void {
-    const { node, stateDirectory } = this.#platform;
+    const { members, node, stateDirectory } = this.#platform;
     const state = this.#state;
     if (state?.phase !== 'restarting' || this.#isExiting || hasPendingUpdate(stateDirectory)) return;
-    if (isNewer(state.version, buildIdentity.version))
-      this.#save({ ...state, phase: 'failed', detail: whyNotInstalled(node, stateDirectory) });
-    else this.#save({ ...state, phase: 'done' });
+    if (!isNewer(state.version, buildIdentity.version)) return this.#save({ ...state, phase: 'done' });
+    const detail = whyNotInstalled(node, stateDirectory);
+    const cutOffTrials = (state.cutOffTrials ?? 0) + 1;
+    const mayBeLostLink = isRemote(members.self()) && detail.includes(CUT_OFF) && cutOffTrials < CUT_OFF_TRIALS_MAX;
+    if (mayBeLostLink) this.#save({ ...state, phase: 'downloading', detail, cutOffTrials });
+    else this.#save({ ...state, phase: 'failed', detail });
   }
 
   #save(state: State): void {

@@ -35,8 +35,16 @@ function stateOf({ rollout, turns }: Records, node: NodeView): NodeState {
   return { ...known, state: isOnline(node) ? 'waiting' : 'offline' };
 }
 
-export function problemsOf(records: Records, members: readonly NodeView[], now: number): readonly Problem[] {
-  const problems = [...rolloutProblems(records, members, now), ...channelProblems(records, members)];
+/** `isAway` tells whether a node is offline, and is expected to be at times. */
+export function problemsOf(
+  records: Records,
+  members: readonly NodeView[],
+  now: number,
+  isAway: (node: string) => boolean,
+): readonly Problem[] {
+  // The new agent may be why a node that has restarted is offline.
+  const turns = records.turns.filter(({ node, phase }) => phase !== 'downloading' || !isAway(node));
+  const problems = [...rolloutProblems({ ...records, turns }, members, now), ...channelProblems(records, members)];
   return problems.map((problem) => ({ ...problem, scope: 'mesh' }));
 }
 

@@ -4,6 +4,7 @@ import { judgeTrial } from '../install/trial-file.ts';
 import { combineKeys } from '../install/trusted-keys.ts';
 import { dueAction } from './checks.ts';
 import { nextNode } from './order.ts';
+import { problemsOf } from './report.ts';
 import { refuseOlderManifest } from './verify.ts';
 import { whatIsMissing } from './working.ts';
 
@@ -42,6 +43,17 @@ test.each([
   ["the owner's key replaces it", 'own', 'own'],
   ['a former key in the file gives way to the present one', 'own\nold\r', 'own\nnew'],
 ])('%s', (_name, file, expected) => expect(combineKeys(file, { keys: ['new'], formerKeys: ['old'] })).toBe(expected));
+
+test('a download is not late while its node is away as expected, but a restart is', () => {
+  const countOf = (phase, isAway) => {
+    const records = {
+      rollout: { version: '1.0.0', source: { url: 'https://example.org' } },
+      turns: [{ node: 'van', phase, since: 0 }],
+    };
+    return problemsOf(records, [], DAY, () => isAway).length;
+  };
+  expect([countOf('downloading', true), countOf('downloading', false), countOf('restarting', true)]).toEqual([0, 1, 1]);
+});
 
 test('an older manifest is refused', () => {
   expect(() => refuseOlderManifest({ version: '0.9.0' }, '0.10.0')).toThrow('is older than 0.10.0');
