@@ -1,4 +1,5 @@
 /** A device behind real address translation. The one forwarded port leads to `b`, which does not vote. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { waitFor } from './lab/wait-for.ts';
 import { allowOlderDocuments } from './stage/documents.ts';
@@ -58,6 +59,26 @@ test('commands, shells, files, logs and forwarded ports pass the relay', async (
   await sh('a', 'systemd-run -E HOME=/root robonet forward van 8081:8080');
   await eventually('a', 'busybox wget -qO- http://127.0.0.1:8081 | grep -x van');
 });
+
+test('a file crosses the relay in both directions, although the link breaks in each', async () => {
+  const sum = await sh('a', 'head -c 1000000 /dev/urandom | tee large | sha256sum');
+  for (const script of ['robonet file put large van:/srv/large', 'robonet file get van:/srv/large back']) {
+    const before = await site.bytes();
+    const interrupt = async () => {
+      await waitFor(
+        'the transfer',
+        { withinMs: 60_000, everyMs: 500 },
+        async () => (await site.bytes()) > before + 400_000,
+      );
+      await site.setUp(false);
+      await sleep(10_000);
+      await site.setUp(true);
+    };
+    await Promise.all([lan.host('a').check(['sh', '-c', `cd /root; ${script}`], { timeoutMs: 120_000 }), interrupt()]);
+    expect((await site.bytes()) - before).toBeLessThan(1_350_000);
+  }
+  expect(await sh('a', 'sha256sum <back')).toBe(sum);
+}, 240_000);
 
 test('it confirms a staged change of settings, although nobody can dial it', async () => {
   await sh('a', 'robonet config set tasks_per_user 9 --canary van --soak 1s');

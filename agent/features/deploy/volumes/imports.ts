@@ -16,6 +16,8 @@ import { refused } from './public/errors.ts';
 import { type PendingImport, type VolumeKind, type VolumeSet, volumesOfKind, withoutTrial } from './records.ts';
 import { serviceOfSet, isNodeSet } from './public/node-sets.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
+import { isLinkFailure } from '#agent/platform/calls/resume.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export interface Archive {
   readonly name: string;
@@ -67,8 +69,8 @@ class Import {
     const set = this.#set;
     return holder.whileStopped('importing', async () => {
       // After this write, the switch of an earlier import can no longer take effect, so its files may be deleted.
-      await set.write((record) => this.#unchanged(record));
-      await finishImport(set);
+      await acrossOutages(set, () => set.write((record) => this.#unchanged(record)));
+      await acrossOutages(set, () => finishImport(set));
       const replicated = volumesOfKind(set.record, 'replicated');
       const present = replicated.length === 0 ? null : await this.#snapshotUnlessLost(holder);
       const hasLostData = replicated.length > 0 && (present === null || holder.replicator.standbyAhead() !== undefined);
@@ -77,8 +79,12 @@ class Import {
       const undo = present === null ? null : await holder.replicator.snapshot('undo');
       const earlier = await this.#earlier(undo);
       const pending = this.#pending(undo, hasLostData);
-      await set.write((record) => this.#switched(handedOver(this.#unchanged(record), set.self, null), pending));
-      await finishImport(set, pending);
+      const switched = (record: VolumeSet): VolumeSet =>
+        record.pendingImport?.id === this.#id
+          ? record
+          : this.#switched(handedOver(this.#unchanged(record), set.self, null), pending);
+      await acrossOutages(set, () => set.write(switched));
+      await acrossOutages(set, () => finishImport(set, pending));
       return earlier;
     });
   }
@@ -128,7 +134,7 @@ class Import {
       for (const { name, open } of this.#archives)
         await unpackInto(disk, join(stagedFolderOf(set, this.#id, this.#kinds[name] ?? 'local'), name), open());
       // The quorum may have been lost during a long upload.
-      this.#unchanged((await set.read()).value);
+      this.#unchanged((await acrossOutages(set, () => set.read())).value);
     } catch (error) {
       await this.#discard().catch(() => undefined); // the next import tries again
       throw error;
@@ -197,10 +203,25 @@ class Import {
   }
 }
 
+/** On a remote device, repeats a step that has failed for want of the link. The failed attempt may have had its effect. */
+async function acrossOutages<Result>(set: LocalSet, step: () => Promise<Result>): Promise<Result> {
+  const { clock, members, signal } = set.parts.platform;
+  const deadline = clock.now().mono + LIMITS.remoteImportWaitMs;
+  for (;;) {
+    try {
+      return await step();
+    } catch (error) {
+      if (!isLinkFailure(error)) ignoreLostQuorum(error);
+      if (!isRemote(members.self()) || clock.now().mono >= deadline) throw error;
+    }
+    await clock.sleep(LIMITS.roundMs, { signal });
+  }
+}
+
 async function awaitFormerLease(set: LocalSet): Promise<void> {
   const { clock, signal } = set.parts.platform;
   for (;;) {
-    const { holder, waitMs } = (await set.read()).value;
+    const { holder, waitMs } = (await acrossOutages(set, () => set.read())).value;
     if (holder !== set.self || waitMs === 0) return;
     await clock.sleep(LIMITS.roundMs, { signal });
   }

@@ -6,6 +6,8 @@ const MIB = 1_024 * 1_024;
 export const VOLUME_LIMITS = {
   /** Time between snapshots of a volume that changes, and between renewals of the lease. */
   roundMs: 2 * SECOND,
+  /** How long each step of an import on a remote device waits for the link. Its app is stopped meanwhile. */
+  remoteImportWaitMs: 2 * MINUTE,
   /** Time between snapshots of a volume that has no standby. */
   quietCheckMs: MINUTE,
   /** What snapshots and their transfer may write to an SD card, eMMC or USB stick, beyond the apps' own data. */

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import type { Site, SiteLink } from '#test/sim/sites.ts';
+import { GlobalApp } from '../global-app.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
-import { now, sleep } from '../os/time.ts';
-import { Owner } from '../owner.ts';
-import { joinAsRemote } from '../remote-device.ts';
+import { sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import { addRelayedDevice, interruptRegularly, joinAsRemote } from '../remote-device.ts';
 import type { Scenario, World } from '../world.ts';
 
 const LAYER_BYTES = 4_000_000;
@@ -57,13 +58,6 @@ async function succeeds(command) {
   return out + err;
 }
 
-function interruptRegularly(site: Site): void {
-  const startedAt = now();
-  setInterval(() => {
-    site.isUp = (now() - startedAt) % 30_000 < 20_000;
-  }, 1_000);
-}
-
 function assertCarried(world: World, { bytes }: Site, factor: number): void {
   world.history.note(`the link has carried ${bytes} bytes`);
   assert(bytes > LAYER_BYTES && bytes < factor * LAYER_BYTES, `the link has carried ${bytes} bytes`);
@@ -94,6 +88,25 @@ export const scenarios: Record<string, Scenario> = {
     device.startAgent();
     assert(await world.until(() => device.programs('meter').length > 0));
     assertCarried(world, site, 1.35);
+  },
+
+  async 'a backup and its restore cross a relay and a link that is down 10 s in every 30 (long)'(world) {
+    await Owner.setUp(world, 2, 0);
+    const { device, site } = await addRelayedDevice(world);
+    const app = Object.assign(new GlobalApp(world), { settings: 'on: [c]', writeMs: Infinity });
+    await succeeds(app.deploy());
+    const volume = () => device.programs('sensor')[0]?.context.volumes.get('/data');
+    const readings = randomBytes(LAYER_BYTES / 2).toString('hex');
+    volume().write('readings', readings);
+    world.patienceMs = 1_800_000;
+    site.bytes = 0;
+    interruptRegularly(site);
+    await sleep(21_000);
+    assert.doesNotMatch(await succeeds(world.robonet(`backup run ${BACKUP} --system-disk`)), /offline/);
+    assertCarried(world, site, 1.3);
+    volume().write('readings', 'spoilt');
+    await app.rewind('backup restore sensor --yes', [device]);
+    assert(await world.until(() => volume()?.read('readings') === readings));
   },
 
   async 'a deployment waits for a download that takes longer than a start may (long)'(world) {

@@ -9,6 +9,8 @@ import { isUncommitted } from './jobs.ts';
 import { fallbackOf } from './outcomes.ts';
 import { failed, judgeRollout, type Rollout, superseded } from './rollout.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { matches } from '../cluster/nodes.ts';
+import { PRIVATE_VALUES } from '../public/containers.ts';
 
 /** Without an id, the latest. */
 export async function deploymentOf(parts: Parts, name: string, id: string | undefined): Promise<DeploymentView | null> {
@@ -53,7 +55,19 @@ async function judge(parts: Parts, name: string, deployment: Parameters<typeof j
   const reports = parts.nodes.reports(LIMITS.remoteResponseMsMax);
   const [view] =
     parts.records.definitions.local.get(name) === undefined ? [] : await listServices(parts, name, reports);
-  return view === undefined ? superseded(name) : judgeRollout(deployment, view, canUndo);
+  if (view === undefined) return superseded(name);
+  const { unplaced, ...rollout } = judgeRollout(deployment, view, canUndo);
+  return unplaced === undefined || isSharing(parts, name, deployment.at) ? rollout : { ...rollout, unplaced };
+}
+
+/** Remote devices get a global app's private values only after the commit, which takes a while on a slow link. */
+function isSharing({ platform, records }: Parts, name: string, committedAt = 0): boolean {
+  const spec = records.definitions.local.get(name)?.value.spec;
+  if (spec?.mode !== 'global' || spec.secrets[PRIVATE_VALUES] === undefined) return false;
+  if (platform.clock.wall() - committedAt > LIMITS.remoteSharingMsMax) return false;
+  const { replicas, stoppedOn = [] } = records.placementOf(name);
+  const settled = new Set([...replicas.map(({ node }) => node), ...stoppedOn]);
+  return platform.members.online().some((node) => isRemote(node) && matches(node, spec) && !settled.has(node.aid));
 }
 
 async function findJob(

@@ -44,6 +44,8 @@ export const SERVICE_LIMITS = {
   remoteResponseMsMax: 10 * SECOND,
   /** While a remote device is online but does not respond, its last report stands for this long. */
   remoteOutageMsMax: MINUTE,
+  /** How long a deployment waits for remote devices to get the private values of a global app, before it says so. */
+  remoteSharingMsMax: 2 * MINUTE,
   /** The leader asks an idle remote device for its replicas this often, besides when that announces a change. */
   remoteReportMsMax: 15 * MINUTE,
   /** The longest pause between a node's attempts to fetch a new version of its own app. */
