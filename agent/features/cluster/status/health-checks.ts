@@ -50,7 +50,8 @@ export class HealthChecks {
   /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
   async refresh(maxAge: MaxAge, isAsked: (node: NodeView) => boolean = () => true): Promise<void> {
     const { members, clock } = this.#platform;
-    const online = members.online().filter(({ self }) => !self);
+    // The others would refuse a remote device.
+    const online = isRemote(members.self()) ? [] : members.online().filter(({ self }) => !self);
     const ids = new Set(online.map(({ aid }) => aid));
     for (const aid of this.#answers.keys()) if (!ids.has(aid)) this.#answers.delete(aid);
     const isDue = (node: NodeView): boolean => {

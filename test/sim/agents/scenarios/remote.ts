@@ -149,7 +149,9 @@ export const scenarios: Record<string, Scenario> = {
     await world.must('volume remove cabin --yes');
     await world.must(`backup restore cabin --from ${BACKUP} --yes`);
     assert(await world.until(() => volumeOf(device, 'cabin')?.read('planted') === 'data-of-cabin'));
-    await world.robonet('status', device);
+    const { out } = await world.robonet('status', device);
+    assert.match(out, /a remote device checks only itself/);
+    assert.doesNotMatch(out, /unknown|warning/);
     await world.must(`app up ${SHARED_FOLDER}/cabin --on a --yes`);
     assert(await world.until(() => volumeOf(world.machines[0], 'cabin')?.read('planted') === 'data-of-cabin'));
   },

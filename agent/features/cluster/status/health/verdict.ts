@@ -18,6 +18,7 @@ import { withCauses } from './causes.ts';
 import { type Assessed, listObligations, unwitnessed } from './obligations.ts';
 import { type Absence, awayProblem, isAsleep, isGone, LOG_BEHIND, memberProblems, meshProblems } from './problems.ts';
 import { worstFirst } from '#agent/features/cluster/status/public/report.ts';
+import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export interface Findings {
   /** What is known about offline members, by identity. */
@@ -133,8 +134,9 @@ export function verdictOf(
     ];
   });
   const expected = members.filter(({ aid, liveness }) => liveness !== 'up' && findings.excused?.has(aid) === true);
-  const unchecked = members.flatMap((node) => {
+  const unchecked = members.flatMap((node): Unchecked[] => {
     const reason = expected.includes(node) ? 'asleep' : whyUnchecked(node, checks.get(node.aid));
+    if (reason === 'not-asked' && isRemote(status.self)) return [{ node: node.name, reason: 'other-site' }];
     return reason === null ? [] : [{ node: node.name, reason }];
   });
   const online = new Map([...checks].filter(([aid]) => members.some((node) => node.aid === aid && !isGone(node))));

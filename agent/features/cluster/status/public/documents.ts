@@ -88,7 +88,7 @@ const obligation = z.strictObject({
 
 const unchecked = z.strictObject({
   node: name,
-  reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked']),
+  reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked', 'other-site']),
 });
 
 export const siteCapability = z

@@ -23,7 +23,15 @@ export interface Located {
 
 export interface Unchecked {
   readonly node: string;
-  readonly reason: 'offline' | 'asleep' | 'drained' | 'older-version' | 'silent' | 'refused' | 'not-asked';
+  readonly reason:
+    | 'offline'
+    | 'asleep'
+    | 'drained'
+    | 'older-version'
+    | 'silent'
+    | 'refused'
+    | 'not-asked'
+    | 'other-site';
 }
 
 export interface ListedProblem extends Pick<
@@ -64,6 +72,7 @@ const REASONS: Readonly<Record<Unchecked['reason'], string>> = {
   silent: 'no answer',
   refused: 'refused',
   'not-asked': 'not asked yet',
+  'other-site': 'a remote device checks only itself',
 };
 
 /** "not checked: laptop (asleep or away)"; null if every node was. */
