@@ -18,6 +18,7 @@ const AREAS: Readonly<Record<string, RegExp>> = {
   disks: /^agent\/(?:features\/maintenance\/disks\/|platform\/state\/data-disk\.ts$)/,
   objects:
     /\/objects\/(?:engine\/(?:retention|trash|free-lists|holder|record-log|repair|revert)|approved-records|freeing|only-copies|read-only-folders)\.ts$/,
+  remote: /^mesh\/node\/relay\/|^agent\/features\/.*\/remote-(?:devices|blobs|apps|reports|marking)\.ts$/,
 };
 
 /** Tests, and the code that only asks and prints: the agent must protect itself from any client. */

@@ -22,5 +22,5 @@ export const members: Feature = {
     check();
     return store.raw.onChange(REMOTE_KEYS, check);
   },
-  backup: 'its state belongs to the machines',
+  backup: () => import('./backup.ts'),
 };

@@ -12,5 +12,5 @@ export const status: Feature = {
   requestText: () => import('./request-text.ts'),
   service: () => import('./service.ts'),
   background: true,
-  backup: 'a restored mesh reports accepted risks and expected absences again',
+  backup: () => import('./backup.ts'),
 };

@@ -5,6 +5,7 @@ import type { ServiceSpec } from './public/spec.ts';
 import type { OptionalPart, StateItem } from '#agent/platform/contract/backup.ts';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
 import { packHostPath, resolveHostPath } from './backups/host-paths.ts';
+import { overridesOf } from './backups/overrides.ts';
 import { planService } from './backups/restore.ts';
 import { blobId, parseBlobId, savedService, type SavedService } from './records/saved-service.ts';
 import { Records } from './records/records.ts';
@@ -51,9 +52,14 @@ async function itemOf(
   for (const member of members.list())
     for (const { path } of records.foldersOn(member.aid).filter((folder) => folder.name === name))
       omitted.push(`${path} on ${member.name}, which is in no volume of ${name} (move its data to one, or delete it)`);
+  const overrides = overridesOf(members, spec, records.placementOf(name));
   return {
     name,
-    value: { spec: { ...spec, on: spec.on.map((aid) => members.get(aid)?.name ?? aid) }, node: nodeName },
+    value: {
+      spec: { ...spec, on: spec.on.map((aid) => members.get(aid)?.name ?? aid) },
+      node: nodeName,
+      ...(overrides.length > 0 && { overrides }),
+    },
     blobs,
     omitted,
     needs: [

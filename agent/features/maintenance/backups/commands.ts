@@ -152,11 +152,13 @@ const recoveryKey: VerbSpec = {
   options: [
     { flags: '--key-file <file>', text: 'check this copy' },
     { flags: '--new', text: 'replace the key that opens the secrets', conflicts: ['keyFile'] },
+    { flags: '--rotate', text: 'replace the whole key; each backup begins anew', conflicts: ['keyFile', 'new'] },
     dryRunOption,
   ],
   examples: [
     ['robonet backup key', 'show where it is, or create it'],
     ['robonet backup key --key-file /media/usb/recovery.key', 'check a copy'],
+    ['robonet backup key --rotate', 'after a node was stolen, or made a remote device'],
   ],
   exits: [[EXIT.failed, 'it is not the key of this mesh'], agentSilent, notApproved],
   run: async (invocation, context) => (await import('./cli/key-command.ts')).recoveryKey(invocation, context),

@@ -214,6 +214,7 @@ export const contract = {
         key: publicKey.nullable(),
         lineage: lineage.optional(),
         canSetAtOnce: z.boolean().describe('the caller would wait for nobody'),
+        rotatedKeyId: z.string().optional().describe('of the key that encrypts backups, if this mesh has rotated it'),
       }),
     },
     'backups.set-recovery-key': {
@@ -223,11 +224,14 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'replace the recovery key of backups',
-      input: z.strictObject({ key: publicKey }),
+      input: z.strictObject({
+        key: publicKey,
+        backupKey: z.hex().length(64).optional().describe('a new key for all data, with which each backup begins anew'),
+      }),
       output: requested,
     },
     'backups.key': {
-      summary: "The key that encrypts backups: the store's, unless a restore has brought another.",
+      summary: "The key that encrypts backups: the store's, unless a restore or a rotation has brought another.",
       role: 'admin',
       risk: 'read',
       touches: 'unprotected',

@@ -39,7 +39,7 @@ export const panels: readonly Panel[] = [
       ];
       const actions = hasKey
         ? [...(await backupDiskActions(api, false)), scheduleAction(api)]
-        : [keyAction(api, false)];
+        : [keyAction(api, 'first')];
       return [{ kind: 'details', title: 'Backup', entries, actions }];
     },
     async load(request) {
@@ -85,7 +85,9 @@ export const panels: readonly Panel[] = [
         ['Keep these targets with it', targets.join('\n')],
         ['Without a mesh', "The key's file says how to get your files with the program restic."],
       ] as const;
-      const actions = [keyAction(api, (await api.call('backups.recovery-key', {})).key !== null)];
+      const { key } = await api.call('backups.recovery-key', {});
+      const actions =
+        key === null ? [keyAction(api, 'first')] : [keyAction(api, 'secrets'), keyAction(api, 'rotation')];
       return [await restoreBlock(request), { kind: 'details', title: 'Recovery key', entries, actions }];
     },
   },

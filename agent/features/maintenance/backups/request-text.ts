@@ -25,9 +25,13 @@ export const rules: readonly WriteRule[] = [
   }),
   onPut(RESULTS, z.unknown(), (key, _, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
   onDelete(RESULTS, (key, { names }) => (names(SCHEDULES).includes(key) ? [] : undefined)),
-  onPut(INHERITANCE, inheritance, (rest) =>
-    rest === '' ? [access("encrypt all later backups with another mesh's key, and take its names over")] : undefined,
-  ),
+  onPut(INHERITANCE, inheritance, (rest, { rotation, formerMeshes }, { current }) => {
+    if (rest !== '') return undefined;
+    const before = inheritance.safeParse(current(INHERITANCE)).data?.formerMeshes ?? [];
+    return rotation !== undefined && before.join() === formerMeshes.join()
+      ? [access('begin every backup anew under another key; the earlier generations need the old recovery key')]
+      : [access("encrypt all later backups with another mesh's key, and take its names over")];
+  }),
   onPut(RECOVERY_KEY, z.string(), (rest, key) =>
     rest === '' ? [access(`set the recovery key ${key}, whose holder can read every secret of the mesh`)] : undefined,
   ),

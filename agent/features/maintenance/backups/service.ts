@@ -23,7 +23,14 @@ import { restoreApp } from './operations/app-restore.ts';
 import { readDisk } from './target/backup-disk.ts';
 import type { Bucket } from './model/generations.ts';
 import { describeLoss, historyProblems, newLosses } from './reports/history-report.ts';
-import { backupKeyOf, formerMeshesOf, lineageOf, requestInheritance } from './records/inheritance.ts';
+import {
+  backupKeyOf,
+  formerMeshesOf,
+  lineageOf,
+  requestInheritance,
+  requestRecoveryKey,
+  rotatedKeyIdOf,
+} from './records/inheritance.ts';
 import { type Location, Registry } from './records/registry.ts';
 import { ageOf, archiveProblem, overviewOf, problemOf } from './reports/report.ts';
 import { acceptedOutcome, touchesOf } from './rights.ts';
@@ -206,12 +213,14 @@ export async function start(platform: Platform): Promise<Service<'backups'>> {
           () => false,
         );
         const isEnough = authority.actsAsAdmin(principal) && (platform.node.policy().admins ?? 1) <= 1;
-        return { key: registry.recoveryKey(), lineage: lineageOf(platform), canSetAtOnce: hasQuorum && isEnough };
+        return {
+          key: registry.recoveryKey(),
+          lineage: lineageOf(platform),
+          canSetAtOnce: hasQuorum && isEnough,
+          rotatedKeyId: rotatedKeyIdOf(platform),
+        };
       },
-      'backups.set-recovery-key': async ({ key }) => {
-        const writes = [{ kind: 'put', key: RECOVERY_KEY, value: key }] as const;
-        return { request: (await store.requestApproval({ writes }, 'set the recovery key of backups')).request };
-      },
+      'backups.set-recovery-key': (input) => requestRecoveryKey(platform, input),
       'backups.may-browse': () => null,
       'backups.set-up': async (input, { principal }) =>
         (await import('./records/set-up.ts')).setUp(platform.as(principal), registry, input),

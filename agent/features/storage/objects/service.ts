@@ -241,7 +241,7 @@ export function start(platform: Platform): Service<'objects'> {
       },
       'objects.dependants': ({ node, becomesRemote = false }) => {
         const next = becomesRemote
-          ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and all backups, so use a new card if that matters.'
+          ? 'It deletes that key, and new data gets a new one: save `robonet store key` again. A card may keep deleted data, and the old key still opens the earlier files and backups, so use a new card if that matters. For later backups, run `robonet backup key --rotate`.'
           : 'It can still read the data stored so far, if it gets a copy. New data gets a new key, which `robonet store key` prints. Your recovery key still opens the backups.';
         return lifecycle.engine?.node.contacts.keyHolders().has(node ?? '') === true
           ? [{ what: "its copy of the store's key", ends: false, next }]

@@ -13,6 +13,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { localPathsOf } from '../placement/devices.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { copyOf, mapContainers, parseBlobId, type SavedService } from '../records/saved-service.ts';
+import { planOverrides } from './overrides.ts';
 
 const POLL_MS = 250;
 const UNPLACED_MS_MAX = 60_000;
@@ -51,11 +52,12 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   const deployed = source === undefined ? withoutOwnerFiles(spec) : spec;
   const identities = restore.nodes.filter((each) => on.includes(each.name)).map(({ aid }) => aid);
   const replicaCounts = archives.size > 0 ? [0, replicas] : [replicas];
+  const overrides = item.value.overrides && planOverrides(name, item.value.overrides, restore);
 
   let started: DeploymentView | undefined;
   return {
     grants: isPrivileged(spec) ? [describePrivileges(spec, name)] : [],
-    notes: [...notes, ...(volumes.notes ?? [])],
+    notes: [...notes, ...(volumes.notes ?? []), ...(overrides?.notes ?? [])],
     writes: replicaCounts.map((count) => definitionWrite(name, { ...deployed, on: identities, replicas: count })),
     apply: async () => {
       for (const body of bundles) await api.call('images.put-files', {}, { body });
@@ -63,6 +65,9 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
       const pinned = await withCurrentPins(deployed, restore);
       if (archives.size > 0) await fillHostPaths(name, pinned, node, archives, restore);
       started = await deploy(name, pinned, source, restore);
+      if (overrides === undefined) return;
+      await follow(started, ['done'], restore);
+      await overrides.apply();
     },
     verify: async () => {
       if (started !== undefined) await follow(started, ['done'], restore);

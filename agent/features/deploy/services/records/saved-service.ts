@@ -11,8 +11,15 @@ import {
   publishedPorts,
 } from '#agent/platform/workloads/container-spec.ts';
 
+const override = z.object({
+  node: z.string(),
+  isStopped: z.boolean(),
+  /** The backup holds only the service's current version. */
+  pin: z.enum(['current', 'earlier']).optional(),
+});
+
 /** `node` had its data. */
-export const savedService = z.object({ spec: serviceSpec, node: z.string() });
+export const savedService = z.object({ spec: serviceSpec, node: z.string(), overrides: z.array(override).optional() });
 export type SavedService = Readonly<z.infer<typeof savedService>>;
 
 /** The reference is a digest, or for `host` a path. */

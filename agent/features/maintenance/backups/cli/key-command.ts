@@ -16,7 +16,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { keyOfBackups, privateKeyOf } from '../format/recovery-key.ts';
+import { keyOfBackups, privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { errors } from '../storage/errors.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
@@ -76,7 +76,8 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
   const { key } = await client.call('backups.recovery-key', {});
   const name = invocation.text('keyFile');
   const file = name === undefined ? own : readRecoveryFile(name);
-  const isNew = invocation.flag('new') || (key === null && name === undefined);
+  const rotates = invocation.flag('rotate');
+  const isNew = rotates || invocation.flag('new') || (key === null && name === undefined);
   const fits =
     file.storeKey === own.storeKey && file.secretsKeys.some((each) => publicKeyOf(privateKeyOf(each)) === key);
   if (name !== undefined && !fits) throw misfitOf(name, file, own.storeKey);
@@ -84,14 +85,22 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
     throw new Fault(errors['RN-BACKUP-009'], "this computer does not have the mesh's recovery key", {
       next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
     });
+  if (rotates) context.output.note(ROTATION_EFFECT);
   if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
+  // The mesh forgets the old key.
+  if (rotates)
+    context.output.note(
+      printable(`What this computer has of the old key is in ${saveRecoveryFile(own, context.env, PLAIN_RESTIC)}.`),
+    );
   const path = isNew
-    ? await replaceKey(client, context, own)
+    ? await replaceKey(client, context, own, rotates ? randomBytes(32).toString('hex') : undefined)
     : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
   context.output.document('store-recovery-key', { path, isNew });
   context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
   if (isNew)
-    context.output.note('It opens the secrets of the generations that are made from now on, so run each backup again.');
+    context.output.note(
+      `It opens ${rotates ? '' : 'the secrets of '}the generations that are made from now on, so run each backup again.`,
+    );
 }
 
 function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
@@ -113,10 +122,22 @@ function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {
 }
 
 /** The private half is on the disk before anything is sealed to it. Returns the file's path. */
-async function replaceKey(client: AgentClient, context: VerbContext, file: RecoveryFile): Promise<string> {
+async function replaceKey(
+  client: AgentClient,
+  context: VerbContext,
+  file: RecoveryFile,
+  backupKey?: string,
+): Promise<string> {
   const digits = randomBytes(32).toString('hex');
-  const path = saveRecoveryFile({ ...file, secretsKeys: [...file.secretsKeys, digits] }, context.env, PLAIN_RESTIC);
-  const { request } = await client.call('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
+  const keys =
+    backupKey === undefined
+      ? { secretsKeys: [...file.secretsKeys, digits] }
+      : { storeKey: backupKey, secretsKeys: [digits] };
+  const path = saveRecoveryFile({ ...file, ...keys }, context.env, PLAIN_RESTIC);
+  const { request } = await client.call('backups.set-recovery-key', {
+    key: publicKeyOf(privateKeyOf(digits)),
+    ...(backupKey !== undefined && { backupKey }),
+  });
   await approved(client, { request, value: null }, context);
   return path;
 }

@@ -79,6 +79,10 @@ export class BackupFolder {
     return this.#within('mesh');
   }
 
+  get keyId(): string {
+    return this.#key.id;
+  }
+
   /** A version that equal content shares. It is keyed, so the names of files reveal nothing. */
   versionOf(content: Uint8Array): string {
     return createHmac('sha256', this.#key.derive('backup chunk')).update(content).digest().toString('hex', 0, 16);

@@ -9,6 +9,9 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 /** What precedes the 32 bytes of an X25519 key in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = '302e020100300506032b656e04220420';
 
+export const ROTATION_EFFECT =
+  'Each backup begins anew in a subfolder, and needs room for a second full copy. Its earlier generations stay until you delete them, and only the old recovery key opens them, so keep that too.';
+
 export function privateKeyOf(digits: string): KeyObject {
   return createPrivateKey({ key: Buffer.from(PKCS8_PREFIX + digits, 'hex'), format: 'der', type: 'pkcs8' });
 }

@@ -59,6 +59,7 @@ export const good = z.object({
   omitted: z.array(z.string()).readonly().optional().describe('the data that it does not hold'),
   sample: z.string().max(32).optional().describe('the version of one of its objects'),
   lacksSecrets: z.boolean().optional().describe('the mesh had secrets, and no recovery key'),
+  keyId: z.string().max(64).optional().describe('of the key that encrypts it'),
   sealedTo: z.string().max(100).nullish().describe('the public recovery key of its secrets; null without secrets'),
   withoutRestic: z
     .object({ cause: z.string(), next: z.string() })

@@ -7,21 +7,29 @@ import type { Action } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { describePolicy } from '../model/history.ts';
-import { privateKeyOf } from '../format/recovery-key.ts';
+import { privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
 import { PLAIN_RESTIC } from '../restic/instructions.ts';
 import { targetFields, targetOf } from './target-form.ts';
 import { backupSetUp } from '../public/set-up-kind.ts';
 
+const KEY_CHANGES = {
+  first: { label: 'Make the recovery key', effect: '' },
+  secrets: { label: 'Replace the recovery key', effect: ' Passwords in earlier backups still need the old key.' },
+  rotation: { label: 'Encrypt backups with a new key', effect: ` ${ROTATION_EFFECT}` },
+};
+
 /** No node stores the private half. It returns with the form, so the key in effect is the one that was saved. */
-export function keyAction(api: ApiCaller, hasKey: boolean): Action {
+export function keyAction(api: ApiCaller, change: keyof typeof KEY_CHANGES): Action {
+  const { label, effect } = KEY_CHANGES[change];
+  const rotates = change === 'rotation';
   return {
-    label: hasKey ? 'Replace the recovery key' : 'Make the recovery key',
+    label,
     submit: 'Use this key',
     method: 'backups.set-recovery-key',
     input: {},
-    confirm: `Nothing else opens your backups, and it is offered only now. Keep a copy away from this device and the nodes.${hasKey ? ' Passwords in earlier backups still need the old key.' : ''}`,
+    confirm: `Nothing else opens your backups, and it is offered only now. Keep a copy away from this device and the nodes.${effect}`,
     async form() {
-      const storeKey = await api.call('backups.key', {});
+      const storeKey = rotates ? randomBytes(32).toString('hex') : await api.call('backups.key', {});
       const file = { storeKey, secretsKeys: [randomBytes(32).toString('hex')], targets: {} };
       return [
         { name: 'key', label: 'recovery-key.txt', kind: 'download', value: recoveryText(file, PLAIN_RESTIC) },
@@ -34,7 +42,10 @@ export function keyAction(api: ApiCaller, hasKey: boolean): Action {
       const [digits = ''] = made.secretsKeys;
       if (saved.storeKey !== made.storeKey || !saved.secretsKeys.includes(digits))
         return { message: 'Your copy is not this key. Nothing was changed. Save it again.', tone: 'critical' };
-      await callApproved('backups.set-recovery-key', { key: publicKeyOf(privateKeyOf(digits)) });
+      await callApproved('backups.set-recovery-key', {
+        key: publicKeyOf(privateKeyOf(digits)),
+        ...(rotates && { backupKey: made.storeKey }),
+      });
       return { message: 'Your recovery key opens the backups from now on.' };
     },
   };

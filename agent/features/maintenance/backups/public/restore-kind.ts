@@ -16,7 +16,7 @@ const FOR_ANY_RESTORE = methods(`
 `);
 /** A restore reads the present files for the parts that are damaged in the backup. */
 const FOR_ITS_APPS = methods(`
-  services.apply services.deploy services.stop services.fill-host-path services.fill-here
+  services.apply services.deploy services.stop services.fill-host-path services.fill-here services.set-on-node
   volumes.import volumes.import-all volumes.has-lost volumes.unpack volumes.unpack-all
   volumes.export volumes.pack volumes.snapshot
 `);
@@ -26,7 +26,7 @@ const FOR_WHOLE_RESTORE = methods(`
   alerts.apply autoupdate.schedule-app autoupdate.schedule-nodes catalog.add ingress.add ingress.set-https
   plugins.install plugins.set-author plugins.stage pools.deploy sentinel.mode voice.configure
   ui.add-device ui.disable ui.enable ui.reserve volumes.set-limit volumes.set-retention
-  schedule-add update.follow workflows.apply
+  schedule-add status.allow-absence update.follow workflows.apply
 `);
 
 function appOf({ input: { service, volume, name } }: Call): string {

@@ -1,4 +1,4 @@
-/** What a mesh takes over from the one whose backup it was restored from, so that the owner's recovery key stays valid. */
+/** The key of the backups, where it is not the store's: a restore has brought another, or an admin has rotated it. */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
@@ -13,7 +13,12 @@ import { errors } from '../storage/errors.ts';
 const LABEL = 'backup key';
 
 /** Every member can read the record, so the key is sealed with the store's. */
-export const inheritance = z.object({ sealedKey: z.base64url(), formerMeshes: lineage });
+export const inheritance = z.object({
+  sealedKey: z.base64url(),
+  formerMeshes: lineage,
+  /** The ids of the key, and of the store's data key that seals it. */
+  rotation: z.object({ keyId: z.string(), dataKey: z.string() }).optional(),
+});
 
 const recordOf = ({ store }: Platform): z.infer<typeof inheritance> | undefined =>
   store.at(INHERITANCE, inheritance).local.get('')?.value;
@@ -25,27 +30,68 @@ export const lineageOf = (platform: Platform): string[] => [
   platform.node.ownStatus().mesh?.id ?? '',
 ];
 
+/** Undefined unless this mesh has rotated the key. */
+export const rotatedKeyIdOf = (platform: Platform): string | undefined => recordOf(platform)?.rotation?.keyId;
+
+const keyFrom = (digits: string): StoreKey => new StoreKey(Buffer.from(digits, 'hex'));
+
+function sealed(key: string, sealer: StoreKey): string {
+  return Buffer.from(sealer.seal(LABEL, Buffer.from(key, 'hex'), randomBytes(NONCE_BYTES))).toString('base64url');
+}
+
+async function sealerOf(platform: Platform, dataKey: string): Promise<StoreKey> {
+  return new StoreKey(await (await platform.use('objects')).deriveSecret(LABEL, dataKey));
+}
+
 export async function backupKeyOf(platform: Platform): Promise<string> {
   const own = await platform.api.call('objects.key', {});
   const record = recordOf(platform);
   if (record === undefined) return own;
-  const key = new StoreKey(Buffer.from(own, 'hex')).open(LABEL, Buffer.from(record.sealedKey, 'base64url'));
+  const sealer = record.rotation === undefined ? keyFrom(own) : await sealerOf(platform, record.rotation.dataKey);
+  const key = sealer.open(LABEL, Buffer.from(record.sealedKey, 'base64url'));
   if (key === undefined)
     throw new Fault(errors['RN-BACKUP-009'], "the store's key does not open the key of the backups");
   return Buffer.from(key).toString('hex');
 }
 
 export async function requestInheritance(
-  { api, store }: Platform,
+  platform: Platform,
   { key, recoveryKey, formerMeshes }: ParsedInputOf<Api['backups.inherit']>,
 ): Promise<{ request: string | null }> {
-  const own = new StoreKey(Buffer.from(await api.call('objects.key', {}), 'hex'));
-  const sealedKey = Buffer.from(own.seal(LABEL, Buffer.from(key, 'hex'), randomBytes(NONCE_BYTES))).toString(
-    'base64url',
-  );
+  const { api, store } = platform;
+  const own = keyFrom(await api.call('objects.key', {}));
+  // The store's first key must never seal a rotated one.
+  const record = rotatedKeyIdOf(platform) === keyFrom(key).id ? recordOf(platform) : { sealedKey: sealed(key, own) };
   const writes = [
-    { kind: 'put', key: INHERITANCE, value: { sealedKey, formerMeshes } } as const,
+    { kind: 'put', key: INHERITANCE, value: { ...record, formerMeshes } } as const,
     ...(recoveryKey === null ? [] : [{ kind: 'put', key: RECOVERY_KEY, value: recoveryKey } as const]),
   ];
   return { request: (await store.requestApproval({ writes }, 'keep the recovery key of a restored backup')).request };
+}
+
+export async function requestRecoveryKey(
+  platform: Platform,
+  { key, backupKey }: ParsedInputOf<Api['backups.set-recovery-key']>,
+): Promise<{ request: string | null }> {
+  const record = backupKey === undefined ? undefined : await rotatedRecord(platform, backupKey);
+  const writes = [
+    { kind: 'put', key: RECOVERY_KEY, value: key } as const,
+    ...(record === undefined ? [] : [{ kind: 'put', key: INHERITANCE, value: record } as const]),
+  ];
+  return { request: (await platform.store.requestApproval({ writes }, 'set the recovery key of backups')).request };
+}
+
+async function rotatedRecord(platform: Platform, key: string): Promise<z.infer<typeof inheritance>> {
+  const objects = await platform.use('objects');
+  const dataKey = await objects.activeKey();
+  if (objects.isExposed(dataKey))
+    throw new Fault(errors['RN-BACKUP-009'], 'a removed node or a remote device could still read a new key', {
+      effect: 'Nothing was changed.',
+      next: 'The store replaces its own key first. Start the nodes that are offline, and try again in a minute.',
+    });
+  return {
+    sealedKey: sealed(key, await sealerOf(platform, dataKey)),
+    formerMeshes: formerMeshesOf(platform),
+    rotation: { keyId: keyFrom(key).id, dataKey },
+  };
 }

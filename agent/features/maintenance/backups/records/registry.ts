@@ -26,6 +26,7 @@ import { errors } from '../storage/errors.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { withSample } from '../model/space.ts';
 import { isRemoteAddress } from '../storage/address.ts';
+import { rotatedKeyIdOf } from './inheritance.ts';
 
 export const RESULTS = 'trusted/results/';
 const TEXT_CHARACTERS_MAX = 500;
@@ -277,7 +278,9 @@ export class Registry {
     const key = this.#recoveryKey.local.get('');
     const last = this.#results.local.get(keyOf(where));
     if (key === undefined || last?.value.lastGood == null) return false;
-    const { sealedTo, lacksSecrets } = last.value.lastGood;
+    const { sealedTo, lacksSecrets, keyId } = last.value.lastGood;
+    const rotatedKeyId = rotatedKeyIdOf(this.#platform);
+    if (rotatedKeyId !== undefined && keyId !== rotatedKeyId) return true;
     // Release 0.3 does not record the key of a run.
     if (sealedTo === undefined) return lacksSecrets === false && last.revision < key.revision;
     return sealedTo !== null && sealedTo !== key.value;

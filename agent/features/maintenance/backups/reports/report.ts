@@ -151,7 +151,7 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
       ...base,
       code: 'BACKUP_INCOMPLETE',
       severity: 'warning',
-      text: `${what} needs another run: the new recovery key does not open its secrets and sources of apps`,
+      text: `${what} needs another run: the new recovery key does not open all of it`,
       ...advise`Run ${run}.`,
     };
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};

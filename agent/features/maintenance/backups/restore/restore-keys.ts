@@ -37,7 +37,7 @@ export async function planInheritance(
       'this mesh TAKES OVER the backup, and the mesh that made it can no longer write to it (--trial avoids that)',
     ],
     writes: [
-      { key: `backups/${INHERITANCE}`, value: { formerMeshes: input.formerMeshes }, except: ['sealedKey'] },
+      { key: `backups/${INHERITANCE}`, value: { formerMeshes: input.formerMeshes }, except: ['sealedKey', 'rotation'] },
       ...(input.recoveryKey === null ? [] : [{ key: `backups/${RECOVERY_KEY}`, value: input.recoveryKey }]),
     ],
     apply: () => client.call('backups.inherit', input).then(({ request }) => approve(request)),

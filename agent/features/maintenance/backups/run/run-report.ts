@@ -71,6 +71,7 @@ export async function reportRun(
       .map(({ name }) => name),
     omitted,
     lacksSecrets: state?.lacksSecrets,
+    keyId: folder.keyId,
     sealedTo: state?.sealedTo,
     withoutRestic: volumes?.withoutRestic ?? state?.withoutRestic,
     generation: generation.number,

@@ -32,10 +32,13 @@ import {
 import { readManifest } from '../format/saved-state.ts';
 import type { VolumeResult } from './volume-backup.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { isLinkFailure } from '#agent/platform/calls/resume.ts';
 
 export interface Listing {
   readonly items: SavedItem[];
   readonly omitted: string[];
+  /** The names of the blobs whose nodes may all be away. */
+  readonly optionalBlobs: Set<string>;
   readonly unlisted: { readonly kind: string; readonly error: string }[];
 }
 
@@ -70,11 +73,13 @@ export async function stateOfMesh(
   parts: readonly OptionalPart[],
   { signal }: WorkContext,
 ): Promise<Listing | undefined> {
-  const listing: Listing = { items: [], omitted: [], unlisted: [] };
+  const listing: Listing = { items: [], omitted: [], optionalBlobs: new Set(), unlisted: [] };
   try {
     for await (const line of client.stream('backups.state', { parts }, { signal })) {
-      if ('item' in line) listing.items.push(line.item);
-      else if ('omitted' in line) listing.omitted.push(line.omitted);
+      if ('item' in line) {
+        listing.items.push(line.item);
+        for (const id of line.optionalBlobs ?? []) listing.optionalBlobs.add(blobName(line.item.kind, id));
+      } else if ('omitted' in line) listing.omitted.push(line.omitted);
       else listing.unlisted.push(line);
     }
   } catch (error) {
@@ -188,8 +193,7 @@ export class StateBackup {
     const items = this.#carryOver((item) => listing.unlisted.some(({ kind }) => kind === item.kind));
     for (const item of listing.items.map((each) => withInconsistency(each, volumes)))
       try {
-        await this.#copyBlobs(item, key);
-        items.push(item);
+        items.push(await this.#copyBlobs(item, key, listing.optionalBlobs));
       } catch (error) {
         this.#context.signal.throwIfAborted();
         if (!isFault(error) || isTargetFault(error)) throw error;
@@ -276,23 +280,47 @@ export class StateBackup {
     ];
   }
 
-  async #copyBlobs({ kind, blobs }: SavedItem, recoveryKey: string | null): Promise<void> {
-    for (const { id, on, access } of blobs) {
-      const name = blobName(kind, id);
-      const etag = access === 'private' ? recoveryKey : '';
-      if (etag === null || this.#blobs.has(name)) continue;
-      const read = (): AsyncIterable<Uint8Array> => {
-        const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
-        return withProgress(content, this.#context, { bytes: 0 });
-      };
-      const source = { kind, id, node: on?.[0] ?? '' };
-      const files = { name, etag, path: hostPathOf(name) ?? name, source, excludes: this.excludes };
-      const entries =
-        access === 'host'
-          ? await this.#series.copyFiles(files, read)
-          : (this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, read())));
-      this.#blobs.set(name, entries);
-    }
+  /** Returns the item as the backup holds it. An optional blob that is out of reach keeps its earlier copy, if any. */
+  async #copyBlobs(item: SavedItem, recoveryKey: string | null, optional: ReadonlySet<string>): Promise<SavedItem> {
+    const blobs: SavedItem['blobs'] = [];
+    const omitted = [...item.omitted];
+    for (const blob of item.blobs)
+      try {
+        await this.#copyBlob(item.kind, blob, recoveryKey);
+        blobs.push(blob);
+      } catch (error) {
+        const name = blobName(item.kind, blob.id);
+        if (!optional.has(name) || !isLinkFailure(error)) throw error;
+        const path = hostPathOf(name);
+        const what = path === undefined ? `the ${titleOf(item)}` : `${path} of ${item.name}`;
+        const earlier = this.#series.earlier.get(name);
+        omitted.push(`${earlier === undefined ? '' : 'the latest data of '}${what}, whose node was offline`);
+        if (earlier === undefined) continue;
+        this.#blobs.set(name, earlier);
+        blobs.push(blob);
+      }
+    return { ...item, blobs, omitted };
+  }
+
+  async #copyBlob(
+    kind: string,
+    { id, on, access }: SavedItem['blobs'][number],
+    recoveryKey: string | null,
+  ): Promise<void> {
+    const name = blobName(kind, id);
+    const etag = access === 'private' ? recoveryKey : '';
+    if (etag === null || this.#blobs.has(name)) return;
+    const read = (): AsyncIterable<Uint8Array> => {
+      const content = this.#client.stream('backups.blob', { kind, id, on }, { signal: this.#context.signal });
+      return withProgress(content, this.#context, { bytes: 0 });
+    };
+    const source = { kind, id, node: on?.[0] ?? '' };
+    const files = { name, etag, path: hostPathOf(name) ?? name, source, excludes: this.excludes };
+    const entries =
+      access === 'host'
+        ? await this.#series.copyFiles(files, read)
+        : (this.#series.unchanged(name, etag) ?? (await this.#series.copy(name, etag, read())));
+    this.#blobs.set(name, entries);
   }
 
   /** What a restore has left out must stay in the backup, so that the restore can be repeated. */

@@ -9,6 +9,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { kindsOf } from './kinds.ts';
 import { blobName, type Exported, savedItem } from './manifest.ts';
+import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
 interface BlobReference {
   readonly kind: string;
@@ -24,11 +25,15 @@ export interface ExportPolicy {
 }
 
 export async function* listState(platform: Platform, parts: readonly OptionalPart[]): AsyncGenerator<Exported> {
+  const isOftenAway = (node: string): boolean => mayBeAway(platform, node) || isRemote(platform.members.get(node));
   for (const [kind, { feature, state }] of await kindsOf(platform.features))
     try {
       for (const item of await state.list(platform.platformOf(feature), parts)) {
         const blobs = item.blobs?.map((blob) => ({ ...blob, access: state.blobAccess?.(blob.id) }));
-        yield { item: savedItem.parse({ ...item, kind, blobs }) };
+        const optionalBlobs = item.blobs
+          ?.filter(({ on = [] }) => on.length > 0 && on.every(isOftenAway))
+          .map(({ id }) => id);
+        yield { item: savedItem.parse({ ...item, kind, blobs }), optionalBlobs };
       }
     } catch (error) {
       yield { kind, error: messageOf(error) };

@@ -34,7 +34,10 @@ export const savedItem = z.object({
 export type SavedItem = z.infer<typeof savedItem>;
 
 export const exported = z.union([
-  z.object({ item: savedItem }),
+  z.object({
+    item: savedItem,
+    optionalBlobs: z.array(z.string()).optional().describe('the ids of the blobs whose nodes may all be away'),
+  }),
   z.object({ omitted: z.string().describe('state that no backup holds') }),
   z.object({ kind: z.string(), error: z.string() }),
 ]);

@@ -138,7 +138,12 @@ async function write(job: Job, context: BackupContext): Promise<BackupReport> {
     await context.beforeCopy?.(job.toKeep);
     // So that a first run that is killed is listed. If this fails, the record of the result says so.
     if (known === null) await client.call('backups.record', place).catch(() => null);
-    if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
+    const hasNewKey = job.isNested && known?.lastGood?.needsFormerKey === true && known.lastGood.keyId !== folder.keyId;
+    if (
+      known?.lastGood != null &&
+      !hasNewKey &&
+      (await folder.numbers()).length + (await folder.vanished()).length === 0
+    )
       await folder.noteRestart();
     const result = await copyAll(job, context);
     const report = await reportRun({ ...job, ...result, record: (outcome) => record(place, outcome, context) }, input);
@@ -178,24 +183,31 @@ async function checkTarget(
   { input, place, folder, found, isNested, known }: Omit<Job, 'mountPoint' | 'options'>,
   client: AgentClient,
 ): Promise<string> {
+  const beginsNested = isNested && found === 'empty';
+  const isUnderFormerKey = beginsNested && known?.lastGood != null && (await hasRotatedKey(client));
   const disk = folder.storage.isRemote ? undefined : await locate(place.path);
   if (disk !== undefined && !input.systemDisk) {
     const expected = {
       mountPoint: known?.lastGood?.mountPoint,
       fstab: await readFstab(),
-      isNew: found !== 'ours',
+      isNew: found !== 'ours' && !isUnderFormerKey,
       isScheduled: input.isScheduled,
     };
     const why = whyUnmounted(disk, expected);
     if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
   }
-  const isForeign = isNested && found === 'empty' && !(await isSuccessor(client));
+  const isForeign = beginsNested && !isUnderFormerKey && !(await isSuccessor(client));
   if (found === 'other-key' || found === 'other-files' || isForeign) {
     const why = found === 'other-files' ? 'is not empty' : 'holds the backup of another store';
     throw new Fault(objectErrors['RN-OBJECT-008'], `${place.path} ${why}`, { next: 'Choose a new folder.' });
   }
   if (found === 'ours') await refuseIfReplaced(folder, client);
   return disk?.mountPoint ?? '/';
+}
+
+async function hasRotatedKey(client: AgentClient): Promise<boolean> {
+  const state = await client.call('backups.recovery-key', {}).catch(ifUnsupported(undefined));
+  return state?.rotatedKeyId !== undefined;
 }
 
 /** A mesh that returns after its backup was restored elsewhere would make its old data the newest generation. */

@@ -1,0 +1,101 @@
+/** Backups of a mesh with remote devices. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { App } from '../app.ts';
+import { archiveOf } from '../fakes/volume-archives.ts';
+import { GlobalApp } from '../global-app.ts';
+import { sleep } from '../os/time.ts';
+import { BACKUP, Owner } from '../owner.ts';
+import { inFeature, joinAsRemote } from '../remote-device.ts';
+import type { Scenario } from '../world.ts';
+import { printKey, replaceMesh, RESTORE_ALL } from './restore-operation.ts';
+
+const BACK_UP = `backup run ${BACKUP} --system-disk`;
+
+async function printed(world, line, expectedCode = 0) {
+  const { code, out, err } = await world.robonet(line);
+  assert.equal(code, expectedCode, out + err);
+  return out + err;
+}
+
+export const scenarios: Record<string, Scenario> = {
+  async 'the host path and the secret of an offline node fail a backup, unless it may be away'(world) {
+    const owner = await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    const app = new App(0);
+    const compose = app.nextCompose.bind(app);
+    app.nextCompose = (behaviour) =>
+      `${compose(behaviour)
+        .replace("'files:/data'", '$&, /srv/media:/media')
+        .replace(/^x-robonet:[^]*/m, '')}x-robonet: {on: [b]}`;
+    b.workloads.hostFolders.set('/srv/media', await archiveOf(new Map([['film', 'earlier']])));
+    assert(await owner.deploy(app));
+    await world.must(`${BACK_UP} --include host-paths`);
+    await world.must('node allow b secrets');
+    const readers = await a.api('secrets.readers', { name: 'token', nodes: ['b'] });
+    await a.api('secrets.set', { name: 'token', envelope: seal('token', 'value', readers) });
+    await sleep(1_000);
+    b.powerCut();
+    await sleep(20_000);
+    assert.match(await printed(world, BACK_UP, 2), /secret token: no node/);
+    await world.must('node away b --for 2d');
+    const report = await printed(world, BACK_UP);
+    assert.match(report, /latest data of \/srv\/media of app1, whose node was offline/);
+    assert.match(report, /the secret token, whose node was offline/);
+    assert.match(await world.must('backup ls /srv/media'), /film/);
+  },
+
+  async 'a restore brings back pins, stops and absences, and names a missing mark'(world) {
+    await Owner.setUp(world, 1, 0);
+    await joinAsRemote(world, await world.addMachine());
+    const app = Object.assign(new GlobalApp(world), { writeMs: Infinity });
+    assert.equal((await app.deploy()).code, 0);
+    for (const line of ['node away b --for 2d', 'app pin sensor --on b', 'app stop sensor --on a', BACK_UP])
+      await world.must(line);
+    await world.must('app down sensor');
+    await world.must('node away b --undo');
+    await printKey(world);
+    await app.rewind(RESTORE_ALL, world.machines);
+    assert.match(await world.must('node away'), /b +2 d/);
+    assert(await world.until(() => app.releases() === '-,1'), app.releases());
+    await world.must('app start sensor --on a');
+    assert.match((await app.deploy()).out, /b is pinned/);
+    await world.must('node remote b --undo --yes');
+    assert.match(await printed(world, `${RESTORE_ALL} --dry-run`, 2), /robonet node remote b/);
+  },
+
+  async 'after a rotation, the key that a marked node had opens no later backup'(world) {
+    const owner = await Owner.setUp(world, 2, 1);
+    const [a] = world.machines;
+    await world.must(BACK_UP);
+    const known = await a.api('backups.key');
+    const oldFile = JSON.parse(await world.must('backup key --json')).path;
+    await world.must('node remote b --yes');
+    assert(await world.until(async () => (await a.api('objects.data-keys')).length === 1));
+    await world.must('backup key --rotate --dry-run');
+    assert.equal(await a.api('backups.key'), known);
+    await world.must('backup key --rotate');
+    const key = await a.api('backups.key');
+    assert.notEqual(key, known);
+    await a.api('backups.inherit', { key, recoveryKey: null, formerMeshes: [] });
+    await sleep(1_000);
+    const { value } = await inFeature(a, 'backups', ({ store }) => store.local.get('approved/inheritance'));
+    const old = new StoreKey(Buffer.from(known, 'hex'));
+    for (const each of [old, new StoreKey(old.derive('secret backup key'))])
+      assert.equal(each.open('backup key', Buffer.from(value.sealedKey, 'base64url')), undefined);
+
+    assert.match((await world.robonet('status')).out, /needs another run/);
+    await world.must('kv put later yes');
+    assert(await owner.backUp());
+    assert(readdirSync(BACKUP).some((name) => name.startsWith('mesh-')));
+    assert.doesNotMatch((await a.api('status.checked')).problems.map(({ code }) => code).join(), /BACKUP/);
+    await world.must(`backup list ${BACKUP} --key-file ${oldFile}`);
+    await printKey(world);
+    await replaceMesh(world, owner);
+    assert(await owner.rewind(world.apps[0], RESTORE_ALL));
+    assert.match(await world.must('kv get later'), /yes/);
+    await world.must(BACK_UP);
+  },
+};
