@@ -61,4 +61,19 @@ export const scenarios: Record<string, Scenario> = {
   '2 devices complete a staged update, and then fall quiet': stagedUpdate(2, MINUTE),
   '10 devices complete a staged update (long)': stagedUpdate(10, MINUTE),
   '100 devices complete a staged update (long)': stagedUpdate(100, MINUTE),
+
+  async 'a device stays quiet beside a household of twenty apps (long)'(world) {
+    await Owner.setUp(world, 3, 20);
+    const { links } = await joinDevices(world, 1);
+    await sleep(15_000);
+    const app = Object.assign(new GlobalApp(world), { settings: 'on: [d]', writeMs: Infinity });
+    assert.equal((await app.deploy()).code, 0);
+    await sleep(75_000);
+    links[0].bytes = 0;
+    await sleep(5 * MINUTE);
+    const bytesPerDay = (links[0].bytes * DAY) / (5 * MINUTE);
+    await world.must('app restart sensor --on d');
+    world.history.note(`${bytesPerDay} bytes a day`);
+    assert(bytesPerDay < 15e6);
+  },
 };
