@@ -38,9 +38,10 @@ const WEB = {
 export async function onDisk(disk: string, shared: string, script: string): Promise<string> {
   const { fatAt, rootAt } = await partitionsOf(disk);
   const whole = `${PACKAGE_FUNCTION}
-truncate -s 6G ${disk}; echo ', +' | sfdisk -q -N 2 ${disk}
+size=$(stat -c %s ${disk}); is_grown() { [ $size = ${6 * 2 ** 30} ]; }
+is_grown || { truncate -s 6G ${disk}; echo ', +' | sfdisk -q -N 2 ${disk}; }
 device=$(losetup -f --show -o ${rootAt} ${disk}); trap 'losetup -d $device' EXIT
-resize2fs -f $device >/dev/null; mkdir -p ${disk}.root; mount $device ${disk}.root; cd ${disk}.root
+is_grown || resize2fs -f $device >/dev/null; mkdir -p ${disk}.root; mount $device ${disk}.root; cd ${disk}.root
 mount -t proc proc proc; mount --rbind /dev dev; mount -t tmpfs run run; mount --bind ${shared} mnt
 fat=${disk}@@${fatAt}
 ${script}
@@ -49,7 +50,7 @@ sync -f .`;
 }
 
 /** The first-boot check would reject these changes. Most of the system is copied here, to spare the emulator. */
-const prepareCard = (kind: MachineKind, alteration: string): string => `touch etc/robonet-checked
+export const prepareCard = (kind: MachineKind, alteration: string): string => `touch etc/robonet-checked
 rm -f etc/apt/sources.list.d/*; echo 'deb [trusted=yes] http://${REPOSITORY} ./' >etc/apt/sources.list
 echo 'Acquire::http::Proxy "DIRECT";' >etc/apt/apt.conf.d/zz-lan
 (cd mnt; package sample 1 true); chroot . dpkg -i /mnt/sample.deb

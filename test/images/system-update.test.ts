@@ -1,6 +1,7 @@
 /** Package updates, the watchdog, the clock and network changes on the images. Each test ends with the node in its mesh and the app's record intact. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { CHECKSUM, NEW_PI_KERNEL, NO_NETWORK, PANIC } from './bad-updates.ts';
 import { STEP_MS, useCard } from './card-mesh.ts';
 import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
 
@@ -15,11 +16,6 @@ for name in $($purge -s | awk '/^Purg/ { print $2 }'); do
 done
 ln -s /bin/true run/update-initramfs
 DEBIAN_FRONTEND=noninteractive $purge -o DPkg::Path=/run:/usr/sbin:/usr/bin`;
-
-const NEW_KERNEL = 'for file in vmlinuz initrd.img; do cp /boot/$file-$(uname -r) /boot/$file-99; done';
-const PANIC = `${NEW_KERNEL}; truncate -s 1M /boot/initrd.img-99; linux-update-symlinks install 99 /boot/vmlinuz-99`;
-const NO_NETWORK = 'ln -sf /bin/false /usr/lib/systemd/systemd-networkd';
-const CHECKSUM = `find /usr /boot /var/lib/dpkg/status -xdev ! -type d -printf '%p %s %l\\n' | sort | cksum`;
 
 const update = (mesh) => mesh.sh('robonet auto-update nodes --on attic --now --yes 2>&1 || :');
 const status = (mesh, text) =>
@@ -115,7 +111,7 @@ describe('kind arm-undo: the Raspberry Pi image', { timeout: 2 * STEP_MS }, () =
   const mesh = useCard('arm64');
 
   test('an update that breaks the network is undone, with its kernel', () => {
-    const script = `${NO_NETWORK}; ${NEW_KERNEL}; DEB_MAINT_PARAMS=configure /etc/kernel/postinst.d/z50-raspi-firmware`;
+    const script = `${NO_NETWORK}; ${NEW_PI_KERNEL}`;
     return expectUndone(mesh, script, 'the node had no network address', () =>
       mesh.onCard(`${CHECKSUM}; grep kernel= /boot/firmware/config.txt`),
     );
