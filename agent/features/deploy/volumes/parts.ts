@@ -28,8 +28,7 @@ export function servicePlanOf({ plans }: Parts, service: string): VolumePlan | u
 }
 
 export function memberOf({ platform }: Parts, node: string): NodeView | undefined {
-  const member = platform.members.get(node);
-  return member?.liveness === 'left' ? undefined : member;
+  return platform.members.list().find(({ aid, liveness }) => aid === node && liveness !== 'left');
 }
 
 export const nameOf = (parts: Parts, node: string): string =>
