@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { namedLexicon, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';
 import { answerOf } from './answer.ts';
 import { problemsFor } from './problems.ts';
+import { securityLeads } from './security-answer.ts';
 
 const missing = { code: 'DATA_DISK_MISSING', severity: 'critical', text: 'nas: the disk is missing', nodes: ['nas'] };
 
@@ -39,4 +40,13 @@ test('an answer without disk problems says whether the status has others', async
 test('a question with "not" is no prohibition', async () => {
   expect((await readOnNamedMesh('which nodes do not sync?')).message).toContain('is not an order');
   expect((await readOnNamedMesh('do not reboot nas')).message).toContain('says not to reboot');
+});
+
+test.each([
+  ['any failed ssh logins on nas', ['The scan found failed logins of the last day: 7 on nas.']],
+  ['is root login allowed on nas', ['The scan found no record of weak SSH settings on nas.']],
+  ['is nas secure', []],
+])('"%s" is answered from its part of the security scan', (sentence, leads) => {
+  const answers = [{ name: 'nas', rows: [{ finding: 'failed logins', what: 'last day', count: 7 }] }];
+  expect(securityLeads(sentence, { answered: [{ question: 'security', answers }] })).toEqual(leads);
 });

@@ -44,8 +44,11 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
         3,
       ) || 'no other node'
     }`,
-  security: (rows) =>
-    `has ${counted(rows.length, 'security finding')} (${String(rows.filter(({ reason }) => reason != null).length)} suspicious)`,
+  security: (rows) => {
+    const suspicious = rows.filter(({ reason }) => reason != null);
+    const kinds = suspicious.length === 0 ? '' : `: ${listOf(column(suspicious, 'finding'), 3)}`;
+    return `has ${counted(rows.length, 'security finding')} (${String(suspicious.length)} suspicious${kinds})`;
+  },
   ports: (rows) =>
     `has ${
       listOf(
@@ -56,7 +59,8 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
         6,
       ) || 'no port'
     } open`,
-  logs: (rows) => `has logged ${counted(rows.length, 'different warning')} in the last hour`,
+  logs: (rows) =>
+    `has logged ${counted(rows.length, 'different warning')} in the last hour${rows.length === 0 ? '' : `, from ${listOf(column(rows, 'program'), 3)}`}`,
   services: (rows) => {
     const failed = column(
       rows.filter(({ state }) => state === 'failed'),
@@ -97,8 +101,11 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
   const ranked = rankRows(values, { column: measure?.name ?? '', order: 'bottom', count: Infinity });
   const low = ranked[0];
   const high = ranked.at(-1);
-  if (measure === undefined || low === undefined)
-    return [`${counted(known.length, 'node')} reported their ${question.name}`, ...missing];
+  if (question.name === 'inventory') return [describeVersions(known), ...missing];
+  if (measure === undefined || low === undefined) {
+    const first = known.slice(0, EACH_MAX).map(({ name, rows }) => `${name} ${describe(rows, value)}`);
+    return [...first, `the details have ${counted(known.length - EACH_MAX, 'more node')}`, ...missing];
+  }
   const range = (name: string, from: Row | undefined, to: Row | undefined): string => {
     const words = measureWords({ question: question.name, column: name });
     return value(from, name) === value(to, name)
@@ -111,6 +118,12 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
     ...(uptimes.length === 0 ? [] : [range('uptime', uptimes[0], uptimes.at(-1))]),
     ...missing,
   ];
+}
+
+function describeVersions(nodes: readonly NodeRows[]): string {
+  const valuesOf = (name: string): string =>
+    listOf([...new Set(nodes.map(({ rows }) => String(rows[0]?.[name] ?? 'unknown')))], 3);
+  return `${counted(nodes.length, 'node')} (${valuesOf('model')}) run ${valuesOf('os')}, with kernel ${valuesOf('kernel')} and agent ${valuesOf('agent')}`;
 }
 
 function describeHealth(nodes: readonly NodeRows[], isAll: boolean): readonly string[] {

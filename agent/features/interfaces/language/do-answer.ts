@@ -21,6 +21,7 @@ import { answerOf, detailsOf } from './answer.ts';
 import type { Mesh } from './planner.ts';
 import { problemsFor } from './problems.ts';
 import type { PlanReading } from './reading.ts';
+import { securityLeads } from './security-answer.ts';
 import { answerFor, awaitChange, bound, callByName, requestIn } from './stage.ts';
 
 export interface Plan {
@@ -45,7 +46,8 @@ export async function printAnswer(
 ): Promise<ExitCode> {
   const { verbs } = mesh.lexicon;
   const { answered, anomalies, failed, silent } = conclusion;
-  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), caveats);
+  const leads = [...caveats, ...securityLeads(plan.sentence, conclusion)];
+  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), leads);
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
   output.line(printable(answer));

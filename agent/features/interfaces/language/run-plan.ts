@@ -17,6 +17,7 @@ import { targetsOf } from './outlook.ts';
 import { problemsFor } from './problems.ts';
 import type { Mesh } from './planner.ts';
 import { changesSomething, partsOfPlan, type PlanReading } from './reading.ts';
+import { securityLeads } from './security-answer.ts';
 import { actionTargets, answerFor, awaitChange, bound, callByName, conclude, queryOf, requestIn } from './stage.ts';
 import { asSchedule, isStorable } from './wait.ts';
 import { sentenceOf, summaryOf } from './wording.ts';
@@ -125,13 +126,10 @@ async function runStages({ sentence, reading, mesh, platform, context }: Run, re
       conclusion = await conclude(stage, mesh, api);
       const isQuestion = stepOf(stage, 'act') === undefined;
       if (isQuestion || conclusion.found?.length === 0) {
-        const answer = answerOf(
-          stage,
-          conclusion,
-          verbs,
-          isQuestion ? await problemsFor(stage, api) : [],
-          caveatsOf(reading),
-        );
+        const answer = answerOf(stage, conclusion, verbs, isQuestion ? await problemsFor(stage, api) : [], [
+          ...caveatsOf(reading),
+          ...securityLeads(sentence, conclusion),
+        ]);
         report({
           answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'),
           rows: rowsOf(stage, conclusion, verbs),
