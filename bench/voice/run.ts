@@ -12,7 +12,11 @@ import { recognizeSpeech } from '#agent/features/interfaces/voice/client/speech-
 import { type Grammar, toJsgf, wordsOf } from '#agent/features/interfaces/voice/common/grammar.ts';
 import type { Transcript } from '#agent/features/interfaces/voice/common/transcript.ts';
 import { WORDS } from '#agent/features/interfaces/voice/dialogue/command-table.ts';
-import { chooseTranscript } from '#agent/features/interfaces/voice/dialogue/free-speech.ts';
+import {
+  chooseTranscript,
+  kindOfPlan,
+  type SentenceKind,
+} from '#agent/features/interfaces/voice/dialogue/free-speech.ts';
 import { CONFIDENCE_LIMITS, INITIAL_STATE, step } from '#agent/features/interfaces/voice/dialogue/machine.ts';
 import { MODEL_FOLDER } from '#agent/features/interfaces/voice/engines/installed.ts';
 import { dictionaryOf } from '#agent/features/interfaces/voice/engines/pronunciation.ts';
@@ -230,11 +234,11 @@ async function meaningOf(
   decoded: Omit<Transcript, 'prefixConfidence'>,
 ): Promise<string | undefined> {
   const { settings, phrasebook } = surroundings;
-  const isQuestion = async (sentence: string): Promise<boolean> => {
+  const kindOf = async (sentence: string): Promise<SentenceKind> => {
     const plan = await agent.client.call('language.plan', { sentence });
-    return plan.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined;
+    return kindOfPlan(plan);
   };
-  const { text, confidence } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion });
+  const { text, confidence } = await chooseTranscript(decoded, { phrasebook, settings, kindOf });
   const heard = { type: 'heard', text: phrasebook.afterWakePhrase(text) || text, confidence } as const;
   const [effect] = step(INITIAL_STATE, heard, { settings, phrasebook, isGuest: false, usesSwitch: false }).effects;
   if (effect?.type === 'say') return effect.reply.kind === 'answer' ? JSON.stringify(effect.reply) : undefined;

@@ -2,7 +2,7 @@
 import { features } from '#agent/features.ts';
 import { loadNames } from '#agent/features/interfaces/language/live-names.ts';
 import { loadVocabularies } from '#agent/features/interfaces/language/planner.ts';
-import { changesSomething } from '#agent/features/interfaces/language/reading.ts';
+import { changesSomething, type Reading, withoutTerminal } from '#agent/features/interfaces/language/reading.ts';
 import { speechGrammar } from '#agent/features/interfaces/language/speech-grammar.ts';
 import { nameTypesOf } from '#agent/features/interfaces/language/vocabularies.ts';
 import { utterancesOf } from '#agent/features/interfaces/voice/audio/endpointer.ts';
@@ -11,7 +11,7 @@ import type { Grammar } from '#agent/features/interfaces/voice/common/grammar.ts
 import { DEFAULT_SETTINGS, type UserSettings } from '#agent/features/interfaces/voice/common/settings.ts';
 import type { Transcript } from '#agent/features/interfaces/voice/common/transcript.ts';
 import { COMMANDS, type Request } from '#agent/features/interfaces/voice/dialogue/command-table.ts';
-import { chooseTranscript } from '#agent/features/interfaces/voice/dialogue/free-speech.ts';
+import { chooseTranscript, type SentenceKind } from '#agent/features/interfaces/voice/dialogue/free-speech.ts';
 import { INITIAL_STATE, step } from '#agent/features/interfaces/voice/dialogue/machine.ts';
 import { Phrasebook } from '#agent/features/interfaces/voice/dialogue/phrasebook.ts';
 import { recognize } from '#agent/features/interfaces/voice/engines/pocketsphinx.ts';
@@ -49,11 +49,11 @@ export async function hear(text: string, index: number, grammar: Grammar): Promi
   return recognize(utterance.samples, grammar, 'en', new AbortController().signal);
 }
 
-/** The second decoding can only rule a change out, so it is left out unless the first offers one. */
+/** The free decoding can only confirm a change or rule it out, so it is left out unless a confirmed one would be offered. */
 export async function hearIfOrder(text: string, index: number, phrasebook: Phrasebook): Promise<Transcript> {
   const grammar = phrasebook.directGrammar();
   const heard = await hear(text, index, { ...grammar, words: undefined });
-  return (await meaningsOf(heard, phrasebook, 'lenient')).meanings.some(({ isChange }) => isChange)
+  return (await meaningsOf({ ...heard, free: heard }, phrasebook, 'lenient')).meanings.some(({ isChange }) => isChange)
     ? hear(text, index, grammar)
     : heard;
 }
@@ -70,13 +70,17 @@ export async function meaningsOf(
     isGuest: false,
     usesSwitch: false,
   } as const;
-  const isQuestion = async (sentence: string): Promise<boolean> => {
-    const reading = await readOnNamedMesh(sentence);
-    return reading.kind === 'graph' && !changesSomething(reading) && reading.ignored === undefined;
+  const kindOf = async (sentence: string): Promise<SentenceKind> => {
+    const reading = await readSpoken(sentence);
+    if (reading.kind === 'refused' && reading.isNotAnOrder !== true && reading.choices.length === 0)
+      return 'unsupported';
+    return reading.kind === 'graph' && !changesSomething(reading) && reading.ignored === undefined
+      ? 'question'
+      : 'other';
   };
   const { text, confidence } = await chooseTranscript(
     { ...decoded, text: phrasebook.afterWakePhrase(decoded.text) || decoded.text },
-    { ...context, isQuestion },
+    { ...context, kindOf },
   );
   const { state, effects } = step(INITIAL_STATE, { type: 'heard', text, confidence }, context);
   const { pending } = state;
@@ -87,6 +91,13 @@ export async function meaningsOf(
     ...(pending?.kind === 'choice' ? pending.choices : pending?.kind === 'node' ? [{ command: pending.command }] : []),
   ];
   return { isAsked: pending !== null, meanings: (await Promise.all(requests.map(meaningOf))).flat() };
+}
+
+/** As `language.plan` reads it, which refuses what needs a terminal. */
+async function readSpoken(sentence: string): Promise<Reading> {
+  const reading = withoutTerminal(await readOnNamedMesh(sentence));
+  const needsTerminal = reading.kind === 'graph' && reading.intent?.command !== undefined;
+  return needsTerminal ? { kind: 'refused', message: '', choices: [] } : reading;
 }
 
 async function meaningOf(request: Request): Promise<Meaning[]> {
@@ -101,9 +112,9 @@ async function meaningOf(request: Request): Promise<Meaning[]> {
       ['change', 'approval', 'setting'].includes(COMMANDS[request.command].group);
     return [{ line: `call ${METHODS[request.command] ?? request.command} {}`, isChange }];
   }
-  const reading = await readOnNamedMesh(sentence);
+  const reading = await readSpoken(sentence);
   const readings =
-    reading.kind === 'graph' ? [reading] : await Promise.all(reading.choices.map((choice) => readOnNamedMesh(choice)));
+    reading.kind === 'graph' ? [reading] : await Promise.all(reading.choices.map((choice) => readSpoken(choice)));
   return readings.flatMap((one) =>
     one.kind === 'graph' ? [{ line: lineOf(one.graph), isChange: changesSomething(one) }] : [],
   );
@@ -115,7 +126,7 @@ export async function run({ brief, say }: SuiteOptions): Promise<SuiteResult> {
   const sentencesOf = (set: string): ReturnType<typeof blindSentences> =>
     blindSentences(set).filter((_, index) => !brief || index % 10 === 0);
   const rows: (readonly [string, string])[] = [];
-  for (const set of ['spoken-1', 'spoken-2']) {
+  for (const set of ['spoken-1', 'spoken-2', 'spoken-upkeep', 'spoken-3']) {
     const counts = { right: 0, asked: 0, misheard: 0, rejected: 0 };
     for (const [index, { sentence, readings }] of sentencesOf(set).entries()) {
       const heard = await hear(sentence, index, phrasebook.directGrammar());

@@ -24,7 +24,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
     { name: 'immich', replicas: [{ node: 'nas' }], spec: { replicas: 1, containers: { server: {}, db: {} } } },
   ],
   'services.history': [{ name: 'blog', action: 'stopped' }],
-  'catalog.list': named('home'),
+  'catalog.list': [{ name: 'home', source: 'https://example.org:8443/Apps/heads/main.zip' }],
   'catalog.search': { apps: [{ id: 'mealie' }] },
   'ingress.list': [{ hosts: ['web.local'] }, { hosts: ['wiki.local'] }],
   'backups.list': [{ host: 'nas', path: '/mnt/usb/store', schedule: {} }],

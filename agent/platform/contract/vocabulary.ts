@@ -120,6 +120,8 @@ export interface FrameSlot {
   readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
+  /** The values of a `word` that a speech recogniser can hear. */
+  readonly spoken?: string;
   /** Must not match the text before this value. */
   readonly notAfter?: RegExp;
   /** What a sentence without this duration or range is taken to say. */
@@ -215,7 +217,10 @@ export interface AnyFrame extends FrameWords {
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
   warning?(slots: Readonly<Record<string, unknown>>, api: ApiCaller): Promise<string | undefined>;
   readonly acceptsLosses?: true;
+  /** Takes the place of the command for a client without a terminal. */
+  readonly call?: Pick<AnyFrame, 'method' | 'input' | 'warning'>;
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
+  readonly isSpoken?: true;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;
   readonly ifFault?: {
@@ -252,6 +257,16 @@ export function commandFrame<const Slots extends Readonly<Record<string, FrameSl
   return { ...declaration, input, answer: () => ({ text: '' }) } as unknown as AnyFrame;
 }
 
+/** `robonet do` runs the command, which previews and follows the change. Voice and the web page call the method, and only they show `warning`. */
+export function commandOrCallFrame<
+  Method extends UnaryMethod,
+  const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>,
+>(declaration: Frame<Method, Slots> & Pick<CommandFrame<Slots>, 'command'>): AnyFrame {
+  const call = frame<Method, Slots>(declaration);
+  const command = commandFrame({ ...call, warning: undefined } as unknown as CommandFrame<Slots>);
+  return { ...command, call, answer: call.answer.bind(call) };
+}
+
 /** One sentence is read in place of the order, and several are offered as choices. */
 export interface Restatement {
   /** Like the list of a `NameType`, it is empty if it calls a feature that the mesh does not use. */
@@ -265,6 +280,8 @@ interface RestatedFrame<Slots extends Readonly<Record<string, FrameSlot>>> exten
   'command'
 > {
   restate(slots: FrameValues<Slots>): Restatement;
+  /** Its sentences need no terminal, so it is in the speech grammar and the switch menu. */
+  readonly isSpoken?: true;
 }
 
 /** An order whose meaning depends on the present state. "Add a replica to web" is shown, confirmed and run as "scale web to 3 replicas". */

@@ -145,6 +145,10 @@ const toggle = (verbs: string, isOn: boolean): AnyFrame =>
     answer: changed,
   });
 
+/** The new names of a node that can be spoken. */
+const PLACES = `attic, balcony, barn, basement, bathroom, bedroom, cabin, cellar, closet, den, downstairs, garage, garden, greenhouse, hall, hallway,
+  kitchen, loft, lounge, office, pantry, porch, shed, studio, study, upstairs, workshop`;
+
 export const vocabulary: Vocabulary = {
   topic: 'settings of the mesh',
   frames: [
@@ -352,12 +356,12 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'config.change',
       commands: ['node rename'],
-      examples: ['rename {node} to {name}'],
-      verbs: 'rename',
+      examples: ['rename [the] {node} to {name}', 'change the name of [the] {node} to {name}'],
+      verbs: 'rename, change name',
       also: 'node',
       slots: {
         node: { type: 'node', isRequired: true, isSingle: true },
-        name: { type: 'word', isRequired: true, after: 'to, as' },
+        name: { type: 'word', isRequired: true, after: 'to, as', spoken: PLACES },
       },
       input: ({ node, name }) => ({ edits: [{ key: 'name', node, text: name }], by }),
       answer: changed,

@@ -10,11 +10,12 @@ import {
   restatedFrame,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import type { Listing } from './contract.ts';
+import type { CatalogView, Listing } from './contract.ts';
 
 const CATALOGUE = 'catalog, catalogue, app store, app catalog, app catalogue';
 const INSTALLABLE = `${CATALOGUE}, =can i install, =could i install, =should i install, =can we install, =could we install, =i can install, =i could install, =else could i run, =else can i run, =apps to install, =available to install, =can be installed, installable`;
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
+const REFRESH = 'refresh, update, renew, reload, sync';
 const INSTALL = 'install, set up, add, deploy';
 /** A shorter word is a part of too many others. */
 const PARTIAL_WORD_LENGTH_MIN = 4;
@@ -31,7 +32,21 @@ const LISTED: NameType = {
     return apps.map(({ id }) => id).filter((id) => installed.every(({ name }) => name !== id));
   },
 };
+const ADDED: NameType = {
+  nouns: CATALOGUE,
+  list: async (api) => (await api.call('catalog.list', {})).map(({ name }) => name),
+};
+/** Only the present sources, so that no sentence decides where apps come from. */
+const SOURCE: NameType = {
+  nouns: 'url',
+  list: async (api) => (await downloadable(api)).map(({ source }) => source),
+  isExact: true,
+};
 const app = { type: LISTED, isRequired: true } as const;
+
+async function downloadable(api: AnswerContext['api']): Promise<readonly CatalogView[]> {
+  return (await api.call('catalog.list', {})).filter(({ source }) => /^https?:/i.test(source));
+}
 
 /** The search matches parts of words, so "block" finds both "blocker" and "blocking". */
 function stemsOf(query = ''): readonly string[] {
@@ -83,7 +98,6 @@ export const vocabulary: Vocabulary = {
       examples: ['list the catalogues'],
       nouns: ['=catalogs, =catalogues, =app stores, which catalog, which catalogue'],
       also: 'app, added, configured, use, using, set up',
-      isUnspoken: true,
       answer: (all) => ({
         text: listing(
           'catalogue',
@@ -91,14 +105,47 @@ export const vocabulary: Vocabulary = {
         ),
       }),
     }),
+    restatedFrame({
+      method: 'catalog.add',
+      commands: ['app catalog add'],
+      examples: [
+        'refresh the catalogue [{name}]',
+        '(refresh|update|reload) the ([app] (catalogue|catalogues)|app store|{name} catalogue)',
+      ],
+      verbs: REFRESH,
+      nouns: [`${CATALOGUE}, list of apps, app list`],
+      also: 'all, app',
+      isSpoken: true,
+      slots: { name: { type: ADDED } },
+      restate: (said) => ({
+        sentences: async (api) => {
+          const steps = (await downloadable(api))
+            .filter(({ name }) => name === (said.name ?? name))
+            .map(({ name, source }) => `refresh the catalogue ${name} from ${source}`);
+          return steps.length === 0 ? [] : [steps.join(' and then ')];
+        },
+        ifNone: 'only a catalogue that was added by its URL can be refreshed. Add any other again',
+      }),
+    }),
+    frame({
+      method: 'catalog.add',
+      commands: ['app catalog add'],
+      examples: ['refresh the catalogue {name} from {source}'],
+      verbs: 'refresh',
+      nouns: [CATALOGUE],
+      also: 'from',
+      isUnspoken: true,
+      slots: { name: { type: ADDED, isRequired: true }, source: { type: SOURCE, isRequired: true } },
+      input: ({ name, source }) => ({ name, source }),
+      answer: ({ name, apps }) => ({ text: `The catalogue ${name} is up to date, with ${counted(apps, 'app')}.` }),
+    }),
     frame({
       method: 'catalog.search',
       commands: ['app search'],
-      examples: ['search the catalogue [for {query}]'],
+      examples: ['search the catalogue [for {query}]', '(what|which) apps can i install'],
       nouns: [INSTALLABLE],
       precedes: true,
       also: ABOUT,
-      isUnspoken: true,
       slots: {
         query: {
           type: 'word',

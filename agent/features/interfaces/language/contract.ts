@@ -56,6 +56,8 @@ export interface SpeechGrammar {
   readonly lists: Readonly<Record<string, readonly string[]>>;
   /** Further words that the parser knows, for a recogniser that does not need whole templates. */
   readonly words?: readonly string[];
+  /** Broader templates, for a language model. Not each of their sentences has a plan, and a list may be missing. */
+  readonly phrasings?: readonly string[];
   /** One plain template for each operation of a feature. The order does not depend on the mesh, and a list may be empty. */
   readonly menu?: readonly { readonly topic: string; readonly label: string; readonly template: string }[];
 }

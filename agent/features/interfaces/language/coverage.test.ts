@@ -15,8 +15,7 @@ const EXEMPT = {
     plugin script, seed *, forge batch, forge fetch-model, app config, app export, app cp, image push, volume import, volume get`,
   'it takes a command line or a definition':
     'service run, app exec, app run, map, worker *, semaphore run, barrier wait, task grant, task revoke, task grants, forge add, forge serve, name add',
-  'it decides where the agent comes from': 'update start, update cancel, update follow',
-  'it decides where apps come from': 'app catalog add, app catalog remove',
+  'it decides where apps come from': 'app catalog remove',
   'it writes a file': 'doctor bundle',
   'it runs until it is interrupted': 'kv watch',
   'it takes an id that nobody says':

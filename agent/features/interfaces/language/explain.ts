@@ -13,6 +13,10 @@ const ENDS = /^(cancel|stop|remove|delete|end|disable|quit|pause|unschedule|turn
 /** All patterns of a reason must match. */
 const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   [
+    [/^(add|connect|join|change|set|switch|move|put|update)\b.*\bwi-?fi\b/],
+    'a Wi-Fi password is never part of a sentence. Use Network on the web page, or type "add the wifi NAME to NODE"',
+  ],
+  [
     [/^(restore|recover|bring|get)\b.* from .*\bbackup\b/],
     'run `robonet backup restore [APP]`, or `robonet backup get APP/VOLUME/FILE` for one file; `robonet backup list` lists the targets. A file that was deleted or replaced recently needs no backup: say "restore NAME"',
   ],
@@ -45,7 +49,7 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
   ],
   [
     [/^(update|upgrade) (?!.*\b(packages|nodes)\b)/, PERIODIC],
-    'updates have their own schedule: see `robonet auto-update --help`, or say "update APP automatically"',
+    'updates have their own schedule: see `robonet auto-update --help`, or say "update APP automatically", "update the system automatically" or "update roboNet automatically"',
   ],
   [
     [/\b(wear|wearing|worn|lifespan)\b|\b(card|disk|drive)s? .*\b(dying|failing)\b/],

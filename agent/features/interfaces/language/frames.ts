@@ -308,6 +308,10 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isReadOnly: !isOrder(best),
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
+      call: frame.call && {
+        graph: [{ ...call, method: frame.call.method, input: frame.call.input(slots, said.now) }],
+        warning: frame.call.warning?.bind(frame.call, slots),
+      },
       restatement: frame.restate?.(slots),
       warning: frame.warning?.bind(frame, slots),
       filled: fills.map(({ slot, typed, start }) => ({ slot: slot.name, typed, start })),

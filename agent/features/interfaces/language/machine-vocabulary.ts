@@ -120,9 +120,11 @@ export const SPOKEN_QUESTIONS: readonly string[] = [
   'is {service} running [on {node}]',
   '[run a] security scan [on ({node}|all nodes)] [and report anomalies]',
 ];
+const ALL = '(all [the] (nodes|machines)|every (node|machine))';
 export const SPOKEN_ORDERS: readonly string[] = [
-  '(reboot|restart|shut down|turn off|power off) ([the] {node}|all nodes [except {node}])',
+  `(reboot|restart|(shut|power) down|(turn|power|switch) off) ([the] {node}|${ALL}|all nodes except {node})`,
+  '((shut|power) [the] {node} down|(turn|switch|power) [the] {node} off)',
   'restart {service} on ([the] {node}|all nodes)',
-  '(update [the packages on]|install [the] updates on) ([the] {node}|all nodes)',
+  `((update|upgrade) [[the] (packages|system|software) on]|install [the] [latest|system] updates on) ([the] {node}|${ALL})`,
   '{node} reboot',
 ];

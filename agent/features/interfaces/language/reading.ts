@@ -2,6 +2,8 @@
 import { type Graph, graphId, stepOf } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/contract/vocabulary.ts';
 
+type Warning = (api: AnswerContext['api']) => Promise<string | undefined>;
+
 export interface PlanReading {
   readonly kind: 'graph';
   readonly graph: Graph;
@@ -24,9 +26,11 @@ export interface PlanReading {
     readonly isStream?: boolean;
     /** The command line that carries it out, without `robonet`. */
     readonly command?: readonly string[] | undefined;
+    /** The same change for a client without a terminal. */
+    readonly call?: { readonly graph: Graph; readonly warning: Warning | undefined } | undefined;
     /** `interpret` replaces such a plan, so it is never run. */
     readonly restatement?: Restatement | undefined;
-    readonly warning?: ((api: AnswerContext['api']) => Promise<string | undefined>) | undefined;
+    readonly warning?: Warning | undefined;
     readonly frame?: AnyFrame;
     /** The clause that it was read from. */
     readonly span?: Span;
@@ -48,6 +52,17 @@ export function changesSomething({ graph, intent, parts = [] }: PlanReading): bo
 
 export function partsOfPlan(reading: PlanReading): readonly PlanReading[] {
   return reading.parts ?? [reading];
+}
+
+/**
+ * Replaces the plan's command by its call, if it has one. The id stays the same. A plan with several steps keeps its
+ * commands, because a call does not wait for the end of its change, and a client signs only the first request.
+ */
+export function withoutTerminal(reading: Reading): Reading {
+  if (reading.kind !== 'graph' || reading.intent?.call === undefined || reading.graph.length > 1) return reading;
+  const { graph, warning } = reading.intent.call;
+  const intent = { ...reading.intent, command: undefined, warning };
+  return { ...reading, graph, timeless: reading.timeless ?? reading.graph, intent };
 }
 
 /** Why the plan cannot become a workflow, if so. */

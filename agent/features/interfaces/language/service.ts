@@ -18,9 +18,17 @@ import {
   warningsOf,
   withLists,
 } from './planner.ts';
-import { changesSomething, partsOfPlan, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import {
+  changesSomething,
+  partsOfPlan,
+  planId,
+  type PlanReading,
+  type Reading,
+  type Rejection,
+  withoutTerminal,
+} from './reading.ts';
 import { runPlan } from './run-plan.ts';
-import { speechGrammar } from './speech-grammar.ts';
+import { isSpeakable, speechGrammar } from './speech-grammar.ts';
 import { bound } from './stage.ts';
 import { nameTypesOf } from './vocabularies.ts';
 import { summaryOf, summaryOfParts } from './wording.ts';
@@ -33,7 +41,7 @@ export function start(platform: Platform): Service<'language'> {
     previous?: string,
   ): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
     const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
-    const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
+    const reading = withoutTerminal(await interpret(sentence, mesh, platform.features, apiOf(context), previous));
     const errand =
       reading.kind === 'graph'
         ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined)
@@ -71,7 +79,7 @@ export function start(platform: Platform): Service<'language'> {
         const { frames, intents } = await loadVocabularies(platform.features);
         const { lexicon } = await loadMesh(api, platform.clock.now().wall);
         const [names, loaded] = await Promise.all([
-          loadNames(nameTypesOf(frames.filter(({ frame }) => frame.command === undefined)), api, lexicon),
+          loadNames(nameTypesOf(frames.filter(isSpeakable)), api, lexicon),
           Promise.all(intents.map((intent) => withLists(intent, api))),
         ]);
         return speechGrammar(lexicon, { frames, names, intents: loaded });

@@ -14,6 +14,7 @@ import { spokenForm } from './intents.ts';
 import { type Lexicon, partsOf } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { SPOKEN_ORDERS, SPOKEN_QUESTIONS } from './machine-vocabulary.ts';
+import { PHRASINGS } from './spoken-phrasings.ts';
 import type { Declared } from './vocabularies.ts';
 import { labelOf, parseTemplate, type Template } from './template.ts';
 import { NUMBER_WORDS } from './tokenize.ts';
@@ -54,9 +55,7 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
     });
     return isSpeakable ? [{ template, changes: !isReadOnly }] : [];
   });
-  const speakable = frames.filter(
-    ({ frame }) => frame.command === undefined && frame.restate === undefined && frame.isUnspoken !== true,
-  );
+  const speakable = frames.filter(isSpeakable);
   const spoken = speakable.map((compiled) => spokenFrame(compiled, names, lists));
   const words = [
     ...FUNCTION_WORDS,
@@ -74,8 +73,14 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
       ...declared,
     ],
     lists,
+    phrasings: PHRASINGS,
     words: [...new Set(words)].filter((word) => /^([a-z]{2,20}|[ai])$/.test(word)),
   };
+}
+
+export function isSpeakable({ frame }: CompiledFrame): boolean {
+  if (frame.restate !== undefined) return frame.isSpoken === true;
+  return (frame.command === undefined || frame.call !== undefined) && frame.isUnspoken !== true;
 }
 
 /** Adds the lists that the frame's slots need. */
@@ -87,7 +92,12 @@ function spokenFrame(
   readonly templates: SpeechGrammar['templates'];
   readonly item: NonNullable<SpeechGrammar['menu']>[number] | undefined;
 } {
-  const listFor = ({ type, name }: CompiledSlot): string | undefined => {
+  const listFor = ({ type, name, spoken }: CompiledSlot): string | undefined => {
+    if (spoken !== undefined) {
+      const list = `${topic}${name}`.replaceAll(/[^a-z0-9]/g, '');
+      lists[list] = phrases(spoken);
+      return list;
+    }
     if (type === 'word' || type === 'text') return undefined;
     if (typeof type === 'string') return type === 'nodes' ? 'node' : type;
     const list = `${topic}${isNameType(type) ? (phrases(type.nouns)[0] ?? '') : name}`.replaceAll(/[^a-z0-9]/g, '');

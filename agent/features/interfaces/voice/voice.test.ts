@@ -56,6 +56,11 @@ describe('with pocketsphinx', () => {
     expect(answer).toMatch(/^Reboot: .*attic.*To confirm/);
   });
 
+  test('a question outside the templates is decoded freely', async () => {
+    const file = fileOf(encodeWav(speak('has the update finished', { voice: 'flite:rms' })));
+    expect((await json(laptop, 'voice', 'ask', file)).answer).toContain('No release of roboNet is being installed');
+  });
+
   test('unrelated speech is not understood', async () => {
     expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('what a lovely day'))))).toMatchObject({
       code: 65,
@@ -229,6 +234,17 @@ describe('with a Wyoming server on another node', () => {
       'confirmed',
       'challenge-failed',
     ]);
+  });
+
+  test('automatic updates are read back, signed and scheduled', async () => {
+    const { answer, challenge, plan } = await say('turn on automatic updates');
+    expect(answer).toMatch(/for the nodes.*This will update the packages/);
+    expect(plan).toBe((await json(laptop, 'do', '--plan', 'turn on automatic updates')).id);
+    expect((await laptop.client.call('autoupdate.list', {})).nodes).toBeNull();
+    expect(await say(challenge.join(' '))).toMatchObject({ code: 0 });
+    await eventually(async () =>
+      expect((await say('are automatic updates on')).answer).toContain("The nodes' packages update automatically"),
+    );
   });
 
   test('a workflow step can be approved', async () => {

@@ -5,7 +5,7 @@ import {
   type Answer,
   type AnswerContext,
   type AnyFrame,
-  commandFrame,
+  commandOrCallFrame,
   frame,
   LATEST_WORDS,
   type NameType,
@@ -13,7 +13,7 @@ import {
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import type { Overview } from './contract.ts';
+import type { Overview, Scheduled } from './contract.ts';
 
 const APP: NameType = {
   nouns: 'app, application',
@@ -24,7 +24,8 @@ const APP: NameType = {
 const app = { type: APP, isRequired: true } as const;
 const AUTOMATIC =
   'automatic update, auto update, auto-update, autoupdate, unattended update, unattended upgrade, update schedule, nightly update, automatic upgrade, automatic app update';
-const BY_ITSELF = 'automatically, by itself, on its own';
+const BY_ITSELF = 'automatically, by itself, on its own, by themselves, on their own';
+const SYSTEM = '=nodes, =machines, =pis, every node, package, system, operating system, os';
 
 function appWords({ name, schedule, checkedAt, available, last }: Overview['apps'][number]): string {
   const found = listOf(available.map(({ image }) => `a newer ${image}`)) || 'no newer image';
@@ -57,6 +58,11 @@ function nodesWords({ nodes }: Overview): string {
   return `The nodes' packages update automatically (${nodes.schedule}); ${listOf(results)}.`;
 }
 
+async function releasesWords(api: AnswerContext['api']): Promise<string> {
+  const { channel } = await api.call('update.status', {});
+  return `roboNet itself ${channel?.cron == null ? 'does not update' : 'updates'} automatically.`;
+}
+
 /** The versions that were deployed in the period, by a person or a schedule. */
 async function updatesAnswer(
   overview: Overview,
@@ -82,18 +88,47 @@ async function updatesAnswer(
   return { text: sentences.join(' ') };
 }
 
-function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
-  const flags = state === 'off' ? ['--off'] : [];
+type State = 'on' | 'off';
+type Wording = Pick<AnyFrame, 'examples' | 'nouns' | 'also' | 'isUnspoken'> & { readonly verbs: string };
+
+const FLAGS = { on: [], off: ['--off'] } as const;
+
+function scheduledAnswer({ description, warnings, request }: Scheduled): Answer {
+  return { text: [`${request === null ? 'Done' : 'Requested'}: ${description}.`, ...warnings].join(' ') };
+}
+
+function appSchedule(state: State, wording: Wording): AnyFrame {
+  return commandOrCallFrame({
+    method: 'autoupdate.schedule-app',
+    commands: ['auto-update app'],
+    ...wording,
+    slots: { app },
+    command: ({ app }) => ['auto-update', 'app', app, ...FLAGS[state]],
+    input: ({ app }) => ({ name: app, isOff: state === 'off' }),
+    answer: scheduledAnswer,
+  });
+}
+
+function nodesSchedule(state: State, wording: Wording): AnyFrame {
+  const isOff = state === 'off';
+  return commandOrCallFrame({
+    method: 'autoupdate.schedule-nodes',
+    commands: ['auto-update nodes'],
+    ...wording,
+    command: () => ['auto-update', 'nodes', ...FLAGS[state]],
+    input: () => ({ isOff }),
+    warning: async (_, api) => {
+      const { description, warnings } = await api.call('autoupdate.schedule-nodes', { isOff, dryRun: true });
+      return [`This will ${description}.`, ...warnings, 'roboNet and each app have their own schedule.'].join(' ');
+    },
+    answer: scheduledAnswer,
+  });
+}
+
+function switches(state: State, verbs: string): readonly AnyFrame[] {
+  const spoken = `(turn ${state}|switch ${state}|${state === 'on' ? 'enable' : 'disable|stop'}) (automatic|auto)`;
   return [
-    commandFrame({
-      method: 'autoupdate.schedule-app',
-      commands: ['auto-update app'],
-      examples: [`turn ${state} automatic updates for {app}`],
-      verbs,
-      nouns: [AUTOMATIC],
-      slots: { app },
-      command: ({ app }) => ['auto-update', 'app', app, ...flags],
-    }),
+    appSchedule(state, { examples: [`${spoken} updates for [the] {app}`], verbs, nouns: [AUTOMATIC] }),
     restatedFrame({
       method: 'autoupdate.schedule-app',
       commands: ['auto-update app'],
@@ -109,14 +144,15 @@ function switches(state: 'on' | 'off', verbs: string): readonly AnyFrame[] {
         ifNone: 'no app is installed',
       }),
     }),
-    commandFrame({
-      method: 'autoupdate.schedule-nodes',
-      commands: ['auto-update nodes'],
-      examples: [`turn ${state} automatic updates for the nodes`],
+    nodesSchedule(state, {
+      examples: [
+        `${spoken} updates for (the nodes|all nodes|the system)`,
+        `${spoken} [system] updates`,
+        `(turn|switch) automatic updates ${state}`,
+      ],
       verbs,
-      nouns: [`${AUTOMATIC}, automatic, unattended`, '=nodes, =machines, package, system, os'],
+      nouns: [`${AUTOMATIC}, automatic, auto, unattended`, `${AUTOMATIC}, ${SYSTEM}, security update`],
       also: 'all, update, upgrade, security',
-      command: () => ['auto-update', 'nodes', ...flags],
     }),
   ];
 }
@@ -127,18 +163,17 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'autoupdate.list',
       commands: ['auto-update list'],
-      examples: ['show the automatic updates [of {app}]'],
+      examples: ['show the automatic updates [of {app}]', 'are automatic updates (on|enabled)'],
       nouns: [
         `${AUTOMATIC}, update automatically, automatically updated, update itself, update themselves, update by itself, next update, updated automatically, updates automatic, update on its own, update on their own, update policy, update setting`,
       ],
-      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, switched on, turned off, switched off, disabled, setting, off, pi, package, succeed`,
+      also: `${ABOUT_STATE}, ${LATEST_WORDS}, next, run, was, go, set up, set to, will, turned on, switched on, turned off, switched off, disabled, setting, off, pi, package, system, succeed`,
       coversNegation: true,
       coversPast: true,
-      isUnspoken: true,
       slots: { app: { type: APP } },
-      answer: (all, asked) =>
+      answer: async (all, asked, { api }) =>
         asked.app === undefined
-          ? { text: `${appsAnswer(all, asked).text} ${nodesWords(all)}` }
+          ? { text: `${appsAnswer(all, asked).text} ${nodesWords(all)} ${await releasesWords(api)}` }
           : appsAnswer(all, asked),
     }),
     frame({
@@ -151,7 +186,6 @@ export const vocabulary: Vocabulary = {
       ],
       also: 'available, pending, waiting',
       precedes: APP,
-      isUnspoken: true,
       answer: (all) => appsAnswer(all, {}),
     }),
     frame({
@@ -163,47 +197,48 @@ export const vocabulary: Vocabulary = {
         '=did anything, =what was, =what got, =were, =get, anything been, =what has been, apps been, fail, succeed, successful, work, go, went, =did any, break, broke',
       ],
       also: 'why, when, last, latest, recent, well, ok, okay, wrong, smoothly, automatic, auto, app',
-      isUnspoken: true,
       slots: { app: { type: APP }, range: { type: 'range' } },
       answer: updatesAnswer,
     }),
-    commandFrame({
-      method: 'autoupdate.schedule-app',
-      commands: ['auto-update app'],
+    appSchedule('on', {
       examples: ['auto-update {app}'],
       verbs: 'auto-update, auto update, autoupdate, automatically update',
-      slots: { app },
-      command: ({ app }) => ['auto-update', 'app', app],
+      isUnspoken: true,
     }),
     ...switches('on', 'turn on, switch on, enable, activate, set up'),
     ...switches('off', 'turn off, switch off, disable, deactivate, stop'),
-    commandFrame({
-      method: 'autoupdate.schedule-app',
-      commands: ['auto-update app'],
-      examples: ['stop updating {app} automatically'],
+    appSchedule('off', {
+      examples: ['stop updating [the] {app} automatically'],
       verbs: 'stop updating, stop upgrading, stop auto-updating',
       nouns: [BY_ITSELF],
-      slots: { app },
-      command: ({ app }) => ['auto-update', 'app', app, '--off'],
     }),
-    commandFrame({
-      method: 'autoupdate.schedule-app',
-      commands: ['auto-update app'],
-      examples: ['update {app} automatically'],
+    appSchedule('on', {
+      examples: ['update [the] {app} automatically'],
       verbs: 'update, upgrade, keep updating',
       nouns: [BY_ITSELF],
-      slots: { app },
-      command: ({ app }) => ['auto-update', 'app', app],
     }),
-    commandFrame({
-      method: 'autoupdate.schedule-app',
-      commands: ['auto-update app'],
-      examples: ['keep {app} up to date'],
+    appSchedule('on', {
+      examples: ['keep [the] {app} (up to date|updated) [automatically]'],
       verbs: 'keep',
       nouns: ['up to date, =updated'],
       also: BY_ITSELF,
-      slots: { app },
-      command: ({ app }) => ['auto-update', 'app', app],
+    }),
+    nodesSchedule('off', {
+      examples: ['stop updating the (nodes|system) automatically'],
+      verbs: 'stop updating, stop upgrading, stop installing',
+      nouns: [BY_ITSELF, `${SYSTEM}, =updates`],
+    }),
+    nodesSchedule('on', {
+      examples: ['update the (nodes|system|machines) automatically', 'install [system] updates automatically'],
+      verbs: 'update, upgrade, keep updating, install',
+      nouns: [BY_ITSELF, `${SYSTEM}, =updates`],
+      also: 'all, security',
+    }),
+    nodesSchedule('on', {
+      examples: ['keep the (nodes|system|machines) (up to date|updated) [automatically]'],
+      verbs: 'keep',
+      nouns: ['up to date, =updated', SYSTEM],
+      also: `${BY_ITSELF}, all`,
     }),
   ],
 };

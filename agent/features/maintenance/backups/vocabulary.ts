@@ -234,7 +234,8 @@ export const vocabulary: Vocabulary = {
     restatedFrame({
       method: 'backups.run',
       commands: ['backup run'],
-      examples: ['back up the store'],
+      examples: ['back up the store', 'back up (everything|my (files|data)|now)'],
+      isSpoken: true,
       verbs: BACK_UP,
       nouns: ['store, data, file, everything, now, =apps, stuff, mesh, usb, =photos, =documents'],
       also: `${CONTENTS}, usb, usb disk, usb drive, backup disk, external disk, external drive`,
@@ -243,7 +244,8 @@ export const vocabulary: Vocabulary = {
     restatedFrame({
       method: 'backups.run',
       commands: ['backup run'],
-      examples: ['run the store backup'],
+      examples: ['run the store backup', '(make|take) a backup'],
+      isSpoken: true,
       verbs: START,
       nouns: ['=backup, store backup, backup of store, scheduled backup'],
       also: `${CONTENTS}, manual, manually, another, daily, nightly, early, one more, usb, usb disk, usb drive, backup disk, external disk, external drive`,

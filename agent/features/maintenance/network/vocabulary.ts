@@ -1,5 +1,13 @@
 /** Sentences about addresses and Wi-Fi networks. A password is never part of a sentence. */
-import { commandFrame, frame, type NameType, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
+import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
+import {
+  type Answer,
+  commandFrame,
+  commandOrCallFrame,
+  frame,
+  type NameType,
+  type Vocabulary,
+} from '#agent/platform/contract/vocabulary.ts';
 import { addressText, UNMANAGED, wifiText } from './model/describe.ts';
 import type { NodeNetwork } from './model/schemas.ts';
 
@@ -16,43 +24,66 @@ function sentenceOf({ node: name, network, error }: NodeNetwork): string {
   return `On ${name}, ${links.join(', ')}; Wi-Fi networks: ${wifiText(network) || 'none'}.`;
 }
 
+type Request = InputOf<Api['network.change']>;
+
+const addressRequest = (name: string, address = 'current'): Request => ({
+  nodes: [name],
+  change: { kind: 'address', address },
+});
+
+async function preview(request: Request, api: ApiCaller): Promise<string> {
+  const { steps, warnings } = await api.call('network.change', { ...request, dryRun: true });
+  return [...steps, ...warnings].join(' ');
+}
+
+const started = (_: unknown, said: { readonly node: string }): Answer => ({
+  text: `${said.node} is testing the change, and reverts it if it is cut off. Its network settings show the result.`,
+});
+
 export const vocabulary: Vocabulary = {
   topic: 'nodes',
   frames: [
     frame({
       method: 'network.list',
       commands: ['node network'],
-      examples: ['show the network settings [of {node}]'],
+      examples: ['show the (network|wifi) settings [of {node}]', '(which|what) wifi [network] is [the] {node} on'],
       nouns: [
-        `network setting, network configuration, wifi setting, wi-fi setting, wifi network, wi-fi network, which wifi, ssid, dhcp, ${FIXED}`,
+        `network setting, network configuration, wifi setting, wi-fi setting, wifi network, wi-fi network, which wifi, what wifi, which wi-fi, what wi-fi, which network, what network, wireless network, on wifi, on wi-fi, to wifi, to wi-fi, using wifi, use wifi, ssid, dhcp, ${FIXED}`,
       ],
-      also: 'use, know, saved, connected',
-      isUnspoken: true,
+      also: 'use, using, know, saved, connected, network, cable, ethernet',
       slots: { node: { type: 'node' } },
       input: (said) => ({ nodes: said.node === undefined ? [] : [said.node] }),
       answer: (nodes) => ({ text: nodes.map(sentenceOf).join(' ') }),
     }),
-    commandFrame({
+    commandOrCallFrame({
       method: 'network.change',
       commands: ['node network address'],
-      examples: ['assign a fixed address to {node}'],
-      verbs: 'assign, give, set',
-      nouns: ['fixed, static'],
-      also: 'address, ip',
-      isUnspoken: true,
+      examples: [
+        'assign a fixed address [{address}] to {node}',
+        'give [the] {node} a (fixed|static) (address|ip [address])',
+        'set a (fixed|static) (address|ip [address]) (for|on) [the] {node}',
+      ],
+      verbs: 'assign, give, set, make, use, switch',
+      nouns: [`fixed, static, permanent, ${FIXED}`],
+      also: 'address, ip, current',
       slots: { node, address: { type: ADDRESS } },
       command: (said) => ['node', 'network', 'address', said.address ?? 'current', '--on', said.node],
+      input: (said) => addressRequest(said.node, said.address),
+      warning: (said, api) => preview(addressRequest(said.node, said.address), api),
+      answer: started,
     }),
-    commandFrame({
+    commandOrCallFrame({
       method: 'network.change',
       commands: ['node network address'],
-      examples: ['switch {node} to dhcp'],
-      verbs: 'switch, set, return, use',
-      nouns: ['dhcp'],
+      examples: ['(switch|set) [the] {node} [back] to dhcp'],
+      verbs: 'switch, set, return, use, put',
+      nouns: ['dhcp, automatic address, dynamic address, dynamic ip'],
       also: 'back',
-      isUnspoken: true,
       slots: { node },
       command: (said) => ['node', 'network', 'address', 'dhcp', '--on', said.node],
+      input: (said) => addressRequest(said.node, 'dhcp'),
+      warning: (said, api) => preview(addressRequest(said.node, 'dhcp'), api),
+      answer: started,
     }),
     commandFrame({
       method: 'network.change',
@@ -63,11 +94,25 @@ export const vocabulary: Vocabulary = {
       slots: wifiSlots,
       command: (said) => ['node', 'network', 'add-wifi', said.name, '--on', said.node],
     }),
+    commandOrCallFrame({
+      method: 'network.change',
+      commands: ['node network address'],
+      examples: ['change the address of {node} to {address}'],
+      verbs: 'change, set, give',
+      nouns: ['address, ip'],
+      isUnspoken: true,
+      slots: { node, address: { type: ADDRESS, isRequired: true } },
+      command: (said) => ['node', 'network', 'address', said.address, '--on', said.node],
+      input: (said) => addressRequest(said.node, said.address),
+      warning: (said, api) => preview(addressRequest(said.node, said.address), api),
+      answer: started,
+    }),
     commandFrame({
       method: 'network.change',
       commands: ['node network remove-wifi'],
       examples: ['remove the wifi {name} from {node}'],
       verbs: 'remove, forget, delete',
+      also: 'from',
       isUnspoken: true,
       slots: wifiSlots,
       command: (said) => ['node', 'network', 'remove-wifi', said.name, '--on', said.node],

@@ -15,7 +15,7 @@ import { tone } from '../audio/tones.ts';
 import type { Grammar } from '../common/grammar.ts';
 import type { UserSettings } from '../common/settings.ts';
 import { type CommandName, COMMANDS, WORDS } from '../dialogue/command-table.ts';
-import { chooseTranscript } from '../dialogue/free-speech.ts';
+import { chooseTranscript, kindOfPlan, type SentenceKind } from '../dialogue/free-speech.ts';
 import {
   CONFIDENCE_LIMITS,
   type Effect,
@@ -148,16 +148,16 @@ export class Session {
 
   async accept(decoded: Heard): Promise<void> {
     const { phrasebook, settings } = this.surroundings;
-    const isQuestion = async (sentence: string): Promise<boolean> => {
+    const kindOf = async (sentence: string): Promise<SentenceKind> => {
       const plan = await this.#client
         .call('language.plan', { sentence }, { signal: this.#context.signal })
         .catch(ignoreFault);
-      return plan?.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined;
+      return kindOfPlan(plan);
     };
     const { doubted, ...chosen } = await chooseTranscript(decoded, {
       phrasebook,
       settings,
-      isQuestion,
+      kindOf,
       doubted: this.state.doubted,
     });
     const heard = { ...decoded, ...chosen };

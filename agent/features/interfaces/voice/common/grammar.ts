@@ -3,17 +3,17 @@ import * as z from 'zod';
 
 const phrase = z.string().regex(/^[a-z0-9']+( [a-z0-9']+)*$/);
 
+const templateList = z
+  .array(
+    z
+      .string()
+      .max(50_000)
+      .regex(/^[a-z0-9' ()[\]{}|]+$/),
+  )
+  .max(500);
+
 export const grammar = z.object({
-  templates: z
-    .array(
-      z
-        .string()
-        .max(50_000)
-        .regex(/^[a-z0-9' ()[\]{}|]+$/),
-    )
-    .min(1)
-    .max(500)
-    .readonly(),
+  templates: templateList.min(1).readonly(),
   lists: z.record(z.string().regex(/^[a-z0-9]+$/), z.array(phrase.max(200)).min(1).max(2_000).readonly()),
   prefix: phrase.optional().describe('comes before any template, or alone'),
   unprefixed: z.array(phrase).max(50).readonly().optional().describe('phrases that need no prefix'),
@@ -23,6 +23,10 @@ export const grammar = z.object({
     .readonly()
     .optional()
     .describe('further words; with them, the speech is also decoded in free word order'),
+  phrasings: templateList
+    .readonly()
+    .optional()
+    .describe('further templates, which only make word orders likely in that decoding'),
 });
 export type Grammar = z.output<typeof grammar>;
 
@@ -67,26 +71,6 @@ export function nextWords({ templates, lists }: Grammar, chosen: readonly string
   let rests = templates.flatMap((template) => expand(parse(template, lists)));
   for (const word of chosen) rests = rests.filter(([first]) => first === word).flatMap((rest) => expand(rest.slice(1)));
   return [...new Set(rests.map(([first]) => (typeof first === 'string' ? first : '')))].sort();
-}
-
-/** For each word, those that may follow it. `<s>` is the start of a sentence, and `</s>` its end. */
-export function successorsOf({ templates, lists, prefix }: Grammar): Map<string, Set<string>> {
-  const successors = new Map<string, Set<string>>();
-  const link = (before: ReadonlySet<string>, word: string): ReadonlySet<string> => {
-    for (const previous of before) successors.set(previous, (successors.get(previous) ?? new Set<string>()).add(word));
-    return new Set([word]);
-  };
-  const lastWords = (sequence: Sequence, before: ReadonlySet<string>): ReadonlySet<string> =>
-    sequence.reduce<ReadonlySet<string>>(
-      (previous, part) =>
-        typeof part === 'string'
-          ? part.split(' ').reduce(link, previous)
-          : new Set(part.flatMap((choice) => [...lastWords(choice, previous)])),
-      before,
-    );
-  const start = lastWords(prefix === undefined ? [] : [prefix], new Set(['<s>']));
-  for (const template of templates) link(lastWords(parse(template, lists), start), '</s>');
-  return successors;
 }
 
 /** Equivalent sequences that each begin with a word or are empty. */

@@ -53,7 +53,7 @@ const table = {
   shutdown: { group: 'change', en: 'shut down|shutdown|power off', es: 'apagar|apaga', sentence: 'shut down' },
   update: {
     group: 'change',
-    en: 'update packages|install updates',
+    en: 'update packages|install updates|install the updates|update the system',
     es: 'actualizar paquetes',
     sentence: 'update packages on',
   },

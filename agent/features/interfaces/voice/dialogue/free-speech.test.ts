@@ -6,16 +6,18 @@ import { Phrasebook } from './phrasebook.ts';
 
 const settings = { ...DEFAULT_SETTINGS, language: 'en', phrases: [{ phrase: 'wake up', meaning: 'reboot attic' }] };
 const phrasebook = new Phrasebook(settings, ['attic', 'kitchen'], { templates: [], lists: {} });
+const kindOf = async (said) =>
+  said.startsWith('show') ? 'question' : said.startsWith('wake') ? 'unsupported' : 'other';
 const choose = (text, free, doubted) =>
   chooseTranscript(
     { text, confidence: 0.7, free: { text: free, confidence: 1 } },
-    { settings, phrasebook, doubted, isQuestion: async (said) => said.startsWith('show') },
+    { settings, phrasebook, doubted, kindOf },
   );
 
 test('a freely decoded question replaces a worse match, and a freely decoded order never does', async () => {
   expect(await choose('attic memory', 'show the errors from today')).toEqual({
     text: 'show the errors from today',
-    confidence: 0.8,
+    confidence: 0.9,
   });
   expect((await choose('attic memory', 'attic reboot')).text).toBe('attic memory');
 });
@@ -53,7 +55,7 @@ test('a personal phrase may sound like anything', async () => {
 
 test('asks before it answers a question that other words fit far better', async () => {
   const decoded = { text: 'load attic', confidence: 0.61, free: { text: 'with attic', confidence: 1 } };
-  const heard = await chooseTranscript(decoded, { settings, phrasebook, isQuestion: async () => false });
+  const heard = await chooseTranscript(decoded, { settings, phrasebook, kindOf: async () => 'other' });
   const { effects } = step(INITIAL_STATE, { type: 'heard', ...heard }, { settings, phrasebook });
   expect(effects).toMatchObject([{ type: 'say', reply: { kind: 'question' } }]);
 });
@@ -68,6 +70,27 @@ test.each([
   ['reboot all nodes', 'repeat all nodes', 0],
 ])('"%s" against the similar "%s" has the confidence %d', async (text, free, confidence) => {
   const decoded = { text, confidence: 0.7, free: { text: free, confidence: 0.95 } };
-  const heard = await chooseTranscript(decoded, { settings, phrasebook, isQuestion: async () => false });
+  const heard = await chooseTranscript(decoded, { settings, phrasebook, kindOf: async () => 'other' });
   expect(heard.confidence).toBe(confidence);
+});
+
+test.each([
+  ['slow the errors', ['reboot attic', 'show the errors'], 'show the errors'],
+  ['slow the errors', ['reboot attic'], 'attic memory'],
+  ['reboot attic', ['show attic'], 'attic memory'],
+])('only a question among the alternatives replaces "%s": %j', async (text, alternatives, expected) => {
+  const decoded = { text: 'attic memory', confidence: 0.5, free: { text, confidence: 0.9, alternatives } };
+  expect((await chooseTranscript(decoded, { settings, phrasebook, kindOf })).text).toBe(expected);
+});
+
+test('agreement of both decodings strengthens an order, but no command without a read-back', async () => {
+  expect((await choose('reboot attic', 'reboot attic')).confidence).toBeCloseTo(0.8);
+  expect((await choose('stop listening', 'stop listening')).confidence).toBe(0.7);
+});
+
+test('an order that voice cannot carry out is not taken for one that it can', async () => {
+  const sentences = { templates: [{ template: 'status', changes: false }], lists: {}, phrasings: ['wake {node}'] };
+  const dialogue = { settings, phrasebook: new Phrasebook(settings, ['attic'], sentences), kindOf };
+  const decoded = { text: 'reboot attic', confidence: 0.7, free: { text: 'wake attic', confidence: 0.85 } };
+  expect((await chooseTranscript(decoded, dialogue)).text).toBe('wake attic');
 });

@@ -1,20 +1,26 @@
 /** Chooses between the two decodings of an utterance. Freely decoded speech can be a question, and can rule out an order, but is never one. */
+import type { Interpretation } from '#agent/features/interfaces/language/contract.ts';
 import type { Transcript } from '../common/transcript.ts';
 import { COMMANDS, type Request } from './command-table.ts';
 import { CONFIDENCE_LIMITS, type Context } from './machine.ts';
 
 /** Any word order fits a little better than a template. These are the gains in confidence that count. */
 const GAINS = {
+  /** Of a question over another sentence, and over an order or a short command. */
+  rewording: 0.04,
   question: 0.18,
+  unsupported: 0.1,
   misheard: 0.35,
   noOrder: 0.02,
   doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 },
   nearMiss: { lenient: 0.28, normal: 0.28, strict: 0.08 },
 } as const;
 /** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
-const PENALTY = 0.2;
+const PENALTY = 0.1;
+/** Words that won against all others too are more certain than their sound alone says. */
+const AGREEMENT = 0.1;
 const QUESTION_OR_REPORT =
-  /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i|we|they|he|she)\b/;
+  /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i(?!( want| need|'d like) to)|we|they|he|she)\b/;
 const NEGATION = /^(\S+ ){0,2}(not|no|never|nothing|nobody|without|avoid|\w+n't)\b/;
 
 export interface Choice extends Pick<Transcript, 'text' | 'confidence'> {
@@ -22,10 +28,12 @@ export interface Choice extends Pick<Transcript, 'text' | 'confidence'> {
   readonly doubted?: string;
 }
 
+export type SentenceKind = 'question' | 'unsupported' | 'other';
+
 interface Dialogue extends Pick<Context, 'phrasebook' | 'settings'> {
   readonly doubted?: string | undefined;
-  /** Whether the sentence has a plan that only reads. */
-  isQuestion(sentence: string): Promise<boolean>;
+  /** A `question` has a plan that only reads. An `unsupported` order is refused with advice. */
+  kindOf(sentence: string): Promise<SentenceKind>;
 }
 
 export async function chooseTranscript(
@@ -38,17 +46,27 @@ export async function chooseTranscript(
   const gain = free.confidence - confidence;
   const [freeRequest] = phrasebook.requestsIn(freeText);
   const [request] = phrasebook.requestsIn(text);
-  const onlyReads = async (one: Request): Promise<boolean> =>
-    one.command === 'sentence'
-      ? dialogue.isQuestion(one.text)
-      : ['mesh', 'query'].includes(COMMANDS[one.command].group);
+  const isShort = request !== undefined && request.command !== 'sentence';
   const isOrder = (one: Request | undefined): boolean => one !== undefined && phrasebook.isOrder(one);
-  // If one decoding is a question and the other an order, the user is asked before the question is answered.
-  const { unclear } = CONFIDENCE_LIMITS[settings.strictness];
-  if (gain >= GAINS.question && freeRequest !== undefined && (await onlyReads(freeRequest))) {
-    const better = Math.max(confidence, free.confidence - PENALTY);
-    return { text: freeText, confidence: isOrder(request) ? Math.min(better, unclear) : better };
+  if (freeText === text) {
+    // One word agrees by chance too often, and a setting has no read-back.
+    const counts = text.includes(' ') && !(isShort && ['setting', 'control'].includes(COMMANDS[request.command].group));
+    return { text, confidence: counts ? Math.min(1, confidence + AGREEMENT) : confidence };
   }
+  const { unclear, order: orderMin } = CONFIDENCE_LIMITS[settings.strictness];
+  const better = Math.max(confidence, free.confidence - PENALTY);
+  const mayBeOrder = isOrder(request) && confidence >= orderMin;
+  if (gain >= (mayBeOrder || isShort ? GAINS.question : GAINS.rewording)) {
+    // A question that sounds like an order or a prohibition is no repair of it.
+    const isRepairable = freeRequest !== undefined && !isOrder(freeRequest) && !NEGATION.test(freeText);
+    const question = await firstQuestion([freeText, ...(isRepairable ? (free.alternatives ?? []) : [])], dialogue);
+    // If one decoding is a question and the other an order, the user is asked before the question is answered.
+    if (question !== undefined) return { text: question, confidence: mayBeOrder ? unclear : better };
+  }
+  const isOtherPhrasing =
+    gain >= GAINS.unsupported && freeRequest?.command === 'sentence' && phrasebook.isPhrasing(freeText);
+  if (isOtherPhrasing && (await dialogue.kindOf(freeRequest.text)) === 'unsupported')
+    return { text: freeText, confidence: better };
   if (gain >= 0 && isOrder(freeRequest) && !isOrder(request))
     return { text, confidence: Math.min(confidence, unclear) };
   const letters = text.replaceAll(' ', '');
@@ -69,4 +87,24 @@ export async function chooseTranscript(
   return gain < limits[settings.strictness] || order === dialogue.doubted
     ? { text, confidence }
     : { text, confidence: 0, doubted: order };
+}
+
+export function kindOfPlan(plan: Interpretation | undefined): SentenceKind {
+  if (plan?.kind === 'refusal' && plan.reason === 'unsupported') return 'unsupported';
+  return plan?.kind === 'plan' && !plan.needsConfirmation && plan.ignored === undefined ? 'question' : 'other';
+}
+
+async function firstQuestion(hypotheses: readonly string[], dialogue: Dialogue): Promise<string | undefined> {
+  const { phrasebook } = dialogue;
+  for (const hypothesis of hypotheses) {
+    const text = phrasebook.afterWakePhrase(hypothesis) ?? hypothesis;
+    const [request] = phrasebook.requestsIn(text);
+    if (request === undefined) continue;
+    const onlyReads =
+      request.command === 'sentence'
+        ? (await dialogue.kindOf(request.text)) === 'question'
+        : ['mesh', 'query'].includes(COMMANDS[request.command].group);
+    if (onlyReads) return text;
+  }
+  return undefined;
 }

@@ -20,7 +20,8 @@ export type Reaction = 'yes' | 'no' | 1 | 2 | 3;
 const HESITATIONS = /\b(?:u+[mh]+|erm?|e+h+m*|please|por favor)\b/g;
 const INTERRUPTIONS: readonly CommandName[] = ['stop', 'repeat', 'slower', 'faster'];
 const SHORT_ORDER_WORDS_MAX = 4;
-const POLITE = 'please | (can | could | would) you [please]';
+const POLITE = "please | (can | could | would) you [please] | go ahead and | (i want | i need | i'd like) to";
+const ENDINGS = 'please | now | right now | for me';
 
 export class Phrasebook {
   readonly #settings: UserSettings;
@@ -33,6 +34,7 @@ export class Phrasebook {
   readonly #orders: readonly string[];
   /** For decoding in free word order. Undefined in languages without sentences. */
   readonly #freeWords: readonly string[] | undefined;
+  readonly #phrasings: readonly string[] | undefined;
 
   constructor(settings: UserSettings, nodes: readonly string[], sentences: SpeechGrammar) {
     this.#settings = settings;
@@ -56,6 +58,7 @@ export class Phrasebook {
     const { words } = DECOYS[settings.language];
     this.#freeWords =
       templates.length === 0 ? undefined : [...new Set([...(sentences.words ?? []), ...words.split(/\s+/)])];
+    this.#phrasings = templates.length === 0 ? undefined : sentences.phrasings;
     this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
   }
 
@@ -79,7 +82,7 @@ export class Phrasebook {
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
         ...(this.#orders.length > 0
-          ? [`(${negations} | ${strays} | ${POLITE}) (${either(this.#orders)}) [please]`]
+          ? [`[${negations} | ${strays} | ${POLITE}] (${either(this.#orders)}) [${ENDINGS}]`]
           : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
@@ -92,7 +95,12 @@ export class Phrasebook {
   /** After push-to-talk, the wake phrase is optional. */
   directGrammar(): Grammar {
     const { templates, lists } = this.#requestGrammar();
-    return { templates: [`[${this.#words.wake}] (${templates.join(' | ')})`], lists, words: this.#freeWords };
+    return {
+      templates: [`[${this.#words.wake}] (${templates.join(' | ')})`],
+      lists,
+      words: this.#freeWords,
+      phrasings: this.#phrasings,
+    };
   }
 
   /** `followUps` need no wake phrase. */
@@ -102,6 +110,7 @@ export class Phrasebook {
       prefix: this.#words.wake,
       unprefixed: this.#phrases(followUps),
       words: this.#freeWords,
+      phrasings: this.#phrasings,
     };
   }
 
@@ -183,6 +192,10 @@ export class Phrasebook {
     return !isEveryday && !accepts(this.#requestGrammar(), other);
   }
 
+  isPhrasing(text: string): boolean {
+    return accepts({ templates: this.#phrasings ?? [], lists: this.sentences.lists }, text);
+  }
+
   isPersonalPhrase(text: string): boolean {
     return this.#settings.phrases.some(({ phrase }) => cleaned(phrase) === cleaned(text));
   }
@@ -192,7 +205,10 @@ export class Phrasebook {
       return (
         COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command)
       );
-    const said = cleaned(request.text).replace(/^(can|could|would) you /, '');
+    const said = cleaned(request.text).replace(
+      /^((can|could|would) you|go ahead and|(i want|i need|i'd like) to) /,
+      '',
+    );
     const orders = { templates: this.#orders, lists: this.sentences.lists };
     const verbs = [
       ...nextWords(orders, []),
@@ -201,6 +217,7 @@ export class Phrasebook {
     return (
       accepts(orders, said) ||
       (!accepts(this.sentences, said) &&
+        !said.startsWith('give me ') &&
         verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)))
     );
   }
@@ -208,7 +225,7 @@ export class Phrasebook {
   #bySound(text: string): string {
     const { lists } = this.sentences;
     const known = new Set([
-      ...wordsOf({ templates: this.#requestGrammar().templates, lists: {} }),
+      ...wordsOf({ templates: [...this.#requestGrammar().templates, ...(this.#phrasings ?? [])], lists: {} }),
       ...(this.#freeWords ?? []),
     ]);
     return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));

@@ -32,9 +32,21 @@ test('a prefix comes before any sentence or alone', () => {
   ]);
 });
 
-test('the bigram model prefers the order of the templates, and has every word', () => {
+test('the language model prefers the order of the templates, and has every word', () => {
   const arpa = toArpa({ ...grammar, words: ['d'] });
   expect(arpa).toMatch(/^\S+ d \S+$/m);
-  expect(arpa).toMatch(/^\S+ a c$/m);
-  expect(arpa).not.toMatch(/^\S+ a d$/m);
+  expect(arpa).toMatch(/^\S+ a c \S+$/m);
+  expect(arpa).not.toMatch(/^\S+ a d\b/m);
+});
+
+test('the probabilities after any two words add up to 1, also with a phrasing whose list is missing', () => {
+  const arpa = toArpa({ ...grammar, words: ['d'], phrasings: ['e (a | {missing}) b', 'f {missing}'] });
+  const entries = [...arpa.matchAll(/^(-?[\d.]+) ([a-z<>/ ]+?)(?: (-?[\d.]+))?$/gm)];
+  const find = (words) => entries.find(([, , gram]) => gram === words.join(' '));
+  const logOf = (words) =>
+    Number(find(words)?.[1] ?? Number(find(words.slice(0, -1))?.[3] ?? 0) + logOf(words.slice(1)));
+  const words = ['a', 'b', 'c', 'd', 'e'];
+  for (const history of ['<s>', ...words].flatMap((first) => words.map((second) => [first, second])))
+    expect([...words, '</s>'].reduce((sum, word) => sum + 10 ** logOf([...history, word]), 0)).toBeCloseTo(1);
+  expect(find(['e', 'a', 'b'])).toBeDefined();
 });

@@ -1,4 +1,5 @@
 /** Recognition with Debian's pocketsphinx. A grammar forces any sound into a sentence, so a decoding into phones supplies the confidence. */
+import { basename, dirname } from 'node:path';
 import { inputPath, OUTPUT } from '#agent/platform/workloads/filter.ts';
 import { denoise } from '../audio/denoise.ts';
 import { clip, toBytes } from '../audio/pcm.ts';
@@ -15,12 +16,20 @@ import { dictionaryOf } from './pronunciation.ts';
 const FILLERS = '<s> SIL\n</s> SIL\n<sil> SIL\n[NOISE] +NSN+\n[UM] AH M\n[UH] AH\n[SPEECH] +SPN+\n';
 const [AUDIO, CONTROL, DICTIONARY, FILLER_DICTIONARY, GRAMMAR] = [0, 1, 2, 3, 4].map(inputPath);
 
-/** With `compallsen`, the scores of both decodings share one scale. A frame rate below the usual 100 suits slow speech. */
+const DECODER = ['pocketsphinx_batch', '-cepext', '', '-nbestext', ''];
+/** With `compallsen`, the scores of both decodings share one scale. */
 const COMMON_OPTIONS =
   `-hmm ${MODEL_FOLDER}/en-us -adcin yes -cepdir / -ctl ${CONTROL} -dict ${DICTIONARY} -fdict ${FILLER_DICTIONARY} -hypseg ${OUTPUT} ` +
-  '-remove_silence no -compallsen yes -frate 85';
+  '-remove_silence no -compallsen yes';
+/** A low frame rate suits slow, single words. Fluent sentences lose their short sounds to it, and to a second removal of noise. */
+const FRONT_ENDS = { words: '-frate 85', sentences: '-frate 100 -remove_noise no' } as const;
 const GRAMMAR_OPTIONS = `-fsg ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
-const FREE_OPTIONS = `-lm ${GRAMMAR} -fwdflat no -bestpath no -lw 9 -beam 1e-60 -pbeam 1e-60 -wbeam 1e-40 -fillprob 1e-3 -silprob 0.1`;
+/** The second pass applies the trigrams exactly. The N-best list goes to the file that the utterance's id names. */
+const FREE_OPTIONS =
+  `-lm ${GRAMMAR} -bestpath no -lw 9 -beam 1e-60 -pbeam 1e-60 -wbeam 1e-40 -lpbeam 1e-45 -lponlybeam 1e-35 -fillprob 1e-5 -silprob 0.1 ` +
+  `-fwdflat yes -fwdflatlw 11 -fwdflatbeam 1e-90 -fwdflatwbeam 1e-50 -nbest 30 -nbestdir ${dirname(OUTPUT)} -build_outdirs no`;
+/** The output is opened twice, and the second time would truncate a file. */
+const THROUGH_PIPE = ['sh', '-c', '"$@" 3>&1 | cat', 'sh'];
 const PHONE_OPTIONS = `-allphone ${MODEL_FOLDER}/en-us-phone.lm.bin -allphone_ci yes -lw 2`;
 
 const PEAK = 16_000;
@@ -28,6 +37,8 @@ const PEAK = 16_000;
 const DITHER = 20;
 /** The loss of score per frame at which the confidence reaches 0. Spanish fits the English acoustic model less well. */
 const LOSS_MAX: Readonly<Record<Language, number>> = { en: 60, es: 80 };
+/** A path may end this early, in the silence after the speech. */
+const MISSING_FRAMES_MAX = 10;
 const SCORED_FRAMES_MIN = 20;
 /** Below this, speech that needs a prefix is meant for someone else, and is not decoded further. */
 const PREFIX_CONFIDENCE_MIN = 0.45;
@@ -35,6 +46,11 @@ const PREFIX_CONFIDENCE_MIN = 0.45;
 const CERTAIN = 0.9;
 /** A listener alternates between a few grammars. */
 const CACHED_GRAMMARS_MAX = 4;
+
+/** Of the free decoding. The parser tries them in turn. */
+const ALTERNATIVES_MAX = 4;
+/** If the free decoding fails, nothing can rule an order out. This is too low for one at any strictness. */
+const UNCHECKED = 0.55;
 
 const compiled = new Map<string, { readonly fsg: string; arpa?: string }>();
 
@@ -52,32 +68,37 @@ export async function recognize(
   signal: AbortSignal,
 ): Promise<Transcript> {
   const audio = toBytes(prepare(samples));
-  const decode = async (options: string, words: readonly string[], model: string): Promise<Segment[]> => {
-    const inputs = [audio, `${AUDIO}\n`, await dictionaryOf(words, language, signal), FILLERS, model];
-    return segmentsOf(
-      (
-        await runProgram(
-          'pocketsphinx_batch',
-          ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')],
-          inputs,
-          signal,
-        )
-      ).toString(),
-    );
+  const { prefix = '', words: further, phrasings = [] } = grammar;
+  const frontEnd = phrasings.length > 0 ? FRONT_ENDS.sentences : FRONT_ENDS.words;
+  const decode = async (options: string, words: readonly string[], model: string): Promise<string> => {
+    const control = `${AUDIO} 0 -1 ${basename(OUTPUT)}\n`;
+    const inputs = [audio, control, await dictionaryOf(words, language, signal), FILLERS, model];
+    const [program = '', ...args] = [
+      ...(options === FREE_OPTIONS ? THROUGH_PIPE : []),
+      ...DECODER,
+      ...`${COMMON_OPTIONS} ${frontEnd} ${options}`.split(' '),
+    ];
+    return (await runProgram(program, args, inputs, signal)).toString();
   };
-  const { prefix = '', words: further } = grammar;
   const models = modelsOf(grammar);
   const [path, phones] = await Promise.all([
-    decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg),
-    decode(PHONE_OPTIONS, ['a'], ''),
+    decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg).then(segmentsOf),
+    decode(PHONE_OPTIONS, ['a'], '').then(segmentsOf),
   ]);
   const heard = transcriptOf(path, phones, prefix, LOSS_MAX[language]);
   const isRequest = prefix === '' || (heard.prefixConfidence >= PREFIX_CONFIDENCE_MIN && heard.text !== prefix);
   if (further === undefined || !isRequest || heard.confidence >= CERTAIN) return heard;
   models.arpa ??= toArpa(grammar);
-  const free = await decode(FREE_OPTIONS, [...new Set([...wordsOf(grammar), ...further])], models.arpa);
-  const { text, confidence } = transcriptOf(free, phones, prefix, LOSS_MAX[language]);
-  return text === '' || text === heard.text ? heard : { ...heard, free: { text, confidence } };
+  const vocabulary = wordsOf({ ...grammar, templates: [...grammar.templates, ...phrasings, ...further] });
+  const [best = '', ...ranked] = (await decode(FREE_OPTIONS, vocabulary, models.arpa)).split('\n');
+  const freePath = segmentsOf(best);
+  // If no path reaches the last frame, pocketsphinx aborts or gives a shorter one, whose score is too good.
+  const isWhole = (freePath.at(-1)?.end ?? 0) >= (phones.at(-1)?.end ?? 0) - MISSING_FRAMES_MAX;
+  if (!isWhole) return { ...heard, confidence: Math.min(heard.confidence, UNCHECKED) };
+  const { text, confidence } = transcriptOf(freePath, phones, prefix, LOSS_MAX[language]);
+  const others = new Set(ranked.flatMap((line) => /^([a-z0-9' ]+) -?\d+$/.exec(line)?.[1] ?? []));
+  const alternatives = [...others].filter((other) => other !== text).slice(0, ALTERNATIVES_MAX);
+  return text === '' ? heard : { ...heard, free: { text, confidence, alternatives } };
 }
 
 function modelsOf(grammar: Grammar): { readonly fsg: string; arpa?: string } {
@@ -120,8 +141,10 @@ function prepare(samples: Int16Array): Int16Array {
 function segmentsOf(line: string): Segment[] {
   const fields = line.trim().split(' ').slice(9);
   return Array.from({ length: Math.floor(fields.length / 4) }, (_, index) => {
-    const [start, score, , word = '', end] = fields.slice(index * 4, index * 4 + 5);
-    return { word: word.replace(/\(\d+\)$/, ''), start: Number(start), end: Number(end), score: Number(score) };
+    const [start, acoustic, language, word = '', end] = fields.slice(index * 4, index * 4 + 5);
+    // For a `<s>` inside the utterance, pocketsphinx subtracts a language score that it never added.
+    const score = Number(acoustic) + (Number(acoustic) > 0 && word === '<s>' ? Number(language) : 0);
+    return { word: word.replace(/\(\d+\)$/, ''), start: Number(start), end: Number(end), score };
   });
 }
 

@@ -29,7 +29,11 @@ const PHONES: Readonly<Record<Language, readonly ReadonlyMap<string, string>[]>>
 /** Words that neither source says as people do. */
 const OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   'en robo': ['R OW B OW'],
-  'en wiki': ['W IH K IY'],
+  'en robonet': ['R OW B OW N EH T', 'R OW B AH N EH T', 'R OW B AH N AH T'],
+  'en wifi': ['W AY F AY'],
+  'en pis': ['P AY Z', 'P IH S'],
+  'en ip': ['AY P IY', 'IH P'],
+  'en wiki': ['W IH K IY', 'W IY K IY'],
   'en nas': ['N AE S', 'N AE Z', 'N AA Z'],
 };
 
@@ -45,7 +49,10 @@ export async function dictionaryOf(words: readonly string[], language: Language,
     const wanted = new Set(missing());
     for (const [, word = '', phones = ''] of dictionary.matchAll(/^([^ (\n]+)(?:\(\d\))? (.+)/gm))
       // A slice would keep the whole file in memory.
-      if (wanted.has(word)) known.set(word, [...(known.get(word) ?? []), phones.split(' ').join(' ')]);
+      if (wanted.has(word))
+        known.set(word, [
+          ...new Set([...(known.get(word) ?? []), ...withWeakVowels(word, phones.split(' ').join(' '))]),
+        ]);
   }
   const rest = missing();
   if (rest.length > 0) {
@@ -67,6 +74,13 @@ export async function dictionaryOf(words: readonly string[], language: Language,
       variants.map((phones, index) => `${word}${index === 0 ? '' : `(${index + 1})`} ${phones}\n`),
     )
     .join('');
+}
+
+/** CMUdict often has only one of the ways to say an unstressed vowel, as in "reboot" and "kitchen". */
+function withWeakVowels(word: string, phones: string): readonly string[] {
+  const prefixed = /^re[^ae]/.test(word) ? phones.replace(/^R IY /, 'R IH ') : phones;
+  const suffixed = /..e[nt]$/.test(word) ? phones.replace(/ AH ([NT])$/, ' IH $1') : phones;
+  return [phones, prefixed, suffixed];
 }
 
 function phonesOf(ipa: string, phones: ReadonlyMap<string, string>): string {
