@@ -11,7 +11,7 @@ import { executablePath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
 import { copyToFat } from './disk-layout.ts';
 import { changeFiles, fatOf, partitionsOf, rootOf } from './partitions.ts';
-import type { Recipe, RecipeFile } from './recipes.ts';
+import { type Recipe, type RecipeFile, secondsOf } from './recipes.ts';
 import { useTool } from './tools.ts';
 import { speakFromBios, UEFI_PATH, uefiProgram } from './wrong-machine.ts';
 
@@ -28,6 +28,9 @@ export interface AssembleOptions {
 
 /** Where the agent's own unit goes. */
 const UNIT_PATH = '/etc/systemd/system/robonet.service';
+/** Replaces the identifiers below at the first boot. */
+const OWN_DISK = 'usr/lib/robonet/own-disk';
+const NEW_DISK = { id: '0x726f626e', uuid: '726f626e-0000-4000-8000-000000000002', label: 'robonet-new' };
 
 /** Throws if the executable is for another processor, which a board could not report. */
 export async function expectAgentFor({ id, architecture }: Recipe, agent: string): Promise<void> {
@@ -56,6 +59,8 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
     const fat = join(work, 'fat');
     await useTool(['mkdir', fat]);
     await writeFile(join(fat, 'robonet.yaml'), seed);
+    // A copy of an earlier release's recipes names the identifiers of the base.
+    if (recipe.files.has(OWN_DISK)) await markAsNew(output, fat, recipe.date);
     if (recipe.boot === 'raspberry-pi') {
       await speakFromBios(output);
       await useTool(['mkdir', '-p', join(fat, dirname(UEFI_PATH))]);
@@ -65,6 +70,20 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
   } finally {
     await rm(work, { recursive: true, force: true });
   }
+}
+
+/** Cards up to release 0.4 keep the identifiers of the base, and may be attached beside a new one. Adds to the folder `fat`. */
+async function markAsNew(disk: string, fat: string, date: string): Promise<void> {
+  const { id, uuid, label } = NEW_DISK;
+  const { fatAt, rootAt } = await partitionsOf(disk);
+  const env = { E2FSPROGS_FAKE_TIME: String(secondsOf(date)) };
+  await useTool(['sfdisk', '--quiet', '--no-reread', '--no-tell-kernel', '--disk-id', disk, id]);
+  // With this feature, a change of the UUID writes only the superblock.
+  await useTool(['tune2fs', '-O', 'metadata_csum_seed', '-U', uuid, '-L', label, rootOf(disk, rootAt)], { env });
+  const card = ['-i', fatOf(disk, fatAt)];
+  if (!(await useTool(['mdir', '-b', ...card, '::/'])).includes('/cmdline.txt')) return;
+  const commandLine = await useTool(['mtype', ...card, '::/cmdline.txt']);
+  await writeFile(join(fat, 'cmdline.txt'), commandLine.replace('robonet-root', label));
 }
 
 /** Every file of ours but the agent itself, by its path on the board: those of the recipe, the agent's unit, and what starts them. */

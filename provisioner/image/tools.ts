@@ -18,6 +18,7 @@ const PACKAGES: ReadonlyMap<string, string> = new Map([
   ['mdir', 'mtools'],
   ['mtype', 'mtools'],
   ['mke2fs', 'e2fsprogs'],
+  ['tune2fs', 'e2fsprogs'],
   ['debugfs', 'e2fsprogs'],
   ['zstd', 'zstd'],
   ['xz', 'xz-utils'],

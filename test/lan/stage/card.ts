@@ -26,7 +26,8 @@ export const SEED_PATH = '/boot/firmware/robonet.yaml';
 
 const FACTS = '/srv/facts';
 /** What is the lab's own business: a namespace has its network and disks already. */
-const NOT_HERE = /^etc\/fstab|^etc\/systemd\/(network|resolved)|systemd-networkd|robonet-grow|usr\/lib\/robonet\/grow/;
+const NOT_HERE =
+  /^etc\/(fstab|default)|^etc\/systemd\/(network|resolved)|systemd-networkd|robonet-grow|usr\/lib\/robonet\/grow/;
 
 /** Put the image's files and a seed into a host before its first start. */
 export function startingFromCard(seed: string): Alteration {

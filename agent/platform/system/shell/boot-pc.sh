@@ -38,8 +38,8 @@ renew_bios_loader() {
   [ "$(cat "/sys/class/block/$partition/start")" -ge 8192 ] || return 0
   disk=/dev/$(basename "$(readlink -f "/sys/class/block/$partition/..")")
   cp /usr/lib/grub/i386-pc/boot.img "$KEPT/boot.img"
-  grub-mkimage --format=i386-pc --output="$KEPT/core.img" --prefix='(hd0,msdos1)/EFI/debian' \
-    biosdisk part_msdos fat ext2 normal configfile linux search search_label test echo loadenv
+  grub-mkimage --format=i386-pc --output="$KEPT/core.img" --prefix='(hd0,1)/EFI/debian' \
+    biosdisk part_msdos part_gpt fat ext2 normal configfile linux search search_label test echo loadenv
   page=$(($(od -An -tu1 -j93 -N1 "$disk")))
   aim_at $page
   ! cmp -s -n "$(stat -c %s "$KEPT/core.img")" "$KEPT/core.img" "$disk" 0 $((page * 256 * 512)) || return 0
@@ -73,9 +73,11 @@ keep_kernel() {
     echo "$config has no line that starts /vmlinuz" >&2
     exit 1
   }
+  # Cards up to release 0.4 share a label.
+  system=$(echo " $parameters" | sed -En 's/.* root=UUID=(\S+).*/--fs-uuid \1/p; s/.* root=LABEL=(\S+).*/--label \1/p')
   put "$config" <<END
-search --no-floppy --file --set=card /undo/next
-search --no-floppy --label --set=root robonet-root
+set card=\$root
+search --no-floppy --set=root ${system:---label robonet-root}
 set hook="(\$card)/undo/hook.img"
 if [ ! -e "\$hook" ]; then unset hook; fi
 function start_system {
