@@ -64,7 +64,7 @@ async function main(): Promise<void> {
     executables(building);
     for (const part of parts) {
       process.stderr.write(`release: ${part}\n`);
-      OPTIONAL_PARTS[part]?.(building);
+      await OPTIONAL_PARTS[part]?.(building);
     }
     const index: unknown = JSON.parse(readFileSync(join(building.built, 'agents.json'), 'utf8'));
     const { build } = manifestSchema.pick({ build: true }).parse(index);

@@ -34,6 +34,7 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'objects.remove': 'store rm',
   'objects.restore': 'backup restore, store restore',
   'objects.set-retention': 'store retention',
+  'onboarding.install': 'colonize install',
   'plugins.set-author': 'plugin trust, plugin revoke',
   'pools.acquire': 'semaphore run',
   'pools.barrier': 'barrier wait',

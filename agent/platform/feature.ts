@@ -119,6 +119,8 @@ export interface Feature {
   readonly backedUpFile?: (platform: Platform, path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
+  /** Reads signed releases, for the network boot of an earlier feature. */
+  readonly releases?: (platform: Platform) => Promise<Releases>;
   /** The steps of its long operations (docs/internals/operations.md). */
   readonly operationKinds?: () => Promise<{ readonly operations: readonly OperationSteps[] }>;
   /** Moves a service's volumes to a standby, for the operation `leave` of an earlier feature. */
@@ -142,6 +144,21 @@ export interface Feature {
    */
   readonly background?: true | ((platform: Platform, wake: () => void) => (() => void) | undefined);
   readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
+}
+
+interface ReleaseFile {
+  readonly file: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+export interface Releases {
+  /** The address that the mesh follows, or else the publisher's. Throws if there is none. */
+  knownUrl(): string;
+  /** Throws unless the manifest is signed, and not older than this agent. */
+  files(url: string, signal: AbortSignal): Promise<readonly ReleaseFile[]>;
+  /** The caller checks the hash. */
+  read(url: string, file: ReleaseFile, offset: number, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
 export interface CatalogUpdate {

@@ -15,10 +15,15 @@ import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 
 /** A card may be stored for days before its first boot. */
 export const INVITATION_MS_DEFAULT = 7 * DAY;
+/** The PCs that one stick's invitation admits. */
+export const INSTALLER_USES = 20;
 
-function effectOfConfirming(invocation: Invocation): string {
+function effectOfConfirming({ install }: Seed, invocation: Invocation): string {
   const apps = invocation.flag('remote') ? 'only its own' : 'your';
-  return `the board that starts from this card gets ${apps} apps' data and passwords`;
+  const who = install
+    ? `each of up to ${INSTALLER_USES} PCs that this stick installs`
+    : 'the board that starts from this card';
+  return `${who} gets ${apps} apps' data and passwords`;
 }
 
 /** The mark is part of the invitation, so any other way to join would make an ordinary member. */
@@ -45,7 +50,7 @@ export function admissionSteps(seed: Seed, name: string, invocation: Invocation)
   if (!needsInvitation(seed)) return [];
   return [
     `create an invitation for ${name}${invocation.flag('remote') ? ' as a remote device' : ''}`,
-    ...(invocation.flag('unconfirmed') ? [] : [`confirm ${name}: ${effectOfConfirming(invocation)}`]),
+    ...(invocation.flag('unconfirmed') ? [] : [`confirm ${name}: ${effectOfConfirming(seed, invocation)}`]),
   ];
 }
 
@@ -75,10 +80,10 @@ export async function withInvitation(
     token,
     tokenId,
   } = await member.invite(
-    cardLabel(plan.machine, plan.name),
+    plan.seed.install ? 'installer stick' : cardLabel(plan.machine, plan.name),
     context.signal,
     invocation.number('expires') ?? INVITATION_MS_DEFAULT,
-    invocation.flag('remote'),
+    { isRemote: invocation.flag('remote'), uses: plan.seed.install ? INSTALLER_USES : 1 },
   );
   try {
     await write({ ...plan, seed: { ...plan.seed, mesh, invitation: token } });
@@ -98,7 +103,7 @@ export async function withInvitation(
   const refusal = await member.confirm(['--invitation', tokenId], context.signal);
   context.output.note(
     refusal === null
-      ? `${effectOfConfirming(invocation)}; if you lose the card before that, run: robonet invite revoke ${tokenId}`
+      ? `${effectOfConfirming(plan.seed, invocation)}; if you lose the card before that, run: robonet invite revoke ${tokenId}`
       : `warning: the card is not confirmed yet (${refusal}); you can also confirm the board after it has joined`,
   );
   return { mesh, tokenId };

@@ -9,6 +9,7 @@ import { parsePassword } from '#core/node/user-files/password.ts';
 import type { Asker } from '#provisioner/screens/asker.ts';
 import { readSeed, SEED_BYTES_MAX, SEED_NAME, type Seed, seedComplaint } from '#provisioner/seed/seed.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
+import { INSTALLER_USES } from './card-invitation.ts';
 
 export const seedOptions: readonly OptionSpec[] = [
   { flags: '--name <name>', text: 'name of the board; repeat it to make several cards', repeatable: true },
@@ -25,6 +26,11 @@ export const seedOptions: readonly OptionSpec[] = [
     flags: '--setup',
     text: 'write a set-up code instead of an invitation, to start or join a mesh from a phone',
     conflicts: ['via', 'mesh'],
+  },
+  {
+    flags: '--installer',
+    text: `make a USB stick that installs up to ${INSTALLER_USES} PCs whose disks are all empty`,
+    conflicts: ['name'],
   },
   { flags: '--seed <file>', text: `read the other settings from this ${SEED_NAME}` },
 ];
@@ -57,7 +63,11 @@ function withSetupCode(seed: Seed): Seed {
 function plainOf(invocation: Invocation): Seed {
   const mesh = invocation.text('mesh');
   const zone = invocation.text('timeZone');
-  return { ...(mesh === undefined ? {} : { mesh }), ...(zone === undefined ? {} : { time_zone: zone }) };
+  return {
+    ...(invocation.flag('installer') && { install: true }),
+    ...(mesh === undefined ? {} : { mesh }),
+    ...(zone === undefined ? {} : { time_zone: zone }),
+  };
 }
 
 async function wifiOf(invocation: Invocation, asker: Asker): Promise<Pick<Seed, 'wifi'>> {

@@ -86,7 +86,7 @@ async function copyOneByOne(partition: string, folder: string, date: string): Pr
 }
 
 /** debugfs always exits 0, and the checksum of a partial file would fail every card, so any message except about owners is an error. */
-async function copyOut(partition: string, folder: string): Promise<void> {
+export async function copyOut(partition: string, folder: string): Promise<void> {
   const script =
     '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';
   const complaint = (await useTool(['sh', '-c', script, 'sh', partition, folder])).trim();

@@ -13,13 +13,17 @@ const LIBRARIES = { amd64: 'usr/lib/x86_64-linux-gnu', arm64: 'usr/lib/aarch64-l
 const SUMS_BYTES_MAX = 64 * 1024 ** 2;
 
 /** The programs, with every library that they name, and that those name. */
-export async function programsOf(system: string, { architecture }: Recipe): Promise<ReadonlyMap<string, Packed>> {
-  const paths = new Set(PROGRAMS);
+export async function programsOf(
+  system: string,
+  { architecture }: Recipe,
+  programs: readonly string[] = PROGRAMS,
+): Promise<ReadonlyMap<string, Packed>> {
+  const paths = new Set(programs);
   const files = new Map<string, Packed>();
   for (const path of paths) {
     const bytes = await readFile(join(system, path));
     files.set(path, { bytes, executable: true });
-    for (const [name] of bytes.toString('latin1').matchAll(/(?<=\0)lib[a-z]+\.so\.\d+(?=\0)/g))
+    for (const [name] of bytes.toString('latin1').matchAll(/(?<=\0)lib[a-z\d-]+\.so\.\d+(?=\0)/g))
       if (existsSync(join(system, LIBRARIES[architecture], name))) paths.add(`${LIBRARIES[architecture]}/${name}`);
   }
   return files;

@@ -19,6 +19,11 @@ const TOPICS: readonly (readonly [key: keyof Seed, meaning: string, example: str
     'Without a mesh or an invitation, set the board up at http://robonet.local. That page asks for this code, if there is one.',
     "setup_code: 'choose your own'",
   ],
+  [
+    'install',
+    'For the PC image on a USB stick: install every PC whose disks are all empty, with these settings.',
+    'install: true',
+  ],
   ['name', 'The name of the board.', 'name: attic-pi'],
   [
     'wifi',

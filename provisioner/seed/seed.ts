@@ -43,6 +43,10 @@ export const seedSchema = z.strictObject({
     .refine((code) => code.replace(/[\s-]/g, '').length >= 8 && code.length <= 64)
     .optional()
     .describe('a code of 8 to 64 characters for the set-up page; spaces and dashes do not count'),
+  install: z
+    .boolean()
+    .optional()
+    .describe('true or false: whether this USB stick installs PCs, instead of joining itself'),
   name: z
     .string()
     .refine(isNodeName)

@@ -95,10 +95,10 @@ export class Sponsor {
     label: string,
     signal?: AbortSignal,
     lifeMs: Millis = invitationMsDefault,
-    isRemote = false,
+    { isRemote = false, uses = 1 } = {},
   ): Promise<AgentInvitation> {
     const expires = `${String(Math.ceil(lifeMs / SECOND))}s`;
-    const argv = ['invite', '--role', 'member', '--uses', '1', '--expires', expires, '--label', label];
+    const argv = ['invite', '--role', 'member', '--uses', String(uses), '--expires', expires, '--label', label];
     if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
     if (isRemote) argv.push('--remote');
     const reply = await this.#ask(argv, invitationSchema, signal);

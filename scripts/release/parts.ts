@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import type { Publisher } from '#agent/features/maintenance/update/public/manifest.ts';
 import { buildManual } from '#scripts/manual/site.ts';
+import { writeNetbootFiles } from './netboot.ts';
 import { writePiOsZip } from './pi-os-zip.ts';
 
 export interface Building {
@@ -67,7 +68,7 @@ export function hostedCatalogue(local: string, url: string): string {
   return `${JSON.stringify({ ...catalogue, os_list: systems }, null, 2)}\n`;
 }
 
-export const OPTIONAL_PARTS: Readonly<Record<string, (building: Building) => void>> = {
+export const OPTIONAL_PARTS: Readonly<Record<string, (building: Building) => Promise<void> | void>> = {
   manual({ root, folder }) {
     buildManual(root, join(folder, 'manual'));
     execFileSync('zip', ['-q', '-r', '-X', 'robonet-manual.zip', 'manual'], { cwd: folder });
@@ -81,5 +82,8 @@ export const OPTIONAL_PARTS: Readonly<Record<string, (building: Building) => voi
     run(building, process.execPath, ['scripts/build.ts', '--client', '--out', building.folder]);
   },
   'raspberry-pi': (building) => image(building, 'raspberry-pi'),
-  'mini-pc': (building) => image(building, 'mini-pc'),
+  async 'mini-pc'(building) {
+    image(building, 'mini-pc');
+    await writeNetbootFiles(building.root, building.folder);
+  },
 };

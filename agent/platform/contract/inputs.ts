@@ -16,3 +16,8 @@ export const acceptLosses = z
   .optional()
   .describe('the ids of the losses that the caller accepts, from `approvals.losses` or from a refusal');
 export const skipRemote = z.boolean().optional().describe('ask no remote device, and use what is known of it');
+
+export const releaseAddress = z
+  .url({ protocol: /^https?$/, error: 'expected the http or https address of a release folder' })
+  .max(500)
+  .regex(/^[^@?#]*$/, { error: 'every member can read the address, so it takes no password or query' });

@@ -23,6 +23,10 @@ export interface CardPlan {
 export async function planCard(partition: BootPartition, seed: Seed): Promise<CardPlan> {
   const { names } = partition;
   const machine = machineOf(partition);
+  if (seed.install === true && machine !== 'PC')
+    throw new Fault('RN-PROV-073', 'only the PC image can install itself', {
+      next: 'Use robonet-mini-pc.img.xz, or leave out --installer.',
+    });
   // Only the 32-bit Raspberry Pi OS brings these kernels; it has the 64-bit one as well.
   if (names.some((name) => /^kernel(7l?)?\.img$/.test(name)))
     throw new Fault('RN-PROV-073', 'the image is a 32-bit system, on which the agent does not run', {

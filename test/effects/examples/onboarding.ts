@@ -4,6 +4,7 @@ import { example, type Examples } from '../example.ts';
 export const api: Examples = {
   'onboarding.role': {},
   'onboarding.set-role': { role: null },
+  'onboarding.install': { mac: '3c:d9:2b:00:00:01', disk: null },
   'onboarding.add-agent': example({ arch: 'x64' }, { body: [gzipSync('agent')] }),
   report: { about: 'card', text: 'it did not boot' },
   blink: { node: 'a' },

@@ -1,11 +1,10 @@
-/** `invite`, `requests`, `approve` and `deny`: admission of new nodes. */
+/** `invite`, `approve` and `deny`: admission of new nodes. */
 import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
-import { approved, commandTable } from '#agent/features/cluster/approvals/public/approval.ts';
-import type { PendingBoard } from '#agent/features/cluster/discovery/public/pending-board.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -14,11 +13,9 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
-import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
 import { confirmDeparture } from './public/confirm-removal.ts';
 import { closeForGood } from './remove-command.ts';
 import type { Acceptance } from './public/only-copies.ts';
@@ -84,53 +81,6 @@ export async function revokeInvitation(invocation: Invocation, context: VerbCont
   context.output.document('revoked', { tokenId });
   context.output.line(`Revoked the invitation ${printable(tokenId)}.`);
   return undefined;
-}
-
-export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
-  const heard = namesHeard({ nodes, requests, pending });
-  const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
-  output.document('requests', { requests, approvals, pending, cards });
-  if (approvals.length > 0) {
-    output.line(...commandTable(approvals, output.palette.dim));
-    output.note('To respond, run `robonet approve REQUEST` or `robonet deny REQUEST` on a voter.');
-    if (requests.length + pending.length + cards.length === 0) return undefined;
-    output.line('');
-  }
-  const now = systemClock.wall();
-  const rows = requests.map((request) => [
-    request.fingerprint,
-    printable(request.name),
-    printable(request.address),
-    printable(request.capabilities?.model ?? request.capabilities?.profile ?? '-'),
-    formatRelative(request.since, now),
-    formatRelative(request.expiresAt, now),
-  ]);
-  output.table(['FINGERPRINT', 'NAME', 'ADDRESS', 'MACHINE', 'WAITING SINCE', 'EXPIRES'], rows);
-  if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
-  if (cards.length > 0)
-    output.line(
-      '',
-      'Cards written, but not seen yet:',
-      ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)),
-    );
-  if (rows.length === 0) output.note('No machine is waiting to join.');
-  else
-    output.note(
-      'Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.',
-    );
-  return undefined;
-}
-
-/** A board that cannot request admission, with the details it advertises. */
-function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
-  const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac]
-    .filter((text) => text !== null)
-    .join(', ');
-  return printable(
-    `  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd(),
-  );
 }
 
 /** A request ID, whose length always differs from a fingerprint's. */

@@ -267,16 +267,6 @@ export const commands: readonly CommandGroup[] = [
     topic: 'Approvals and security',
     commands: [
       {
-        name: 'requests',
-        summary: 'list machines and commands that are waiting for approval',
-        examples: [
-          ['robonet requests', "compare each fingerprint with the machine's own screen"],
-          ['robonet requests --json | jq ".approvals[].what"', 'list the pending commands'],
-        ],
-        exits: [agentSilent],
-        run: async (invocation, context) => (await import('./admit-command.ts')).listRequests(invocation, context),
-      },
-      {
         name: 'approve',
         summary: 'approve a joining machine or a pending command',
         arguments: [answerArgument],

@@ -17,7 +17,7 @@ import {
   wall,
 } from '#agent/platform/documents/shared.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
-import { command, pending, request } from '#agent/platform/documents/waiting.ts';
+import { request } from '#agent/platform/documents/waiting.ts';
 import { diskWrites } from '#agent/features/cluster/hardware/contract.ts';
 
 const tokenFields = {
@@ -111,20 +111,6 @@ export const documents = {
     '`invite list`: without secrets',
   ),
   revoked: documentOf('revoked', { tokenId: text }).describe('`invite revoke`'),
-  requests: documentOf('requests', {
-    requests: z.array(request).describe('machines'),
-    approvals: z.array(command).describe('commands that are awaiting approval or running'),
-    pending: z.array(pending).describe('discovered boards that have not yet requested to join'),
-    cards: z
-      .array(
-        z.strictObject({
-          tokenId: text,
-          name: text.nullable(),
-          text: text.describe('the machine it was written for, and why it may not have appeared'),
-        }),
-      )
-      .describe('cards with an unused invitation whose boards have not been seen'),
-  }).describe('`requests`'),
   approved: documentOf('approved', { request }).describe('`approve FINGERPRINT`'),
   denied: documentOf('denied', { request }).describe('`deny FINGERPRINT`'),
 } as const;

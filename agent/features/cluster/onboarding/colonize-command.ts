@@ -5,7 +5,7 @@ import { recipientLines, takePassword } from './colonize/sudo-password.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
 import { clientFor, localClient } from '#agent/cli/connection.ts';
-import { assignRole, endRole, readRole, roleLines } from './role-command.ts';
+import { assignRole, endRole, readRole, roleLines, wantsNetboot } from './role-command.ts';
 import { changed } from './service-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -55,7 +55,8 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
   const isForMesh = invocation.text('on') !== undefined || (invocation.text('context') || 'local') !== 'local';
   const words = invocation.arguments;
   const needsSecret = takePassword(words)?.file === '-';
-  if (executable === undefined || isForMesh || needsSecret) return assignRole(invocation, context);
+  if (executable === undefined || isForMesh || needsSecret || wantsNetboot(invocation))
+    return assignRole(invocation, context);
   output.note(...recipientLines(words).map(printable));
   const steps = planOn(applianceFacts(), executable, words);
   if (steps.length > 0 && !invocation.flag('dryRun')) {

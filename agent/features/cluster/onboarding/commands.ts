@@ -27,6 +27,12 @@ const colonizeVerb: VerbSpec = {
       ],
       options: [
         { flags: '--on <node>', text: 'the node for the role (default: the one that answers this command)' },
+        { flags: '--netboot', text: 'also offer to install PCs that start from the network; downloads the PC image' },
+        {
+          flags: '--install-empty',
+          text: "--netboot, and a PC whose disks are all empty is installed unasked and gets your apps' passwords",
+        },
+        { flags: '--release <address>', text: '--netboot, from this release folder (default: that of your updates)' },
         ignoredYesOption,
         dryRunOption,
       ],
@@ -35,12 +41,26 @@ const colonizeVerb: VerbSpec = {
           'robonet colonize on --on attic -- --policy known-vendor --user pi --podman --verify --ask-sudo-password',
           'provision every new Raspberry Pi that accepts the SSH key',
         ],
+        ['robonet colonize on --netboot', 'list PCs that start from the network in `robonet requests`'],
       ],
       exits: [
         [EXIT.failed, 'a mesh is missing, or the options are invalid'],
         [EXIT.notPermitted, 'not root'],
       ],
       run: async (invocation, context) => (await import('./colonize-command.ts')).switchOn(invocation, context),
+    },
+    {
+      name: 'install',
+      summary: 'install roboNet on a PC that has started from the network, and make it a node',
+      arguments: [{ form: '<mac>', text: 'its MAC address, from `robonet requests`' }],
+      options: [
+        { flags: '--erase <disk>', text: 'the disk to erase and install on; required unless all its disks are empty' },
+        { flags: '--cancel', text: 'withdraw the confirmation', conflicts: ['erase'] },
+        dryRunOption,
+      ],
+      examples: [['robonet colonize install 3c:d9:2b:12:34:56 --erase nvme0n1', 'replace Windows']],
+      exits: [agentSilent, [EXIT.badInput, 'no such PC']],
+      run: async (invocation, context) => (await import('./install-command.ts')).installPc(invocation, context),
     },
     {
       name: 'off',
@@ -57,6 +77,16 @@ export const commands: readonly CommandGroup[] = [
   {
     topic: 'Members',
     commands: [
+      {
+        name: 'requests',
+        summary: 'list machines and commands that are waiting for approval',
+        examples: [
+          ['robonet requests', "compare each fingerprint with the machine's own screen"],
+          ['robonet requests --json | jq ".approvals[].what"', 'list the pending commands'],
+        ],
+        exits: [agentSilent],
+        run: async (invocation, context) => (await import('./requests-command.ts')).listRequests(invocation, context),
+      },
       {
         name: 'seed',
         summary: "check or apply a card's first-boot configuration (robonet.yaml)",

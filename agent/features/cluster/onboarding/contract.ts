@@ -1,6 +1,9 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
-import { REPORT_CHARACTERS_MAX } from './public/limits.ts';
+import { INSTALL_CONFIRMED_MS, REPORT_CHARACTERS_MAX } from './public/limits.ts';
+import { pcDisk } from './public/pc-disks.ts';
+import { CONFIRMED_PCS, installedKey, macAddress, pcConfirmation } from './public/pcs.ts';
+import type { Stick } from './public/stick.ts';
 import {
   activity,
   adoptionKey,
@@ -10,7 +13,7 @@ import {
   keyPair,
   ROLE_KEY,
   roleView,
-  watchOptions,
+  wantedRole,
 } from './colonize/assignment.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
@@ -63,7 +66,22 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'change the colonize role',
-      input: z.strictObject({ role: z.strictObject({ node: nodeReference, options: watchOptions }).nullable() }),
+      input: z.strictObject({ role: wantedRole.nullable() }),
+      output: z.object({ request: z.string() }),
+    },
+    'onboarding.install': {
+      summary: 'Erase a disk of a PC that has started from the network, install roboNet on it, and admit the PC.',
+      role: 'admin',
+      risk: 'high',
+      touches: 'unprotected',
+      safeguard: 'approval',
+      timeline: 'change whether the PC {mac} is installed',
+      input: z.strictObject({
+        mac: macAddress,
+        disk: pcDisk.shape.digest
+          .nullable()
+          .describe('its digest from `onboarding.role`; null withdraws the confirmation'),
+      }),
       output: z.object({ request: z.string() }),
     },
     'onboarding.add-agent': {
@@ -107,23 +125,39 @@ export const contract = {
       'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
     COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
     COLONIZE_FAILED: 'a new machine accepted the key of the colonize role, but provisioning it failed',
+    PC_INSTALLED: 'a PC has installed itself from the network, and was admitted',
+    PC_INSTALL_FAILED: 'a PC could not install itself from the network, or has not joined afterwards',
     COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },
 } as const satisfies Contract;
 
-/** Whether a node that may hold the role has added this member, under a policy that confirms its machines. */
-export function isConfirmedByRole({ store, members }: Platform, { aid, fingerprint }: NodeView): boolean {
-  const read = (key: string): Uint8Array | undefined => store.raw.local.get(`onboarding/${key}`)?.value;
-  const stored = read(ROLE_KEY);
-  const role = stored && assignment.safeParse(unpack(stored.subarray())).data;
-  if (role?.confirms !== true) return false;
-  return candidatesOf(role, members.list()).some(
-    (holder) => holder.aid !== aid && read(adoptionKey(holder.aid, fingerprint)) !== undefined,
-  );
+/** Whether a node that may hold the role has added this member, under a policy or a PC's confirmation that covers it. */
+export function isConfirmedByRole({ store, members }: Platform, member: NodeView): boolean {
+  const { aid, fingerprint, joinedAt, capabilities } = member;
+  const read = (key: string): unknown => {
+    const stored = store.raw.local.get(`onboarding/${key}`)?.value;
+    return stored && unpack(stored.subarray());
+  };
+  const role = assignment.optional().safeParse(read(ROLE_KEY)).data;
+  const candidates = role ? candidatesOf(role, members.list()).map((each) => each.aid) : [];
+  const hasAdopted = (holder: string): boolean =>
+    holder !== aid && read(adoptionKey(holder, fingerprint)) !== undefined;
+  if (role?.confirms === true && candidates.some(hasAdopted)) return true;
+  return (capabilities?.macs ?? []).some((mac) => {
+    const hasInstalled = (holder: string): boolean => holder !== aid && read(installedKey(holder, mac)) === fingerprint;
+    if (role?.netboot?.installsEmpty === true && candidates.some(hasInstalled)) return true;
+    const confirmed = pcConfirmation.optional().safeParse(read(CONFIRMED_PCS + mac)).data;
+    const hasJoinedThen = confirmed !== undefined && Math.abs((joinedAt ?? 0) - confirmed.at) < INSTALL_CONFIRMED_MS;
+    return hasJoinedThen && confirmed.holders.some(hasInstalled);
+  });
 }
 
 declare module '#agent/platform/contract/contract.ts' {
   interface Contracts {
     onboarding: typeof contract;
+  }
+  interface Provided {
+    /** `stick` is undefined except on a PC image that runs from USB, and has no mesh. It may begin an installation. */
+    onboarding: { stick(): Promise<Stick | undefined> };
   }
 }

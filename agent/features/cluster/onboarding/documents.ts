@@ -2,9 +2,26 @@
 import * as z from 'zod';
 import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
+import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 import { roleView } from './colonize/assignment.ts';
+import { pcView } from './public/pcs.ts';
 
 export const documents = {
+  requests: documentOf('requests', {
+    requests: z.array(request).describe('machines'),
+    approvals: z.array(command).describe('commands that are awaiting approval or running'),
+    pending: z.array(pending).describe('discovered boards that have not yet requested to join'),
+    cards: z
+      .array(
+        z.strictObject({
+          tokenId: text,
+          name: text.nullable(),
+          text: text.describe('the machine it was written for, and why it may not have appeared'),
+        }),
+      )
+      .describe('cards with an unused invitation whose boards have not been seen'),
+    pcs: z.array(pcView).optional().describe('PCs that have started from the network'),
+  }).describe('`requests`'),
   reported: documentOf('reported', {
     heard: count.describe('nodes that recorded the event, including this one'),
   }).describe('`invite failed`'),
@@ -22,7 +39,7 @@ export const documents = {
     running: flag.optional(),
     changed: flag.optional(),
     role: roleView.optional().describe('after `colonize on`'),
-  }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`'),
+  }).describe('`agent install`, `uninstall`, `start`, `stop`; `colonize on`, `off`, `install`'),
   colonize: documentOf('colonize', {
     nodes: z.array(name).describe('members that are online and have the role'),
     here: z.enum(['on', 'off', 'failing']).describe('`failing`: enabled, but its service is not running'),

@@ -11,6 +11,7 @@ export const onboarding: Feature = {
   vocabulary: () => import('./vocabulary.ts'),
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   failoverSecrets: () => [SUDO_SECRET],
   background: true,

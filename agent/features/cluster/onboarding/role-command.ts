@@ -20,6 +20,7 @@ import { readValue } from '#agent/lib/secrets/read-value.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
 import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
+import { netbootSteps } from './public/pcs.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 3 * MINUTE;
@@ -33,11 +34,24 @@ export async function readRole(client: AgentClient, signal: AbortSignal): Promis
   });
 }
 
-export function roleLines({ holder, standbys, options, publicKey, architectures }: RoleView): readonly string[] {
+export const wantsNetboot = (invocation: Invocation): boolean =>
+  invocation.flag('netboot') || invocation.flag('installEmpty') || invocation.text('release') !== undefined;
+
+function netbootLines({ netboot, netbootObstacle }: RoleView): readonly string[] {
+  if (netboot === undefined) return [];
+  if (netbootObstacle !== null) return [`Network boots are not answered yet: ${netbootObstacle}.`];
+  return [
+    `It answers network boots${netboot.installsEmpty ? ', and installs empty PCs unasked' : ''}. \`robonet requests\` lists the PCs.`,
+  ];
+}
+
+export function roleLines(role: RoleView): readonly string[] {
+  const { holder, standbys, options, publicKey, architectures } = role;
   const missing = holder === null ? [] : ARCHITECTURES.filter((arch) => !architectures.includes(arch));
   return [
     `${holder ?? 'No node'} provisions new machines: provision --watch ${options.join(' ')}`,
     ...recipientLines(options),
+    ...netbootLines(role),
     standbys.length === 0 ? 'No other voter is ready to take over yet.' : `Ready to take over: ${standbys.join(', ')}`,
     ...missing.map(
       (arch) =>
@@ -54,7 +68,11 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
   const node = findMember(membersOf(status), invocation.text('on') ?? status.self.aid);
-  const earlier = (await readRole(client, signal))?.options ?? [];
+  const before = await readRole(client, signal);
+  const earlier = before?.options ?? [];
+  const release = invocation.text('release') ?? before?.netboot?.release;
+  const netboot = wantsNetboot(invocation) ? { release, installsEmpty: invocation.flag('installEmpty') } : undefined;
+  if (before?.netboot && !netboot) output.note('Without --netboot, network boots are no longer answered.');
   const given = invocation.arguments.length > 0 ? invocation.arguments : earlier;
   // A new machine's host key is always unknown.
   const words = given.some((word) => /^--(?:accept-new|host-keys)/.test(word))
@@ -63,7 +81,10 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   const password = given === earlier ? undefined : takePassword(words);
   const options = password?.options ?? words;
   output.note(...recipientLines(options).map(printable));
-  const what = `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`;
+  const what = [
+    `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`,
+    ...(netboot ? netbootSteps({ ...netboot, release: release ?? 'the address of your updates' }) : []),
+  ].join('; ');
   if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
   output.note('checking the options with a LAN scan that changes nothing');
   await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
@@ -77,7 +98,11 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
     );
   }
   await uploadAgents(client, status.self.capabilities?.arch, context);
-  const { request } = await client.call('onboarding.set-role', { role: { node: node.aid, options } }, { signal });
+  const { request } = await client.call(
+    'onboarding.set-role',
+    { role: { node: node.aid, options, ...(netboot && { netboot }) } },
+    { signal },
+  );
   await approved(client, { request, value: null }, context);
   if (!usesSecret(options)) await revokePassword(client, context);
   output.note(printable(`waiting for ${node.name} to prepare its agents`));
@@ -87,7 +112,7 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
   if (recipientLines(options).length === 0)
     output.note(`If sudo asks for a password, as on a card from Raspberry Pi Imager, add ${ASK_PASSWORD}.`);
   if (!options.some((word) => word.startsWith('--policy')))
-    output.note('Without --policy, new machines are only reported.');
+    output.note('Without --policy, new machines with SSH are only reported.');
   return undefined;
 }
 

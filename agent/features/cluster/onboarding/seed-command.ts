@@ -1,7 +1,7 @@
 /** `seed check` and `seed apply`. A seed is the file on a card that configures a new board. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
+import { RUN_DIRECTORY, SEED_PATH, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { followSeed, seedOrder } from './seed/apply.ts';
 import { describeSeedStep } from './seed/plan.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -10,9 +10,6 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { CLOUD_INIT_FILES } from '#provisioner/seed/seed.ts';
-
-/** The image mounts its FAT partition, which any computer can read, at /boot/firmware. */
-const SEED_PATH = '/boot/firmware/robonet.yaml';
 
 export function checkSeed(invocation: Invocation, { output }: VerbContext): undefined {
   const seed = invocation.argument(0) ?? SEED_PATH;

@@ -3,6 +3,7 @@ import { ColonizeRole } from './colonize/role.ts';
 import { CardNote } from './face/card-note.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
+import type { Stick } from './public/stick.ts';
 import { CardWatch } from './reports/card-watch.ts';
 import { shareReports } from './reports/reports.ts';
 import { SeedJoiner } from './seed/seed-joiner.ts';
@@ -24,6 +25,7 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
   const role = new ColonizeRole(platform);
   hardware.onPoll(() => role.check());
 
+  let stick: Stick | undefined;
   const offersSetup = (): boolean => setupOffer(stateDirectory) !== undefined;
   const newcomer = new SeedJoiner({
     node,
@@ -60,6 +62,12 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
   });
   const reports = shareReports(node);
   return {
+    provides: {
+      stick: async () => {
+        stick ??= await (await import('./installer/stick.ts')).openStick(platform);
+        return stick;
+      },
+    },
     rpc: {
       'onboarding.activity': async () => (await role.mesh()).activity(),
       'onboarding.key': async (_, { from }) => (await role.mesh()).keyFor(from),
@@ -72,6 +80,9 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     api: {
       'onboarding.role': async () => (role.isAssigned ? (await role.mesh()).view() : null),
       'onboarding.set-role': async (wanted) => ({ request: await (await role.mesh()).request(wanted.role) }),
+      'onboarding.install': async (pc, { principal }) => ({
+        request: await (await role.mesh()).requestInstallation(pc, principal),
+      }),
       'onboarding.add-agent': async ({ arch }, { body }) => {
         await (await role.mesh()).materials.write(arch, body, 'upload');
         return null;

@@ -13,6 +13,7 @@ export const update: Feature = {
   operationKinds: () => import('./operations.ts'),
   service: () => import('./service.ts'),
   requestText: () => import('./request-text.ts'),
+  releases: async (platform) => (await import('./rollout/release-files.ts')).releaseFiles(platform),
   background: ({ stateDirectory, store }, wake) => {
     const check = (): void => {
       if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();

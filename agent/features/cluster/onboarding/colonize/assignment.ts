@@ -1,6 +1,8 @@
 /** The colonize role of the mesh, and which node holds it. Pure. */
 import * as z from 'zod';
+import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { netbootSettings, pcView } from '../public/pcs.ts';
 
 export const ROLE_KEY = 'approved/colonize';
 /** Announced by a node that has the SSH key, and so can take the role. */
@@ -22,8 +24,16 @@ export const assignment = z.object({
   publicKey: z.string().max(200),
   /** Its machines get the apps' secrets. Absent from a role that release 0.3 approved. */
   confirms: z.boolean().optional(),
+  netboot: netbootSettings.optional(),
 });
 export type Assignment = z.infer<typeof assignment>;
+
+export const wantedRole = z.strictObject({
+  node: nodeReference,
+  options: watchOptions,
+  netboot: z.strictObject(netbootSettings.partial().shape).optional().describe('also answer network boots'),
+});
+export type WantedRole = z.infer<typeof wantedRole>;
 
 /** The nodes that may have the private key, in the order in which they take the role. */
 export function candidatesOf({ node }: Assignment, members: readonly NodeView[]): readonly NodeView[] {
@@ -52,10 +62,14 @@ export const activity = z.object({
   revision: z.number().nullable(),
   architectures: z.array(arch).describe('those that the holder has an agent for'),
   reports: z.array(z.string()).describe("the holder's latest activity, oldest first"),
+  netbootObstacle: z.string().nullable().optional().describe('why network boots are not answered; null while they are'),
+  pcs: z.array(pcView).optional().describe('those that have started from the network, and are no online members'),
 });
 export type RoleActivity = z.infer<typeof activity>;
 
 export const roleView = activity.omit({ revision: true }).extend({
+  node: z.string().optional().describe('the identity of the node that was given the role'),
+  netboot: netbootSettings.optional(),
   holder: z.string().nullable().describe('the node that provisions now'),
   standbys: z.array(z.string()).describe('nodes that can take over'),
   options: watchOptions,

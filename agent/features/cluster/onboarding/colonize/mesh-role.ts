@@ -1,5 +1,6 @@
 /** This node's part in the colonize role of the mesh: it stands by, or runs `provision --watch`. */
 import { createInterface } from 'node:readline';
+import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { RunningLoop } from '#agent/platform/control/loops.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
@@ -10,6 +11,9 @@ import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import { type Installing, requestInstallation } from '../netboot/confirm.ts';
+import { releasesOf } from '../netboot/release-copy.ts';
+import type { NetbootServer } from '../netboot/server.ts';
 import {
   adoptionKey,
   type Architecture,
@@ -23,6 +27,7 @@ import {
   ROLE_KEY,
   type RoleActivity,
   type RoleView,
+  type WantedRole,
 } from './assignment.ts';
 import { isOwn, Materials } from './materials.ts';
 import { WatchLog } from './watch-log.ts';
@@ -39,6 +44,7 @@ export class MeshRole {
   #watcher:
     | { readonly unit: RootUnit; readonly revision: number; readonly password: string; failure?: Error }
     | undefined;
+  #netboot: NetbootServer | undefined;
   readonly #log = new WatchLog();
   #fetched = { revision: 0, at: 0 };
 
@@ -53,7 +59,7 @@ export class MeshRole {
   }
 
   /** The key stays the same, so that cards which were written earlier still work. */
-  async request(role: Pick<Assignment, 'node' | 'options'> | null): Promise<string> {
+  async request(role: WantedRole | null): Promise<string> {
     const { store, members } = this.#platform;
     if (role === null)
       return (await store.requestApproval({ writes: [{ kind: 'delete', key: ROLE_KEY }] }, 'colonize off')).request;
@@ -65,7 +71,17 @@ export class MeshRole {
       publicKey,
       confirms: role.options.includes('--verify'),
     };
+    if (role.netboot !== undefined) {
+      const release = role.netboot.release ?? (await releasesOf(this.#platform)).knownUrl();
+      value.netboot = { release, installsEmpty: role.netboot.installsEmpty === true };
+    }
     return (await store.requestApproval({ writes: [{ kind: 'put', key: ROLE_KEY, value }] }, 'colonize on')).request;
+  }
+
+  async requestInstallation(installing: Installing, by: Principal): Promise<string> {
+    const role = this.#role();
+    const holders = role ? candidatesOf(role, this.#platform.members.list()).map(({ aid }) => aid) : [];
+    return requestInstallation(this.#platform, installing, { pcs: (await this.view())?.pcs ?? [], holders, by });
   }
 
   async view(): Promise<RoleView | null> {
@@ -77,7 +93,10 @@ export class MeshRole {
     const standbys = candidatesOf(role, members.list()).filter(
       ({ aid, capabilities }) => aid !== holder?.aid && capabilities?.skills.includes(READY_SKILL) === true,
     );
+    const { netbootObstacle = 'no node with release 0.5 or later has taken the role', pcs = [] } = activity ?? {};
     return {
+      node: role.node,
+      ...(role.netboot && { netboot: role.netboot, netbootObstacle, pcs }),
       holder: activity?.revision === role.revision ? (holder?.name ?? null) : null,
       standbys: standbys.map(({ name }) => name),
       options: role.options,
@@ -92,6 +111,8 @@ export class MeshRole {
       revision: this.#watcher?.failure === undefined ? (this.#watcher?.revision ?? null) : null,
       architectures: ARCHITECTURES.filter((arch) => this.materials.has(arch)),
       reports: [...this.#log.reports],
+      netbootObstacle: this.#netboot ? this.#netboot.obstacle : 'it is starting',
+      pcs: this.#netboot?.pcs.views() ?? [],
     };
   }
 
@@ -99,7 +120,8 @@ export class MeshRole {
     const { clock, members } = this.#platform;
     const isMember = (host: string): boolean =>
       members.list().some(({ address, liveness }) => liveness === 'up' && address?.startsWith(`${host}:`) === true);
-    return this.#watcher === undefined ? [] : this.#log.problems(clock.mono(), isMember);
+    const failures = this.#watcher === undefined ? [] : this.#log.problems(clock.mono(), isMember);
+    return [...failures, ...(this.#netboot?.pcs.problems() ?? [])];
   }
 
   keyFor(aid: string): KeyPair | null {
@@ -110,6 +132,7 @@ export class MeshRole {
   async stop(): Promise<void> {
     this.#loop.stop();
     await this.#loop.ended;
+    await this.#netboot?.stop();
     await this.#stopWatcher();
   }
 
@@ -122,7 +145,20 @@ export class MeshRole {
     return candidatesOf(role, this.#platform.members.list()).some((node) => node.aid === aid);
   }
 
+  async #reconcileNetboot(): Promise<void> {
+    const role = this.#role();
+    const isWanted = role?.netboot !== undefined && holderOf(role, this.#platform.members.list())?.self === true;
+    if (isWanted && this.#netboot?.revision === role.revision) return;
+    await this.#netboot?.stop();
+    if (role?.netboot === undefined) this.#netboot?.removeFiles();
+    this.#netboot = undefined;
+    if (!isWanted || role.netboot === undefined) return;
+    const module = await import('../netboot/server.ts');
+    this.#netboot = new module.NetbootServer(this.#platform, role.netboot, role.revision);
+  }
+
   async #reconcile(): Promise<void> {
+    await this.#reconcileNetboot();
     const { members, clock } = this.#platform;
     const role = this.#role();
     if (role === undefined || !this.#isCandidate(role, members.self().aid)) {

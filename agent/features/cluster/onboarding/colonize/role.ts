@@ -21,7 +21,7 @@ export class ColonizeRole {
   }
 
   get isAssigned(): boolean {
-    return this.#platform.store.local.list('approved/').entries.length > 0;
+    return this.#platform.store.local.list('approved/colonize').entries.length > 0;
   }
 
   /** Loaded on first use. */

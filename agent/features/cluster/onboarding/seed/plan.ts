@@ -31,7 +31,9 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
   const steps: SeedStep[] = onlyMesh ? [] : [...planReachability(seed)];
   if (timeZone !== undefined && !onlyMesh)
     steps.push({ kind: 'link', path: '/etc/localtime', target: `/usr/share/zoneinfo/${timeZone}` });
-  const settings = { name, labels, peers };
+  const onlyInstalls = seed.install === true;
+  // A stick moves on to PCs that may have no TPM.
+  const settings = { name, labels, peers, hardware_binding: onlyInstalls ? 'soft' : undefined };
   if (Object.values(settings).some((value) => value !== undefined))
     steps.push({
       kind: 'write',
@@ -39,9 +41,9 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
       text: `# From the seed (robonet.yaml on the card).\n${stringify(settings)}`,
       mode: 0o644,
     });
-  const wish = wishOf(seed);
+  const wish = onlyInstalls ? null : wishOf(seed);
   steps.push(wish === null ? { kind: 'offer-setup', code: seed.setup_code } : { kind: 'remember-wish', wish });
-  if (seed.invitation !== undefined) steps.push({ kind: 'clear-invitation' });
+  if (seed.invitation !== undefined && !onlyInstalls) steps.push({ kind: 'clear-invitation' });
   return steps;
 }
 

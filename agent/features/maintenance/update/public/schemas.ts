@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Immutable } from '#agent/platform/contract/contract.ts';
+import { releaseAddress } from '#agent/platform/contract/inputs.ts';
 
 /** Where the page and the command store an uploaded release. */
 export const UPLOADS = 'robonet-releases/';
@@ -7,10 +8,7 @@ export const UPLOADS = 'robonet-releases/';
 /** After the default times of the packages' and the apps' updates. */
 export const DEFAULT_CRON = '0 5 * * 0';
 
-export const address = z
-  .url({ protocol: /^https?$/, error: 'expected the http or https address of a release folder' })
-  .max(500)
-  .regex(/^[^@?#]*$/, { error: 'every member can read the address, so it takes no password or query' });
+export const address = releaseAddress;
 
 export const source = z.union([
   z.strictObject({ url: address }),

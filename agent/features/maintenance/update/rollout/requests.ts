@@ -65,7 +65,7 @@ async function ask({ store }: Platform, by: Principal, input: Asking, write: Wri
   return (await store.as(by).requestApproval({ writes: [write] }, input.reason ?? 'updates of roboNet')).request;
 }
 
-function knownUrl({ store }: Platform): string {
+export function knownUrl({ store }: Platform): string {
   const url = readRecords(store).channel?.url ?? publisher()?.url;
   if (url !== undefined) return url;
   throw new Fault('RN-AGENT-008', 'this agent is not from a published release, so it knows no address', {

@@ -1,0 +1,54 @@
+/** What a PC fetches after its boot loader. Nobody is authenticated, so nothing here is secret. */
+import { createReadStream } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import type { RawHandler } from '#agent/platform/http/server.ts';
+import { limitSize } from '#core/node/download.ts';
+import type { Seed } from '#provisioner/seed/seed.ts';
+import { seedText } from '#provisioner/seed/seed-text.ts';
+import { NETWORK_SCRIPT } from '../installer/shell/scripts.ts';
+import { PC_REPORT_BYTES_MAX } from '../public/limits.ts';
+import { macAddress } from '../public/pcs.ts';
+import type { PcRegistry } from './pc-registry.ts';
+import type { ReleaseCopy } from './release-copy.ts';
+import { parseReport } from './rules.ts';
+
+interface Serving {
+  readonly pcs: PcRegistry;
+  readonly copy: ReleaseCopy;
+  readonly mesh: () => Pick<Seed, 'mesh' | 'peers'>;
+  readonly onChange: () => void;
+}
+
+/** Paths are `/MAC/NAME`. */
+export function netbootHandler({ pcs, copy, mesh, onChange }: Serving): RawHandler {
+  return async (request, response) => {
+    const reply = (status: number, body: string): void => {
+      response.writeHead(status, { 'content-type': 'text/plain', 'content-length': Buffer.byteLength(body) }).end(body);
+    };
+    // iPXE escapes the colons.
+    const [, mac = '', name] = (request.url ?? '').replaceAll(/%3a/gi, ':').split('/');
+    if (!macAddress.safeParse(mac).success) return reply(404, 'not found');
+    if (name === 'script') return reply(200, `${NETWORK_SCRIPT}follow_orders\n`);
+    if (name === 'seed') return reply(200, seedText({ ...mesh(), name: `pc-${mac.replaceAll(':', '').slice(-6)}` }));
+    if (name === 'report') {
+      const report = await text(limitSize(request, PC_REPORT_BYTES_MAX))
+        .then(parseReport)
+        .catch(() => undefined);
+      if (report === undefined) return reply(400, 'the report is malformed or too long');
+      const order = pcs.onReport(mac, report);
+      onChange();
+      return reply(
+        200,
+        typeof order === 'string' ? order : `install ${order.name} ${order.digest} ${copy('image').sha256}`,
+      );
+    }
+    if (name !== 'vmlinuz' && name !== 'initrd.img' && name !== 'image') return reply(404, 'not found');
+    if (name === 'vmlinuz') {
+      pcs.onBoot(mac);
+      onChange();
+    }
+    const { path, bytes } = copy(name);
+    await pipeline(createReadStream(path), response.writeHead(200, { 'content-length': bytes }));
+  };
+}
