@@ -41,6 +41,7 @@ declare module '#core/node/command-line/invocation.ts' {
     guest: true;
     ifCopied: true;
     input: true;
+    installEmpty: true;
     interactive: true;
     json: true;
     jsonInput: true;
@@ -54,6 +55,7 @@ declare module '#core/node/command-line/invocation.ts' {
     microphoneOnly: true;
     mirror: true;
     missing: true;
+    netboot: true;
     new: true;
     now: true;
     null: true;
@@ -139,6 +141,7 @@ declare module '#core/node/command-line/invocation.ts' {
     dnsEndpoint: true;
     email: true;
     embeddingModel: true;
+    erase: true;
     expect: true;
     export: true;
     facts: true;
@@ -180,6 +183,7 @@ declare module '#core/node/command-line/invocation.ts' {
     reboots: true;
     record: true;
     redirect: true;
+    release: true;
     replacedBy: true;
     replaces: true;
     resolver: true;

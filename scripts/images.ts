@@ -11,6 +11,8 @@ import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#scripts/quality/tally.ts';
+import { writeNetbootFiles } from '#scripts/release/netboot.ts';
+import { dnsmasqPackages } from '#test/lan/stage/podman-packages.ts';
 import { CONTAINER_ARCHITECTURES, containerBase } from '#test/images/container-base.ts';
 import { machineTree } from '#test/lan/lab/base-tree.ts';
 import { prepareAppMesh } from '#test/images/app-mesh.ts';
@@ -22,6 +24,8 @@ const kinds = [
   'bios',
   'uefi',
   'phone',
+  'netboot',
+  'stick',
   'undo',
   'arm-undo',
   'container',
@@ -122,7 +126,8 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
   const withImages = async (): Promise<void> => {
     if (wants('arm64', 'arm-undo')) await buildImage('raspberry-pi');
-    if (wants(...BOARD_KINDS, 'phone', 'undo')) await buildImage('mini-pc');
+    if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo')) await buildImage('mini-pc');
+    if (wants('netboot')) await step('network boot files', () => writeNetbootFiles(root, output).then(dnsmasqPackages));
     if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
   };
   const withoutImages = async (): Promise<void> => {
@@ -141,7 +146,7 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
   await Promise.all([withImages(), withoutImages()]);
   const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', 'undo', 'arm-undo', ...APP_KINDS))
+  if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'arm-undo', ...APP_KINDS))
     await step('machines', () => runTests(chosen, others));
 }
 

@@ -12,6 +12,7 @@ declare module '#core/node/command-line/invocation.ts' {
     escrow: true;
     fixedDisk: true;
     force: true;
+    installer: true;
     json: true;
     once: true;
     onlyPc: true;

@@ -105,6 +105,7 @@ describe.skipIf(missing.length > 0)(`an image${skipped}`, () => {
       'This card is for a Raspberry Pi, and this is a PC.\r\n',
     );
     base[450] = 0x0c;
+    base.writeUInt32LE(0x726f626e, 440);
     expect(made.subarray(440)).toEqual(base.subarray(440));
     expect(await inFat(at('ours.img'), 'EFI/BOOT/BOOTX64.EFI')).toMatch(/^MZ/);
   });

@@ -23,7 +23,7 @@ export async function programsOf(
   for (const path of paths) {
     const bytes = await readFile(join(system, path));
     files.set(path, { bytes, executable: true });
-    for (const [name] of bytes.toString('latin1').matchAll(/(?<=\0)lib[a-z\d-]+\.so\.\d+(?=\0)/g))
+    for (const [name] of bytes.toString('latin1').matchAll(/(?<=\0)lib(?:[a-z]+|lz4|pcre2-8)\.so\.\d+(?=\0)/g))
       if (existsSync(join(system, LIBRARIES[architecture], name))) paths.add(`${LIBRARIES[architecture]}/${name}`);
   }
   return files;

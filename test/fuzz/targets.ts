@@ -14,6 +14,7 @@ import { pastTargets } from './targets/past.ts';
 import { poolTargets } from './targets/pools.ts';
 import { proxyTargets } from './targets/proxy.ts';
 import { repairTargets } from './targets/repair.ts';
+import { netbootTargets } from './targets/netboot.ts';
 import { resticTargets } from './targets/restic.ts';
 import { sentenceTargets } from './targets/sentences.ts';
 import { storeTargets } from './targets/store.ts';
@@ -42,6 +43,7 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...networkTextTargets,
   ...objectTargets,
   ...resticTargets,
+  ...netbootTargets,
   ...composeTargets,
   ...poolTargets,
   ...proxyTargets,

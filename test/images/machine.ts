@@ -33,6 +33,10 @@ export interface MachineOptions {
   readonly processors?: number;
   /** It restarts by itself, and writes to `disk`, so that an ARM machine boots what is on its card now. */
   readonly isUnattended?: boolean;
+  /** Whether a PC tries the network before or after its disk. */
+  readonly networkBoot?: 'first' | 'last';
+  /** The file of a USB stick, which a PC tries first. */
+  readonly stick?: string;
   /** Starts this kernel directly, without a boot loader. The disk is then NVMe, for which Debian's cloud kernel needs no initrd. */
   readonly linux?: { readonly kernel: string; readonly commandLine: string; readonly initrd?: string };
 }
@@ -84,6 +88,18 @@ export async function uefiFirmware(folder: string, isSecure = false): Promise<re
     '-drive',
     `if=pflash,format=raw,file=${variables}`,
   ];
+}
+
+/** UEFI has a network driver of its own, and a BIOS needs the card's ROM. */
+function networkBootOptions({ kind, networkBoot }: MachineOptions): string {
+  if (networkBoot === undefined) return ',romfile=';
+  return `,bootindex=${networkBoot === 'first' ? 0 : 2}${kind === 'bios' ? '' : ',romfile='}`;
+}
+
+function stickArguments({ stick }: MachineOptions): readonly string[] {
+  if (stick === undefined) return [];
+  const drive = `if=none,id=stick,format=raw,cache=unsafe,file=${stick}`;
+  return ['-drive', drive, '-device', 'qemu-xhci', '-device', 'usb-storage,drive=stick,bootindex=0'];
 }
 
 export class Machine {
@@ -138,7 +154,7 @@ export class Machine {
   powerOn(): void {
     const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux, disk, isUnattended } = this.#options;
     const card = isUnattended
-      ? `format=raw,cache=unsafe,file=${disk}`
+      ? `format=raw,cache=unsafe,discard=unmap,file=${disk}`
       : `format=qcow2,file=${join(this.#folder, 'card.qcow2')}`;
     const isArm = kind === 'arm64';
     // Programs use AVX where they find it, and emulated AVX is slower than plain instructions. Nehalem has none.
@@ -168,8 +184,9 @@ export class Machine {
         '-netdev',
         `tap,id=lan,ifname=${this.#port},script=no,downscript=no`,
         '-device',
-        `virtio-net-pci,netdev=lan,mac=${mac},romfile=`,
+        `virtio-net-pci,netdev=lan,mac=${mac}${networkBootOptions(this.#options)}`,
       ],
+      ...stickArguments(this.#options),
       ...[
         '-device',
         'virtio-rng-pci',

@@ -19,6 +19,7 @@ done >Packages`;
 
 export const podmanPackages = (): Promise<Alteration> => repositoryWith(PODMAN_PACKAGES);
 export const networkManagerPackages = (): Promise<Alteration> => repositoryWith(['network-manager']);
+export const dnsmasqPackages = (): Promise<Alteration> => repositoryWith(['dnsmasq-base']);
 
 /** Makes it the host's only source of packages. */
 async function repositoryWith(packages: readonly string[]): Promise<Alteration> {

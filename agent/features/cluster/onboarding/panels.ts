@@ -7,7 +7,7 @@ import { netbootSteps } from './public/pcs.ts';
 /** Without a policy, machines with SSH are only reported. */
 const ONLY_REPORTING = ['--accept-new'];
 
-export const panels: readonly Panel[] = [{ id: 'pcs', title: 'Install a PC', parent: 'nodes', load }];
+export const panels: readonly Panel[] = [{ id: 'pcs', title: 'Install a PC', load }];
 
 async function load({ api }: PanelRequest): Promise<readonly Block[]> {
   const [role, { self }] = await Promise.all([api.call('onboarding.role', {}), api.call('status', {})]);

@@ -23,6 +23,7 @@ export const ui: Feature = {
     'members',
     'metrics',
     'objects',
+    'onboarding',
     'operations',
     'sentinel',
     'secrets',

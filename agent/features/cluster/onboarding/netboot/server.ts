@@ -7,7 +7,7 @@ import { type HttpListener, serveHttp } from '#agent/platform/http/server.ts';
 import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
-import type { NetbootSettings } from '../public/pcs.ts';
+import { CONFIRMED_PCS, type NetbootSettings } from '../public/pcs.ts';
 import { netbootHandler } from './http.ts';
 import { PcRegistry } from './pc-registry.ts';
 import { NETBOOT_PORT, type ProxyDhcp, startProxyDhcp } from './proxy-dhcp.ts';
@@ -36,13 +36,14 @@ export class NetbootServer {
   #proxy: ProxyDhcp | undefined;
 
   constructor(platform: Platform, { release, installsEmpty }: NetbootSettings, revision: number) {
-    const { loop } = platform;
+    const { loop, store } = platform;
+    const wakeOn = [(wake: () => void) => store.onChange(CONFIRMED_PCS, wake)];
     this.#platform = platform;
     this.revision = revision;
     this.pcs = new PcRegistry(platform, installsEmpty);
     this.#loops = {
       preparing: loop('preparing the network boot', PREPARING, () => this.#noting(this.#prepare(release))),
-      serving: loop('answering network boots', { every: CHECK_MS }, () => this.#noting(this.#serve())),
+      serving: loop('answering network boots', { every: CHECK_MS, wakeOn }, () => this.#noting(this.#serve())),
       admitting: loop('admitting installed PCs', { every: CHECK_MS }, () => this.pcs.admitInstalled()),
     };
   }

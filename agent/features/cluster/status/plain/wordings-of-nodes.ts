@@ -77,6 +77,7 @@ export const NODE_WORDINGS: Wordings = {
     'Copy what you need from it, then add it as a new node.',
   ],
   COLONIZE_FAILED: ['{text}', UNAFFECTED],
+  PC_INSTALL_FAILED: ['{text}', UNAFFECTED],
   CARD_SILENT: ['{text}', UNAFFECTED],
 
   IDENTITY_CONTESTED: [

@@ -12,7 +12,7 @@ type Entry = Page['panels'][number];
 
 /** The panels under More, the most used first. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  Upkeep: ['setup', 'releases', 'network', 'time'],
+  Upkeep: ['setup', 'releases', 'network', 'time', 'pcs'],
   Access: ['devices', 'approvals', 'trust'],
   Monitoring: ['alerts', 'receivers', 'timeline', 'logs', 'operations', 'support'],
   Data: ['disks', 'volumes', 'store'],

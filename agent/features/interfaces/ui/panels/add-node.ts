@@ -19,6 +19,7 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
         'Start a board from a new card, open this address, and choose Join',
         { text: 'http://robonet.local', code: true },
       ],
+      ['For a PC that is empty or has Windows', { text: 'Install it from the network', link: { panel: 'pcs' } }],
       ['For another machine, run this on your computer', { text: 'provision USER@HOST', code: true }],
       [
         'On a machine that has roboNet, run this; an admin then confirms it here',

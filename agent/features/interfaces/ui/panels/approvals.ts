@@ -1,5 +1,7 @@
 /** Machines that ask to join, and high-risk requests. */
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
+import { pcTable } from '#agent/features/cluster/onboarding/public/pc-table.ts';
+import { ignoreFault } from '#core/errors/fault.ts';
 import type { Action, Notice, Table } from '#agent/platform/contract/panel.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
@@ -21,6 +23,7 @@ export const approvalsPanel: CorePanel = {
   badge: waitingCount,
   async load({ api, status: { requests, approvals, pending }, operator, formatDate }) {
     const others = pending.filter((board) => !requests.some(({ fingerprint }) => fingerprint === board.fingerprint));
+    const pcs = (await api.call('onboarding.role', {}).catch(ignoreFault))?.pcs ?? [];
     const unjoined: Table = {
       kind: 'table',
       title: 'Machines that have not asked to join',
@@ -39,6 +42,7 @@ export const approvalsPanel: CorePanel = {
         notices: notices.length > 0 ? notices : [{ tone: 'good', text: 'No request is waiting.', next: '' }],
       },
       await waitingMachines(api, requests),
+      ...(pcs.length === 0 ? [] : [pcTable(pcs)]),
       ...(others.length === 0 ? [] : [unjoined]),
     ];
   },
