@@ -41,6 +41,9 @@ export async function tabTo(page: Page, name: RegExp): Promise<void> {
   throw new Error(`the keyboard does not reach ${name}`);
 }
 
+/** Where an open page goes on when its node fails. */
+const OTHER_NODE = /^https:\/\/(?:page-\w{48}\.local|10\.[\d.]+)\/(?:api|download)\//;
+
 /** `faults` collects script errors, violations of the content security policy and requests to other origins. */
 export async function openPage(
   browser: Browser,
@@ -55,10 +58,10 @@ export async function openPage(
     'console',
     (message) => void (/Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text())),
   );
-  page.on(
-    'request',
-    (request) => void (new URL(request.url()).origin !== new URL(url).origin && faults.push(request.url())),
-  );
+  page.on('request', (request) => {
+    const isOwn = new URL(request.url()).origin === new URL(url).origin || OTHER_NODE.test(request.url());
+    if (!isOwn) faults.push(request.url());
+  });
   await load(page, url);
   return { page, faults };
 }

@@ -1,10 +1,11 @@
 /** The proxy's ports 80 and 443 on loopback, with one certificate for the `secured` hosts. */
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { Pool } from '#agent/features/deploy/ingress/pool.ts';
 import { WebServer } from '#agent/features/deploy/ingress/web-server.ts';
-import { LOCAL_DOMAINS } from '#agent/features/deploy/ingress/public/https.ts';
+import { LOCAL_SCOPE } from '#agent/features/deploy/ingress/public/https.ts';
 import { publicationOf } from '#agent/features/deploy/ingress/public/publication.ts';
 import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
 
@@ -19,11 +20,19 @@ export const published = (name, http, spec = {}) =>
 export async function startWebServer(
   publications,
   secured,
-  { kind = 'local', isLocal = true, isInternal = false, mayBeContainer = false, page } = {},
+  {
+    kind = 'local',
+    isLocal = true,
+    isInternal = false,
+    mayBeContainer = false,
+    page,
+    ownHosts,
+    scope = LOCAL_SCOPE,
+  } = {},
 ) {
-  const authority = constrainedAuthority(LOCAL_DOMAINS);
+  const authority = constrainedAuthority(scope);
   const pair = issueCertificate(authority.cert + authority.key, secured, Date.now());
-  const choice = { kind, isValid: true, context: createSecureContext(pair) };
+  const choice = { kind, pair, isValid: true, context: createSecureContext(pair) };
   const networks = {
     hostOf: () => '127.0.0.1',
     nameOf: String,
@@ -32,7 +41,12 @@ export async function startWebServer(
     mayBeContainer: () => mayBeContainer,
   };
   const web = new WebServer({
-    directory: { authority: undefined, page, isReserved: (host) => host === 'home.local' },
+    directory: {
+      authority: ownHosts && new X509Certificate(authority.cert),
+      page,
+      ownHosts,
+      isReserved: (host) => host === 'home.local',
+    },
     certificates: { find: (host) => (secured.includes(host) ? choice : undefined) },
     networks,
     listeners: { has: () => true },

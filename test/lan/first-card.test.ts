@@ -37,7 +37,11 @@ afterAll(() => owner?.close());
 
 async function askToJoin(board) {
   const setup = await owner.open('http://robonet.local');
-  expect(await setup.innerText('main')).toContain((await statusOf(board)).self.fingerprint);
+  // The mesh answers for this name until the card has started.
+  await until('the card answers', async () => {
+    await setup.reload();
+    return (await setup.innerText('main')).includes((await statusOf(board)).self.fingerprint);
+  });
   await inspect(setup, 'join');
   await press(setup, 'Join the mesh home');
   await setup.getByText('Confirm it in your mesh').waitFor();
@@ -64,7 +68,7 @@ test('two blank cards make one mesh, even if both are told to start one, and onl
   const stranger = strangers[winner];
   const [response] = await Promise.all([stranger.waitForEvent('response'), press(stranger, 'Start a new mesh')]);
   expect(response.status()).toBeGreaterThanOrEqual(400);
-  const link = await pages[winner].getByRole('link', { name: 'become its admin' }).getAttribute('href');
+  const link = pages[winner].url();
   page = await owner.becomeAdmin(pages[winner]);
   const late = await owner.open(link);
   await late.getByText(/already used/).waitFor();

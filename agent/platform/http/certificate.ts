@@ -55,18 +55,45 @@ interface Pair {
   readonly key: string;
 }
 
-/** A certificate authority that can vouch only for these host names and their subdomains. */
-export function constrainedAuthority(hosts: readonly string[], now = systemClock.wall()): Pair {
-  const subtrees = (names: readonly Partial<x509.GeneralName>[]): x509.GeneralSubtrees =>
-    new x509.GeneralSubtrees(names.map((name) => new x509.GeneralSubtree({ base: new x509.GeneralName(name) })));
-  const permittedSubtrees = subtrees(hosts.map((dNSName) => ({ dNSName })));
-  const excludedSubtrees = subtrees([{ iPAddress: '0.0.0.0/0' }, { iPAddress: '::/0' }]);
+function nameConstraints(scope: readonly string[]): x509.Extension {
+  const isNetwork = (each: string): boolean => each.includes('/');
+  const subtrees = (all: readonly string[]): x509.GeneralSubtrees =>
+    new x509.GeneralSubtrees(
+      all
+        .map((each) => new x509.GeneralName(isNetwork(each) ? { iPAddress: each } : { dNSName: each }))
+        .map((base) => new x509.GeneralSubtree({ base })),
+    );
+  const constraints = new x509.NameConstraints({
+    permittedSubtrees: subtrees(scope),
+    // A kind of name that the permitted subtrees do not mention is unrestricted (RFC 5280, 4.2.1.10).
+    ...(!scope.some(isNetwork) && { excludedSubtrees: subtrees(['0.0.0.0/0', '::/0']) }),
+  });
+  return extension(x509.id_ce_nameConstraints, constraints, true);
+}
+
+/** A certificate authority that can vouch only for `scope`: host names with their subdomains, and networks as CIDR. */
+export function constrainedAuthority(scope: readonly string[], now = systemClock.wall()): Pair {
   return create(now, AUTHORITY_MS, [
     extension(x509.id_ce_basicConstraints, new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }), true),
     extension(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign), true),
     extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
-    extension(x509.id_ce_nameConstraints, new x509.NameConstraints({ permittedSubtrees, excludedSubtrees }), true),
+    nameConstraints(scope),
   ]);
+}
+
+/**
+ * A second certificate for the name and key of `authority`, with another scope. Clients that have the first are not
+ * affected. Undefined if the first has that scope.
+ */
+export function withScope(authority: string, scope: readonly string[]): string | undefined {
+  const { raw } = new X509Certificate(authority);
+  const constraints = nameConstraints(scope);
+  if (raw.includes(Buffer.from(AsnConvert.serialize(constraints)))) return undefined;
+  const { tbsCertificate } = AsnConvert.parse(raw, x509.Certificate);
+  const others = [...(tbsCertificate.extensions ?? [])].filter(({ extnID }) => extnID !== constraints.extnID);
+  tbsCertificate.extensions = new x509.Extensions([...others, constraints]);
+  tbsCertificate.serialNumber = newSerial().buffer;
+  return signed(tbsCertificate, authority);
 }
 
 /** `authority` is the certificate and key of `constrainedAuthority`, as one PEM text. */
@@ -126,7 +153,7 @@ function serverExtensions(names: readonly string[]): x509.Extension[] {
 
 function create(now: number, validMs: number, extensions: readonly x509.Extension[], authority?: string): Pair {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const serial = Uint8Array.of(0x40, ...randomBytes(15));
+  const serial = newSerial();
   // A unique subject lets one CA file hold the certificates of several nodes.
   const value = new x509.AttributeValue({ utf8String: `roboNet ${Buffer.from(serial).toString('hex', 1, 7)}` });
   const subject = new x509.Name([
@@ -158,16 +185,22 @@ function create(now: number, validMs: number, extensions: readonly x509.Extensio
     ),
     extensions: new x509.Extensions([...extensions, keyId]),
   });
-  const signatureValue = Uint8Array.from(
-    sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), authority ?? privateKey),
-  ).buffer;
-  const der = AsnConvert.serialize(
-    new x509.Certificate({ tbsCertificate, signatureAlgorithm: signature, signatureValue }),
-  );
   return {
-    cert: new X509Certificate(new Uint8Array(der)).toString(),
+    cert: signed(tbsCertificate, authority ?? privateKey),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
   };
+}
+
+const newSerial = (): Uint8Array<ArrayBuffer> => Uint8Array.of(0x40, ...randomBytes(15));
+
+function signed(tbsCertificate: x509.TBSCertificate, key: KeyObject | string): string {
+  const signatureValue = Uint8Array.from(
+    sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), key),
+  ).buffer;
+  const der = AsnConvert.serialize(
+    new x509.Certificate({ tbsCertificate, signatureAlgorithm: tbsCertificate.signature, signatureValue }),
+  );
+  return new X509Certificate(new Uint8Array(der)).toString();
 }
 
 function extension(extnID: string, value: unknown, critical = false): x509.Extension {

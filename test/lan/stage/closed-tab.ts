@@ -12,7 +12,7 @@ export function closeAfterConfirmation(page: Page): Promise<string | undefined> 
   let signatures = 0;
   const pending = page.waitForResponse(
     async (response) => {
-      if (!isJobCall(response.url())) return false;
+      if (!isJobCall(response.url()) || response.request().method() !== 'POST') return false;
       const { sign } = await response.json();
       signatures += Number(sign !== undefined);
       return sign === undefined;
@@ -26,7 +26,7 @@ export function closeAfterConfirmation(page: Page): Promise<string | undefined> 
     // The polls carry no session token, as if that of the closed tab had expired.
     const { authorization } = await response.request().allHeaders();
     const address = new URL(page.url());
-    await page.goto(`${address.origin}/api/hello`);
+    await page.goto(new URL('hello', response.url()).href);
     const outcome = await outcomeOf(page, job, authorization);
     if (outcome.link !== undefined) address.hash = hrefOf(outcome.link);
     await page.goto(address.href);

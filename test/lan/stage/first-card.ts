@@ -44,32 +44,39 @@ export async function inspect(page: Page, name: string): Promise<void> {
 export class PhoneOwner {
   readonly #host: Host;
   readonly #patienceMs: number;
+  readonly #options: { readonly resolvesNames?: boolean };
   #browser: Browser | undefined;
 
-  constructor(host: Host, patienceMs: number) {
+  constructor(host: Host, patienceMs: number, options: { readonly resolvesNames?: boolean } = {}) {
+    this.#options = options;
     this.#host = host;
     this.#patienceMs = patienceMs;
   }
 
-  /** In a browser profile of its own, as soon as the address answers. */
-  async open(url: string): Promise<Page> {
-    this.#browser ??= await launchPhone(this.#host, constrainedAuthority(['invalid']).cert);
+  /** In a browser profile of its own, as soon as the address answers. `script` runs before each page's own. */
+  async open(url: string, script?: string): Promise<Page> {
+    this.#browser ??= await launchPhone(this.#host, constrainedAuthority(['invalid']).cert, 'chromium', this.#options);
     const page = await this.#browser.newPage(PHONE);
+    if (script !== undefined) await page.addInitScript(script);
     page.setDefaultTimeout(this.#patienceMs);
     await waitFor(`${url} answers`, { withinMs: this.#patienceMs, everyMs: 2_000 }, () => page.goto(url));
     return page;
   }
 
-  /** From the page that a claim leads to. The browser restarts to install the certificate. Returns the mesh's page. */
-  async becomeAdmin(claimed: Page): Promise<Page> {
+  /** From the page that offers it, whose address it returns. The browser restarts. */
+  async installCertificate(claimed: Page): Promise<string> {
     const path = await claimed.getByRole('link', { name: 'Download the certificate' }).getAttribute('href');
     const certificate = await claimed.evaluate<string>(`fetch('${path}').then((response) => response.text())`);
     const url = claimed.url();
     await inspect(claimed, 'trust');
     await this.close();
-    this.#browser = await launchPhone(this.#host, certificate);
-    const page = await this.open(url);
-    await page.getByRole('link', { name: 'become its admin' }).click();
+    this.#browser = await launchPhone(this.#host, certificate, 'chromium', this.#options);
+    return url;
+  }
+
+  /** From the page that a claim leads to. Returns the mesh's page. */
+  async becomeAdmin(claimed: Page): Promise<Page> {
+    const page = await this.open(await this.installCertificate(claimed));
     await page.getByRole('heading', { name: 'Apps', exact: true }).first().waitFor();
     return page;
   }

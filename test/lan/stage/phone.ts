@@ -20,11 +20,12 @@ const FIREFOX_PREFERENCES = {
   'browser.download.alwaysOpenPanel': false,
 };
 
-/** `authority` is the PEM certificate that the owner has installed. */
+/** `authority` is the PEM certificate that the owner has installed. Without `resolvesNames`, it has only IP addresses. */
 export async function launchPhone(
   host: Host,
   authority: string,
   program: 'chromium' | 'firefox-esr' = 'chromium',
+  { resolvesNames = true } = {},
 ): Promise<Browser> {
   const home = mkdtempSync(join(LAB_DIRECTORY, 'phone-'));
   const database = join(home, '.pki/nssdb');
@@ -43,8 +44,10 @@ export async function launchPhone(
     '-i',
     join(home, 'authority.pem'),
   ]);
-  const resolver = host.startOnNetwork([process.execPath, RESOLVER, host.address], { timeoutMs: 2 ** 31 - 1 });
-  await once(resolver.child.stdout ?? resolver.child, 'data');
+  const resolver = resolvesNames
+    ? host.startOnNetwork([process.execPath, RESOLVER, host.address], { timeoutMs: 2 ** 31 - 1 })
+    : undefined;
+  if (resolver !== undefined) await once(resolver.child.stdout ?? resolver.child, 'data');
   writeFileSync(join(home, 'nsswitch.conf'), 'hosts: dns\n');
   writeFileSync(join(home, 'resolv.conf'), 'nameserver 127.0.0.2\noptions no-aaaa timeout:2\n');
   const port = program === 'chromium' ? '' : `shift; set -- --remote-debugging-port=${await forwardPort(host)} "$@"`;
@@ -61,7 +64,7 @@ HOME=${home} exec /usr/bin/${program} "$@"' sh "$@"
     '--no-proxy-server',
     '--disable-gpu',
     '--disable-background-networking',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE *.local',
+    `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${resolvesNames ? '*.local' : '10.*'}`,
   ];
   // This channel speaks WebDriver BiDi, which an unpatched Firefox has. Its profile holds the certificates.
   // Playwright 1.66 needs a command that Firefox 153 lacks.
@@ -70,7 +73,7 @@ HOME=${home} exec /usr/bin/${program} "$@"' sh "$@"
     program === 'chromium'
       ? await chromium.launch({ executablePath, args })
       : (await firefox.launchPersistentContext(database, options)).browser()!;
-  return browser.on('disconnected', () => resolver.child.kill());
+  return browser.on('disconnected', () => resolver?.child.kill());
 }
 
 /** Playwright connects to Firefox on loopback. Returns a port that leads to the same one on the host's loopback. */

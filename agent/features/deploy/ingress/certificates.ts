@@ -6,6 +6,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
 import { certificateSecret, DNS_SUFFIX, hostsOf, linksOf, type Publication } from './public/publication.ts';
+import { LOCAL_SCOPE } from './public/https.ts';
 import type { Directory } from './directory.ts';
 import type { KeyKind } from './https-records.ts';
 import type { MeshKeys } from './mesh-keys.ts';
@@ -13,6 +14,9 @@ import type { MeshKeys } from './mesh-keys.ts';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 /** A certificate from a private authority is valid from this long ago, in case this node's clock is ahead. */
 const BACKDATE_MS = 365 * DAY;
+
+const issueTime = (authority: X509Certificate, now: number): number =>
+  Math.max(authority.validFromDate.getTime() + DAY, now - BACKDATE_MS);
 
 interface Loaded {
   readonly kind: KeyKind | 'own';
@@ -42,6 +46,10 @@ export function uncoveredHosts(
 }
 
 export class Certificates {
+  /** For a device that needs the page by IP address, if the local authority's own certificate excludes addresses. */
+  authorityForAddresses: string | undefined;
+  /** Of this node's own hosts. They are issued again when `source` changes. */
+  #own: { readonly source: string; readonly byHost: ReadonlyMap<string, Choice> } | undefined;
   readonly #platform: Platform;
   readonly #secrets: Secrets;
   readonly #directory: Directory;
@@ -102,7 +110,7 @@ export class Certificates {
   async refresh(publications: readonly Publication[]): Promise<void> {
     const loaded = new Map<string, readonly Loaded[]>();
     const failures = new Map<string, string>();
-    const byHost = new Map<string, Choice>();
+    const byHost = new Map(await this.#issueOwn());
     for (const publication of publications.filter(({ hasHttp }) => hasHttp)) {
       const { name } = publication;
       const all: Loaded[] = [];
@@ -127,6 +135,27 @@ export class Certificates {
     this.#byHost = byHost;
   }
 
+  async #issueOwn(): Promise<ReadonlyMap<string, Choice>> {
+    const held = this.#keys.get('local');
+    const { ownHosts } = this.#directory;
+    if (held === undefined || ownHosts === undefined) return new Map();
+    const { direct, machine, addresses } = ownHosts;
+    const now = this.#platform.clock.wall();
+    const source = [held.pem, direct, ...machine, ...addresses, Math.floor(now / DAY)].join(' ');
+    if (this.#own?.source === source) return this.#own.byHost;
+    const { issueCertificate, withScope } = await import('#agent/platform/http/certificate.ts');
+    const byHost = new Map<string, Choice>();
+    // A client refuses a whole certificate for one address that its authority excludes.
+    for (const hosts of [addresses, machine]) {
+      const pair = issueCertificate(held.pem, [direct, ...hosts], issueTime(held.certificate, now));
+      const choice: Choice = { kind: 'local', pair, context: createSecureContext(pair), isValid: true };
+      for (const host of [direct, ...hosts]) byHost.set(host, choice);
+    }
+    this.authorityForAddresses = withScope(held.pem, LOCAL_SCOPE);
+    this.#own = { source, byHost };
+    return byHost;
+  }
+
   #loadedOf(name: string, kind: Loaded['kind']): Loaded | undefined {
     return this.#loaded.get(name)?.find((each) => each.kind === kind);
   }
@@ -146,9 +175,8 @@ export class Certificates {
     if (before?.source === source) return before;
     const first = new X509Certificate(pem);
     const isAuthority = first.ca && first.subjectAltName === undefined;
-    const issuedAt = Math.max(first.validFromDate.getTime() + DAY, now - BACKDATE_MS);
     const pair = isAuthority
-      ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, issuedAt)
+      ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, issueTime(first, now))
       : { cert: pem, key: pem };
     return {
       kind,

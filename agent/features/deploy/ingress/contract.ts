@@ -172,6 +172,14 @@ export interface Page {
   readonly name: string;
   /** Gets HTTPS requests from local networks. Without it the name is only reserved. */
   readonly handle?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
+  /** While the mesh waits for its first admin, this gets the plain HTTP requests for `/`. */
+  readonly handleSetup?: Page['handle'];
+}
+
+export interface PageNode {
+  readonly node: string;
+  /** Each leads to the page on this node only. */
+  readonly hosts: readonly string[];
 }
 
 /** For a machine that has no mesh yet, and so no proxy. */
@@ -181,6 +189,10 @@ export const loadMulticastNames = (): Promise<{ MulticastNames: typeof Multicast
 export interface Ingress {
   /** Serves the web page under a name, which wins over those of services. */
   setPage(page: Page | undefined): void;
+  /** The hosts of the page's name. */
+  pageHosts(): readonly string[];
+  /** The other nodes that serve the page, the online ones first. */
+  pageNodes(): readonly PageNode[];
   /** The ids of the meshes that this one was restored from. Their nodes lose every name that both have. */
   setFormerMeshes(ids: readonly string[]): void;
   /** An agent that stops remains one only if it leaves an interim proxy. */

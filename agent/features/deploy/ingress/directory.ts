@@ -1,5 +1,6 @@
 /** The published names, and which nodes can serve each, from the local copy of the store. */
 import { X509Certificate } from 'node:crypto';
+import { hostname } from 'node:os';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
@@ -15,10 +16,11 @@ import {
   type Publication,
   publicationOf,
 } from './public/publication.ts';
+import { directHostOf, isPrivateAddress } from './public/page-hosts.ts';
 import { publishedName, publishSpec } from './public/publish-spec.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Page } from './contract.ts';
+import type { Page, PageNode } from './contract.ts';
 import { type DomainSettings, domainSettings, type KeyKind, keyKind, localSettings } from './https-records.ts';
 
 export const HTTPS_KEYS = 'approved/https/';
@@ -46,6 +48,14 @@ type ProxyRecord = z.infer<typeof proxyRecord>;
 export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName, 'author'>): string =>
   `name ${name} ${[port, ...on, ...allow].join(' ')}`;
 
+export interface OwnHosts {
+  /** These two serve the page itself. */
+  readonly direct: string;
+  readonly addresses: readonly string[];
+  /** The names of the node and of its machine, in `.local`. They only lead to the page. */
+  readonly machine: readonly string[];
+}
+
 export class Directory {
   readonly added: FeatureStore<AddedName>;
   /** Under `NODE/proxy`, for each node that is a proxy. */
@@ -56,6 +66,8 @@ export class Directory {
   /** This node's own, which the store may not have yet. Undefined if it is no proxy. */
   own: ProxyRecord | undefined;
   page: Page | undefined;
+  /** Undefined unless this node serves the page. */
+  ownHosts: OwnHosts | undefined;
   readonly #local: FeatureStore<X509Certificate>;
   readonly #domain: FeatureStore<DomainSettings>;
   readonly #platform: Platform;
@@ -94,6 +106,31 @@ export class Directory {
   /** An app under a host of the web page could use the keys of paired devices. */
   get reserved(): readonly string[] {
     return this.page === undefined ? [] : hostsOf(this.withMeshHost(pageNamed(this.page.name)));
+  }
+
+  /** Call it after `own` or `page` has changed. */
+  refreshOwnHosts(): void {
+    const { aid, name } = this.#platform.members.self();
+    const labels = new Set([name, hostname()].map((each) => each.toLowerCase().replace(/\..*/, '')));
+    const record = this.page?.handle === undefined ? undefined : this.own;
+    this.ownHosts = record && {
+      direct: directHostOf(aid),
+      addresses: record.addresses.filter(isPrivateAddress),
+      machine: [...labels].filter((each) => publishedName.safeParse(each).success).map((each) => `${each}.local`),
+    };
+  }
+
+  /** The other nodes that serve the page, the online ones first. */
+  pageNodes(): readonly PageNode[] {
+    return this.#platform.members
+      .list()
+      .filter(({ self, access }) => !self && access?.rights.work === true)
+      .sort((a, b) => Number(b.liveness === 'up') - Number(a.liveness === 'up'))
+      .flatMap(({ aid }) => {
+        const record = this.recordOf(aid);
+        if (record?.keys.includes('local') !== true) return [];
+        return [{ node: aid, hosts: [directHostOf(aid), ...record.addresses.filter(isPrivateAddress)] }];
+      });
   }
 
   isReserved(host: string): boolean {

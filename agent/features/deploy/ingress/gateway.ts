@@ -1,5 +1,6 @@
 /** Makes this node's listeners, names and floating addresses follow the directory. */
 import { isBehind, leavesToRepaired } from './after-repair.ts';
+import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -19,6 +20,7 @@ import type { Listener, Listeners } from './listeners.ts';
 import { MeshKeys } from './mesh-keys.ts';
 import { MulticastNames } from './multicast-names.ts';
 import type { Lan } from './public/lans.ts';
+import { SETUP_HOST } from './public/page-hosts.ts';
 import { isReserved, Networks } from './networks.ts';
 import type { Pool } from './pool.ts';
 import {
@@ -114,6 +116,10 @@ export class Gateway {
     if (!this.#isDeferring) this.listeners.set(this.#wanted);
     const hasWork = all.length > 0 || this.servesDns || this.#directory.hasHttps;
     this.#directory.own = isProxy && hasWork ? this.#ownRecord() : undefined;
+    this.#directory.refreshOwnHosts();
+    const { ownHosts } = this.#directory;
+    const page = this.served.find(({ isPage }) => isPage === true);
+    this.names.fallbackName = all.some(({ name }) => `${name}.local` === SETUP_HOST) ? undefined : SETUP_HOST;
     const repairs = this.#platform.node.ownStatus().mesh?.repairs ?? [];
     const online = this.#directory.online().filter(({ node }) => !isBehind(repairs, this.networks.nameOf(node)));
     const choice = (lan: Lan): Map<string, boolean> => {
@@ -125,7 +131,10 @@ export class Gateway {
         !this.#isDeferring &&
         !leavesToRepaired(repairs, each) &&
         !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
-      return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
+      const chosen = new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
+      if (page === undefined || ownHosts === undefined) return chosen;
+      if (this.names.fallbackName !== undefined) chosen.set(SETUP_HOST, isChosen(page));
+      return chosen.set(ownHosts.direct, true);
     };
     void health.loop('answering for names by multicast DNS').run(() => this.names.set(this.networks.lans, choice));
     this.#placeAddresses(self);
@@ -223,7 +232,8 @@ export class Gateway {
       members: members.list().map((each) => ({ ...each, lanAddresses: directory.recordOf(each.aid)?.addresses ?? [] })),
       served: this.served,
       listeners: this.#wanted,
-      certificates: this.certificates.list(),
+      // The interim proxy would give this node's own hosts, and so the keys of paired devices, to an app.
+      certificates: this.certificates.list().filter(({ host }) => hosts.includes(host) && !isIP(host)),
       reserved: directory.reserved,
       announced: this.names.chosen(),
       dns: Object.fromEntries(answers),

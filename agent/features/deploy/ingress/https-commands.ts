@@ -52,7 +52,7 @@ export const httpsVerbs: readonly VerbSpec[] = [
     name: 'local',
     summary: 'serve every app at https://NAME.local, with one certificate to install on each device',
     description:
-      'The certificate can vouch only for names in .local and .internal. Repeat the command to see its QR code again. If the output is redirected, it is the certificate.',
+      'The certificate can vouch only for names in .local and .internal, and for private IP addresses. Repeat the command to see its QR code again. If the output is redirected, it is the certificate.',
     options: [{ flags: '--renew', text: 'replace it; every device must install the new one' }, dryRunOption],
     examples: [
       ['robonet https local', 'shows a QR code for phones'],

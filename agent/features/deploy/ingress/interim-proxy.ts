@@ -80,8 +80,13 @@ export async function serveInterim(): Promise<void> {
   const forwarder = new Forwarder(
     {
       networks,
-      directory: { authority: undefined, page: { name: '', handle }, isReserved: (host) => reserved.includes(host) },
-      certificates: { find: (host) => byHost.get(host) },
+      directory: {
+        authority: undefined,
+        ownHosts: undefined,
+        page: { name: '', handle },
+        isReserved: (host) => reserved.includes(host),
+      },
+      certificates: { find: (host) => byHost.get(host), authorityForAddresses: undefined },
       resolve: (host, asked) => dns[`${asked} ${host}`],
     },
     { open: (binding) => bind({ ...binding, reusePort: true }) },

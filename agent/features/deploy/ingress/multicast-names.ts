@@ -19,6 +19,8 @@ const tagOf = (meshId: string): string => `robonet=${meshId.slice(0, 16)}`;
 
 export class MulticastNames {
   formerMeshes: readonly string[] = [];
+  /** This name is answered only while no other device wants it. */
+  fallbackName: string | undefined;
   readonly #meshId: () => string;
   readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
   readonly #probed = new Set<{ readonly name: string }>();
@@ -52,7 +54,9 @@ export class MulticastNames {
 
   chosen(): readonly string[] {
     const all = [...this.#links.values()].flatMap(({ lan }) => [...this.#choice(lan)]);
-    return all.flatMap(([name, isChosen]) => (isChosen && this.holderOf(name) === undefined ? name : []));
+    return all
+      .filter(([name]) => name !== this.fallbackName)
+      .flatMap(([name, isChosen]) => (isChosen && this.holderOf(name) === undefined ? name : []));
   }
 
   /** The address of another device that answers for the name. */
@@ -107,7 +111,9 @@ export class MulticastNames {
     };
     // A new name is not taken from them: the restore may be a trial beside a mesh that is in use.
     const formerTags = (name: string): string[] =>
-      this.formerMeshes.length > 0 && this.#choice(lan).has(name) ? this.formerMeshes.map(tagOf) : [];
+      this.formerMeshes.length > 0 && name !== this.fallbackName && this.#choice(lan).has(name)
+        ? this.formerMeshes.map(tagOf)
+        : [];
     // After a failed send the link is opened and probed again, as after a change of cable.
     const responder = new Responder(
       lan.address,
@@ -120,6 +126,7 @@ export class MulticastNames {
           (error) => error && to === undefined && drop(),
         ),
       formerTags,
+      (name) => name === this.fallbackName,
     );
     this.#links.set(lan.address, { lan, socket, responder });
     socket.on('error', drop).on('message', (bytes, from) => {

@@ -4,23 +4,30 @@ import { connect, createServer } from 'node:tls';
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { constrainedAuthority, issueCertificate } from '#agent/platform/http/certificate.ts';
+import { constrainedAuthority, issueCertificate, withScope } from '#agent/platform/http/certificate.ts';
 import { uncoveredHosts } from './certificates.ts';
 import { answerQuery } from './dns.ts';
 import { isReserved } from './networks.ts';
+import { LOCAL_SCOPE } from './public/https.ts';
 import { Responder, TICK_MS } from './responder.ts';
 
 const NAME = 'web.local';
 
-/** Responders on one link, as `[address, tag, isChosen]`. */
+/** Responders on one link, as `[address, tag, isChosen, isFallback]`. */
 function link(...hosts) {
   const sent = [];
   let now = 0;
-  const responders = hosts.map(([address, tag, isChosen]) => {
-    const responder = new Responder(address, tag, (packet) => {
-      sent.push({ address, now, ...decode(encode(packet)) });
-      for (const each of responders) each.receive(decode(encode(packet)), { address, port: 5353 }, now);
-    });
+  const responders = hosts.map(([address, tag, isChosen, isFallback = false]) => {
+    const responder = new Responder(
+      address,
+      tag,
+      (packet) => {
+        sent.push({ address, now, ...decode(encode(packet)) });
+        for (const each of responders) each.receive(decode(encode(packet)), { address, port: 5353 }, now);
+      },
+      undefined,
+      () => isFallback,
+    );
     if (isChosen !== undefined) responder.set(new Map([[NAME, isChosen]]), now);
     return responder;
   });
@@ -50,6 +57,52 @@ test('the later address wins simultaneous probes, and the name is defended until
   responders[1].set(new Map(), now);
   run(12_000);
   expect(responders[0].holderOf(NAME)).toBeNull();
+});
+
+test('one of two meshes keeps a fallback name, and leaves it to a card for as long as that wants it', () => {
+  const { responders, run } = link(
+    ['10.0.0.8', 'one', true, true],
+    ['10.0.0.9', 'two', true, true],
+    ['10.0.0.1', 'card'],
+  );
+  const owners = () => responders.map((each) => each.holderOf(NAME) === null);
+  const now = run(30_000);
+  expect(owners()).toEqual([false, true, false]);
+  responders[2].set(new Map([[NAME, true]]), now);
+  run(1_000);
+  expect(owners()).toEqual([false, false, true]);
+  const later = run(30_000);
+  expect(owners()).toEqual([false, false, true]);
+  responders[2].set(new Map(), later);
+  run(15_000);
+  expect(owners().filter(Boolean)).toHaveLength(1);
+});
+
+test('the local authority vouches for private addresses only, and that of release 0.4 with its second certificate', async () => {
+  const accepts = async ({ cert, key }, host, ca = cert) => {
+    const server = createServer(issueCertificate(cert + key, [host], Date.now()), (socket) => socket.end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const client = connect({
+      host: '127.0.0.1',
+      port: server.address().port,
+      ca,
+      checkServerIdentity: () => undefined,
+    });
+    const [{ status }] = await Promise.allSettled([once(client, 'secureConnect')]);
+    client.destroy();
+    server.close();
+    return status === 'fulfilled';
+  };
+  const present = constrainedAuthority(LOCAL_SCOPE);
+  const earlier = constrainedAuthority(['local', 'internal']);
+  const second = withScope(earlier.cert + earlier.key, LOCAL_SCOPE);
+  expect(withScope(present.cert + present.key, LOCAL_SCOPE)).toBeUndefined();
+  expect(await accepts(earlier, '10.0.0.1')).toBe(false);
+  const inside = [NAME, '10.0.0.1', '172.31.0.1', '192.168.1.1'];
+  for (const host of [...inside, '172.32.0.1', '192.0.2.1', '2001:db8::1', 'bank.example']) {
+    expect(await accepts(present, host), host).toBe(inside.includes(host));
+    expect(await accepts(earlier, host, second), host).toBe(inside.includes(host));
+  }
 });
 
 test('DNS answers published names, has no AAAA for them, and resolves nothing else', () => {

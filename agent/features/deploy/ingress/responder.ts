@@ -11,6 +11,8 @@ const REPEAT_MS = 1_000;
 const OVERLAP_MS = 3_000;
 /** Precedes the tag of a mesh that the sender's was restored from. */
 const REPLACES = 'replaces ';
+/** Marks a name that the sender leaves to any device without this mark. */
+const FALLBACK = 'fallback';
 
 export interface Sender {
   readonly address: string;
@@ -36,6 +38,7 @@ export class Responder {
   readonly #tag: string;
   readonly #send: (packet: Packet, to?: Sender) => void;
   readonly #formerTags: (name: string) => readonly string[];
+  readonly #isFallback: (name: string) => boolean;
   /** By address, when each was last heard. */
   readonly #formerNodes = new Map<string, number>();
   readonly #names = new Map<string, Entry>();
@@ -46,7 +49,9 @@ export class Responder {
     tag: string,
     send: (packet: Packet, to?: Sender) => void,
     formerTags: (name: string) => readonly string[] = () => [],
+    isFallback: (name: string) => boolean = () => false,
   ) {
+    this.#isFallback = isFallback;
     this.#formerTags = formerTags;
     this.#address = address;
     this.#tag = tag;
@@ -130,7 +135,10 @@ export class Responder {
       const entry = this.#names.get(name);
       if (entry === undefined) continue;
       const proposed = authorities.filter((record) => record.name.toLowerCase() === name);
-      if (entry.steps > 0) {
+      const isFallbackThere = tags.some((each) => each.name === name && each.tag === FALLBACK);
+      if (proposed.length > 0 && this.#isFallback(name) && !isFallbackThere)
+        Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs, holder: from.address });
+      else if (entry.steps > 0) {
         if (!isFormer && this.#losesTo(proposed))
           Object.assign(entry, { steps: PROBES + 1, dueAt: Math.max(entry.dueAt, now + REPEAT_MS) });
       } else if (!entry.isChosen && now >= entry.answersUntil) continue;
@@ -205,6 +213,7 @@ export class Responder {
     return [
       { ...common, type: 'A', data: this.#address },
       { ...common, type: 'TXT', data: this.#tag },
+      ...(this.#isFallback(name) ? [{ ...common, type: 'TXT', data: FALLBACK } as const] : []),
       ...this.#formerTags(name)
         .slice(-8)
         .map((tag): Answer => ({ ...common, type: 'TXT', data: REPLACES + tag })),

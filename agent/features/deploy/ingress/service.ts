@@ -79,6 +79,8 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
         sync();
         loading.wake();
       },
+      pageHosts: () => directory.reserved,
+      pageNodes: () => directory.pageNodes(),
       isProxy: (node) => directory.recordOf(node) !== undefined,
       linksOf: (publication) => gateway.certificates.linksOf(publication),
       hosts: () =>

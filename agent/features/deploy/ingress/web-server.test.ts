@@ -134,6 +134,31 @@ test('the web page is served only over HTTPS, and only to local networks', async
   expect(await (await start(...settings, { page, isLocal: false })).ask('https://home.local/')).toBe(403);
 });
 
+function startPage(apps = [], options = {}) {
+  const page = { name: 'home', handle: (_, response) => response.end('page') };
+  const ownHosts = { direct: 'page-1.local', addresses: ['127.0.0.1'], machine: ['attic.local'] };
+  const secured = ['home.local', 'page-1.local', 'attic.local', '127.0.0.1'];
+  const publications = [{ ...published('home'), isPage: true, backends: [] }, ...apps];
+  return start(publications, secured, { page, ownHosts, scope: ['local', '127.0.0.0/8'], ...options });
+}
+
+test('every address of the page offers the certificate instead of a redirect, to local networks', async () => {
+  const { ask } = await startPage();
+  for (const host of ['home.local', 'robonet.local', 'attic.local', 'attic.lan', '127.0.0.1', '[::1]'])
+    expect(await ask(`http://${host}/`), host).toContain('Download the certificate');
+  expect(await ask('https://attic.local/')).toContain('Download the certificate');
+  expect(await ask('http://other.local/')).toBe(404);
+  const outside = await startPage([], { isLocal: false });
+  expect([await outside.ask('http://127.0.0.1/'), await outside.ask('https://127.0.0.1/')]).toEqual([404, 403]);
+});
+
+test("an app with port 80 keeps a node's address over HTTP, and never gets it over HTTPS", async () => {
+  const port = await saying('hole');
+  const { ask } = await startPage([published('hole', port, { ports: [{ port: 80, target: port }] })]);
+  expect(await ask('http://127.0.0.1/')).toBe('hole');
+  for (const host of ['127.0.0.1', 'page-1.local', 'home.local']) expect(await ask(`https://${host}/`)).toBe('page');
+});
+
 test('HTTP/2: a cancelled upload does not arrive as complete, and a second host is refused', async () => {
   const backend = createServer();
   const { stream, pools } = await start([published('web', await listen(backend))], ['web.local']);

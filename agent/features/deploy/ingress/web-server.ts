@@ -1,8 +1,9 @@
 /** Ports 80 and 443: chooses the certificate and the backend by host name, and redirects to HTTPS. */
 import { ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import { TRUST_PATH } from './public/https.ts';
+import { SETUP_HOST } from './public/page-hosts.ts';
 import { hostsOf, HTTP_PORT, HTTPS_PORT, type Publication } from './public/publication.ts';
 import type { Certificates } from './certificates.ts';
 import type { Directory } from './directory.ts';
@@ -13,19 +14,28 @@ import type { Networks } from './networks.ts';
 import type { Pool } from './pool.ts';
 import { clientOf, forwardTcp } from './port-proxy.ts';
 import { peekServerName } from './server-name.ts';
-import { CERTIFICATE_PATH, TRUST_PAGE } from './trust-page.ts';
+import { ADDRESS_CERTIFICATE_PATH, CERTIFICATE_PATH, type PageEntry, ENTRY_PATH, TRUST_PAGE } from './trust-page.ts';
 
 export interface WebParts {
-  readonly directory: Pick<Directory, 'authority' | 'page' | 'isReserved'>;
-  readonly certificates: Pick<Certificates, 'find'>;
+  readonly directory: Pick<Directory, 'authority' | 'page' | 'ownHosts' | 'isReserved'>;
+  readonly certificates: Pick<Certificates, 'find' | 'authorityForAddresses'>;
   readonly networks: Pick<Networks, 'isLocal' | 'isInternal' | 'mayBeContainer'>;
   readonly listeners: Pick<Listeners, 'has'>;
 }
+
+const HANDSHAKE_MS_MAX = 30_000;
+const HTML_FIELDS = ['Content-Type', 'text/html; charset=utf-8', 'X-Frame-Options', 'DENY'];
+
+const ownAddressOf = ({ localAddress = '' }: Socket): string => localAddress.replace(/^::ffff:/, '');
 
 export class WebServer {
   readonly #parts: WebParts;
   readonly #proxy: HttpProxy;
   readonly #tls: Server;
+  /** By certificate. A client that asks for an IP address names no server, so `#tls` could not choose one. */
+  readonly #addressServers = new WeakMap<object, Server>();
+  /** Browsers keep a device's key under the address, so no app gets these connections, even after the page is off. */
+  readonly #addressSockets = new WeakSet<object>();
   #sites = new Map<string, Site>();
   /** By port: the service that publishes port 80 or 443 itself. It gets the hosts that no name has. */
   #defaults = new Map<number, Required<Site> | undefined>();
@@ -43,10 +53,10 @@ export class WebServer {
     });
     this.#tls = createServer(
       {
-        handshakeTimeout: 30_000,
+        handshakeTimeout: HANDSHAKE_MS_MAX,
         SNICallback: (host, done) => done(null, parts.certificates.find(host.toLowerCase())?.context),
         ALPNCallback: ({ servername, protocols }) => {
-          const isPage = this.#sites.get(servername)?.pool.publication.isPage === true;
+          const isPage = this.#isDirect(servername) || this.#sites.get(servername)?.pool.publication.isPage === true;
           return [...(isPage ? [] : ['h2']), 'http/1.1', 'http/1.0'].find((each) => protocols.includes(each));
         },
       },
@@ -73,11 +83,11 @@ export class WebServer {
 
   /** A service that publishes port 443 ends TLS itself, for the hosts that the mesh has no certificate for. */
   acceptHttps(socket: Socket): void {
-    if (this.#defaults.get(HTTPS_PORT) === undefined) return void this.#tls.emit('connection', socket);
+    if (this.#defaults.get(HTTPS_PORT) === undefined) return this.#endTls(socket);
     peekServerName(socket, (host) => {
       const named = this.#sites.get(host);
       const site = named === undefined ? this.#defaultFor(host, HTTPS_PORT) : siteOn(named.pool, HTTPS_PORT);
-      if (site === undefined || this.#parts.certificates.find(host) !== undefined) this.#tls.emit('connection', socket);
+      if (site === undefined || this.#hasCertificate(host)) this.#tls.emit('connection', socket);
       else forwardTcp(site.pool, site.port, socket);
     });
   }
@@ -86,14 +96,54 @@ export class WebServer {
     this.#proxy.close();
   }
 
+  #endTls(socket: Socket): void {
+    const address = ownAddressOf(socket);
+    const pair = this.#isDirect(address) ? this.#parts.certificates.find(address)?.pair : undefined;
+    if (pair === undefined) return void this.#tls.emit('connection', socket);
+    const server =
+      this.#addressServers.get(pair) ??
+      createServer({ ...pair, handshakeTimeout: HANDSHAKE_MS_MAX }, (secured) => {
+        this.#addressSockets.add(secured);
+        this.#proxy.accept(secured);
+      }).on('tlsClientError', (_error, failed) => failed.destroy());
+    this.#addressServers.set(pair, server);
+    peekServerName(socket, (host) => (host === '' ? server : this.#tls).emit('connection', socket));
+  }
+
+  /** The machine's own names stay with an app that has port 443. */
+  #hasCertificate(host: string): boolean {
+    return (this.#sites.has(host) || this.#isDirect(host)) && this.#parts.certificates.find(host) !== undefined;
+  }
+
+  #isDirect(host: string): boolean {
+    const { ownHosts } = this.#parts.directory;
+    return ownHosts !== undefined && (host === ownHosts.direct || ownHosts.addresses.includes(host));
+  }
+
+  /** Whether a person may have typed this host to reach the page. A router adds its own domain to a machine's name. */
+  #leadsToPage(host: string): boolean {
+    const { directory, certificates } = this.#parts;
+    const site = this.#sites.get(host);
+    if (directory.ownHosts === undefined) return false;
+    if (site !== undefined) return site.pool.publication.isPage === true && certificates.find(host)?.kind !== 'domain';
+    if (host === SETUP_HOST) return true;
+    const isAddress = isIP(host.replace(/^\[|\]$/g, '')) !== 0;
+    const isMachine = directory.ownHosts.machine.includes(`${host.replace(/\..*/, '')}.local`);
+    return (isAddress || isMachine) && this.#defaults.get(HTTP_PORT) === undefined;
+  }
+
   #defaultFor(host: string, port: number): Required<Site> | undefined {
     return this.#parts.directory.isReserved(host) ? undefined : this.#defaults.get(port);
   }
 
   #intercept(host: string, request: Request, response: Response): boolean {
-    const { directory } = this.#parts;
     const { url = '' } = request;
-    if ((url === TRUST_PATH || url === CERTIFICATE_PATH) && this.#serveAuthority(request, response)) return true;
+    if (url.startsWith(TRUST_PATH) && this.#serveAuthority(url, request, response)) return true;
+    if (isSecure(request) && (this.#isDirect(host) || this.#addressSockets.has(request.socket))) {
+      this.#servePage(request, response);
+      return true;
+    }
+    if (url === '/' && this.#leadsToPage(host) && this.#serveEntry(host, request, response)) return true;
     const pool = this.#sites.get(host)?.pool;
     if (pool === undefined) return false;
     const redirects = !isSecure(request) && this.#redirects(host, pool.publication, request);
@@ -102,21 +152,61 @@ export class WebServer {
     if (redirects) {
       const location = `https://${host}${url.replace(/^(?:\*|[^/]*:\/\/[^/?]*)/, '')}`;
       sendText(response, 308, `use ${location}`, ['Location', location]);
-    } else if (response instanceof ServerResponse) directory.page?.handle?.(response.req, response);
-    // A browser shares one HTTP/2 connection among the hosts of a wildcard. This status makes it open another.
-    else sendText(response, 421, 'open a new connection for this host');
+    } else this.#servePage(request, response);
     return true;
   }
 
-  #serveAuthority(request: Request, response: Response): boolean {
-    const { authority } = this.#parts.directory;
-    if (authority === undefined || !this.#parts.networks.isLocal(clientOf(request.socket))) return false;
+  #servePage(request: Request, response: Response): void {
+    const { directory, networks } = this.#parts;
+    const handle = directory.page?.handle;
+    if (!networks.isLocal(clientOf(request.socket)))
+      sendText(response, 403, 'the page is served only to local networks');
+    else if (handle === undefined) sendText(response, 404, 'the page is off');
+    else if (response instanceof ServerResponse) handle(response.req, response);
+    // A browser shares one HTTP/2 connection among the hosts of a wildcard. This status makes it open another.
+    else sendText(response, 421, 'open a new connection for this host');
+  }
+
+  /** A redirect to HTTPS would give a new device a certificate warning. */
+  #serveEntry(host: string, request: Request, response: Response): boolean {
+    const { directory, networks } = this.#parts;
+    if (isSecure(request)) return !this.#sites.has(host) && this.#serveAuthority(TRUST_PATH, request, response);
+    if (!(response instanceof ServerResponse) || !networks.isLocal(clientOf(request.socket))) return false;
+    const handleSetup = directory.page?.handleSetup;
+    if (handleSetup === undefined) return this.#serveAuthority(TRUST_PATH, request, response);
+    handleSetup(response.req, response);
+    return true;
+  }
+
+  #serveAuthority(path: string, request: Request, response: Response): boolean {
+    const { directory, certificates, networks } = this.#parts;
+    const { authority } = directory;
+    if (authority === undefined || !networks.isLocal(clientOf(request.socket))) return false;
+    if (request.method !== 'GET' && request.method !== 'HEAD') return false;
     // Safari installs this type. Android hands it to an installer that refuses authorities, instead of saving it.
     const isAndroid = request.headers['user-agent']?.includes('Android') === true;
     const type = isAndroid ? 'application/octet-stream' : 'application/x-x509-ca-cert';
-    if (request.url === TRUST_PATH) sendText(response, 200, TRUST_PAGE, ['Content-Type', 'text/html; charset=utf-8']);
-    else sendText(response, 200, authority.toString().trimEnd(), ['Content-Type', type]);
+    const pem = new Map([
+      [CERTIFICATE_PATH, authority.toString()],
+      [ADDRESS_CERTIFICATE_PATH, certificates.authorityForAddresses],
+    ]).get(path);
+    // A new card may take the host over.
+    if (response instanceof ServerResponse) response.shouldKeepAlive = false;
+    if (pem !== undefined) sendText(response, 200, pem.trimEnd(), ['Content-Type', type]);
+    else if (path === TRUST_PATH) sendText(response, 200, TRUST_PAGE, HTML_FIELDS);
+    else if (path === ENTRY_PATH)
+      sendText(response, 200, JSON.stringify(this.#entry()), ['Content-Type', 'application/json']);
+    else return false;
     return true;
+  }
+
+  #entry(): PageEntry {
+    const { directory, certificates } = this.#parts;
+    return {
+      name: directory.page?.handle && `${directory.page.name}.local`,
+      addresses: this.#defaults.get(HTTPS_PORT) === undefined ? (directory.ownHosts?.addresses ?? []) : [],
+      hasAddressCertificate: certificates.authorityForAddresses !== undefined,
+    };
   }
 
   #redirects(host: string, { isPage, redirect }: Publication, { socket, headers }: Request): boolean {

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { getRequestListener } from '@hono/node-server';
-import { type Context, Hono } from 'hono';
+import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { secureHeaders } from 'hono/secure-headers';
 import type { ContentfulStatusCode as Status } from 'hono/utils/http-status';
@@ -36,6 +36,10 @@ export interface Logins {
   /** Only where the mesh serves the page. */
   readonly devices?: {
     challenge(): Challenge;
+    /** Unlike `sessionOf`, this is no sign-in. */
+    isPaired(headers: IncomingHttpHeaders): boolean;
+    awaitsAdmin(): boolean;
+    otherNodes(): Hello['otherNodes'];
     /** The public keys of the printed codes. */
     recoveryKeys(): readonly string[];
     offer(id: string, offer: PairingOffer): Promise<void>;
@@ -75,26 +79,28 @@ const VERBATIM_PANELS = ['approvals', 'logs', 'tasks', 'files'];
 
 const NONE = ["'none'"];
 const SELF = ["'self'"];
-const HEADERS = secureHeaders({
-  contentSecurityPolicy: {
-    defaultSrc: NONE,
-    scriptSrc: SELF,
-    styleSrc: SELF,
-    imgSrc: [...SELF, 'data:'],
-    connectSrc: SELF,
-    baseUri: NONE,
-    formAction: NONE,
-    frameAncestors: NONE,
-    requireTrustedTypesFor: ["'script'"],
-  },
-  // It would apply to every other service on this host name.
-  strictTransportSecurity: false,
-  xFrameOptions: 'DENY',
-});
+const headersFor = ({ devices }: Logins): MiddlewareHandler =>
+  secureHeaders({
+    contentSecurityPolicy: {
+      defaultSrc: NONE,
+      scriptSrc: SELF,
+      styleSrc: SELF,
+      imgSrc: [...SELF, 'data:'],
+      // An open page also goes on with a node that has joined since it was loaded.
+      connectSrc: devices === undefined ? SELF : [...SELF, 'https:'],
+      baseUri: NONE,
+      formAction: NONE,
+      frameAncestors: NONE,
+      requireTrustedTypesFor: ["'script'"],
+    },
+    // It would apply to every other service on this host name.
+    strictTransportSecurity: false,
+    xFrameOptions: 'DENY',
+  });
 
 /** The caller checks the Host and Origin headers. */
 export async function createApplication(features: readonly Feature[], logins: Logins): Promise<RawHandler> {
-  const app = new Hono<HttpEnv>().use(HEADERS);
+  const app = new Hono<HttpEnv>().use(headersFor(logins));
   for (const [path, { type, body }] of Object.entries(await pageFiles()))
     app.get(path, (c) => send(c, 200, type, body));
   addLoginRoutes(app, logins);
@@ -112,11 +118,21 @@ export async function createApplication(features: readonly Feature[], logins: Lo
 
 function addLoginRoutes(app: Hono<HttpEnv>, logins: Logins): void {
   const { devices } = logins;
-  app.get('/api/hello', (c) => sendJson(c, 200, { challenge: devices?.challenge() ?? null } satisfies Hello));
+  app.get('/api/hello', (c) =>
+    sendJson(c, 200, {
+      challenge: devices?.challenge() ?? null,
+      awaitsAdmin: devices?.awaitsAdmin(),
+      otherNodes: devices?.otherNodes(),
+    } satisfies Hello),
+  );
   if (devices === undefined) return;
   app.post('/api/pair', async (c) => {
     const { id, ...offer } = await readJson(c, pairingOffer.extend({ id: pairingId }));
     await devices.offer(id, offer);
+    return sendJson(c, 200, {});
+  });
+  app.post('/api/paired', (c) => {
+    if (!devices.isPaired(c.env.incoming.headers)) throw notSignedIn();
     return sendJson(c, 200, {});
   });
   app.post('/api/recovery-keys', (c) => sendJson(c, 200, devices.recoveryKeys()));

@@ -45,7 +45,7 @@ export function pairAction(api: ApiCaller): Action {
       const code = pairing.newCode();
       await pairing.openPairing(api, code);
       const steps = [...pairing.pairingSteps(url), `Then press Pair here, to let ${await nameIn(values)} in.`];
-      const qr = encode(`${url}/#pair=${code}`, { border: 3 }).data;
+      const qr = encode(pairing.pairingLink(url, code), { border: 3 }).data;
       return { id: code, code, qr, steps, warnings: [RIGHTS[roleNamed(values['role'])]] };
     },
     async run({ values, plan: code = '', progress, operate }) {

@@ -5,6 +5,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { SESSION_HEADER } from '#agent/api/protocol.ts';
+import type { Ingress } from '#agent/features/deploy/ingress/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { bearerOf } from '#agent/platform/http/guards.ts';
 import { SESSION_MS } from '#agent/platform/authority/session.ts';
@@ -15,13 +16,19 @@ import type { Logins } from './application.ts';
 import type { PairingOffer } from './contract.ts';
 import { DeviceSession } from './device-session.ts';
 import type { Devices } from './devices.ts';
+import type { FirstPairing } from './first-pairing.ts';
 import { UI_LIMITS } from './limits.ts';
 import { type Challenge, loginMessage } from './panels/protocol.ts';
 
 /** `KEY.ISSUED_AT.MAC.SIGNATURE`; the middle two are the challenge. */
 const CREDENTIAL = /^(rnop1\.[\w-]{43})\.(\d{1,15})\.([\w-]{43})\.([\w-]{86})$/;
 
-export function deviceLogins(platform: Platform, devices: Devices): Logins {
+export function deviceLogins(
+  platform: Platform,
+  devices: Devices,
+  firstPairing: FirstPairing,
+  ingress: Ingress,
+): Logins {
   const { clock, members } = platform;
   const crypto = createNodeCrypto();
   const secret = randomBytes(32);
@@ -30,7 +37,7 @@ export function deviceLogins(platform: Platform, devices: Devices): Logins {
 
   const keyOf = (headers: IncomingHttpHeaders): string | undefined => {
     const [, key, issuedAt = '', mac = '', signature = ''] = CREDENTIAL.exec(bearerOf(headers) ?? '') ?? [];
-    if (key === undefined || devices.find(key)?.isSignedOut !== false) return undefined;
+    if (key === undefined || devices.find(key)?.isSignedOut !== false || firstPairing.isReplaced(key)) return undefined;
     const isOwnChallenge = timingSafeEqual(utf8(mac), utf8(macOf(issuedAt)));
     const isFresh = clock.now().mono - Number(issuedAt) < UI_LIMITS.loginMs;
     const message = utf8(loginMessage(`${issuedAt}.${mac}`));
@@ -42,6 +49,7 @@ export function deviceLogins(platform: Platform, devices: Devices): Logins {
     sessionOf(headers) {
       const key = keyOf(headers);
       if (key === undefined) return undefined;
+      firstPairing.end();
       const session = sessions.get(key) ?? new DeviceSession(platform, devices, key);
       sessions.set(key, session);
       session.token = headers[SESSION_HEADER]?.toString();
@@ -57,6 +65,9 @@ export function deviceLogins(platform: Platform, devices: Devices): Logins {
           expiresAt: Math.round(wall) + SESSION_MS,
         };
       },
+      isPaired: (headers) => keyOf(headers) !== undefined,
+      awaitsAdmin: () => firstPairing.code !== undefined,
+      otherNodes: () => ingress.pageNodes().slice(0, UI_LIMITS.otherNodesMax),
       recoveryKeys: () => devices.list().flatMap(({ key, isRecoveryCode }) => (isRecoveryCode === true ? key : [])),
       offer: (id: string, offer: PairingOffer) => devices.offer(id, offer),
       async signOut(headers) {

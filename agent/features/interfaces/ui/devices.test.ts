@@ -31,7 +31,7 @@ const withoutProxy = features.map((feature) =>
         service: async () => ({
           start: () => ({
             api: { 'ingress.list': () => [], 'ingress.dependants': () => [] },
-            provides: { setPage, setServices() {} },
+            provides: { setPage, setServices() {}, pageHosts: () => ['home.local'], pageNodes: () => [] },
           }),
         }),
       }
@@ -198,6 +198,19 @@ test('with a domain, pairing uses it and needs no certificate', async () => {
   const links = ['https://home.example.org', 'https://home.local'];
   const url = await pageAddress({ call: async (method) => (method === 'ui.status' ? { url: links[1] } : [{ links }]) });
   expect(pairingSteps(url)).toEqual([expect.stringContaining(`open ${links[0]} and type`)]);
+});
+
+test.each([
+  ['https://home.local', 401],
+  ['https://192.168.1.5', 401],
+  ['http://home.local', 403],
+  ['https://notes.local', 403],
+  ['https://192.168.1.5:8443', 403],
+  ['https://192.0.2.1', 403],
+])('a page from %s that is not signed in gets status %i', async (from, status) => {
+  const response = await send('page', { panel: 'more' }, { origin: from });
+  expect(response.status).toBe(status);
+  expect(response.headers.get('access-control-allow-origin')).toBe(status === 403 ? null : from);
 });
 
 test("a device's key cannot be exported", async () => {

@@ -56,6 +56,10 @@ export class Devices {
     await this.#pairings.put(id, null, { ttlMs: UI_LIMITS.pairingMs });
   }
 
+  async closePairing(id: string): Promise<void> {
+    await this.#pairings.delete(id);
+  }
+
   /** Only the first offer counts. */
   async offer(id: string, offer: PairingOffer): Promise<void> {
     const open = await this.#pairings.get(id);

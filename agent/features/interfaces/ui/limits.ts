@@ -15,6 +15,8 @@ export const UI_LIMITS = {
   setupMs: 15 * MINUTE,
   /** Wrong set-up codes in a minute; the card then refuses every code. */
   wrongSetupCodesMax: 5,
+  /** An open page knows this many other nodes, to go on with when its own fails. */
+  otherNodesMax: 3,
   /** A device then signs a new challenge. */
   loginMs: 5 * MINUTE,
   /** A manager's change that needs longer to fetch its images waits for an admin. */

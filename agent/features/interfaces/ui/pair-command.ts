@@ -39,7 +39,8 @@ export async function pairDevice(invocation: Invocation, context: VerbContext): 
   if (!isRecoveryCode) await pairing.openPairing(client, code);
   output.note(...(isRecoveryCode ? [pairing.recoveryAdvice(url)] : pairing.pairingSteps(url)));
   output.document('ui-pairing', { url: link, code });
-  output.line(...qrLines(link), link, `Code: ${code}`);
+  const scanned = isRecoveryCode ? pairing.entryOf(url) : pairing.pairingLink(url, code);
+  output.line(...qrLines(scanned), link, `Code: ${code}`);
   const key = isRecoveryCode ? pairing.recoveryKeyOf(code) : await pairing.receiveKey(client, code, signal);
   const device = { name, role, key, ...(isRecoveryCode && { isRecoveryCode }) } as const;
   await operate(client, devicePairing, device, context).catch((error: unknown) => {

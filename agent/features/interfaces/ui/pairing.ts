@@ -14,7 +14,7 @@ import { type NewDevice, operatorOf } from './pairing-kind.ts';
 
 type Api = ActionContext['api'];
 
-const idOf = (code: string): string => hash('sha256', code, 'base64url');
+export const pairingIdOf = (code: string): string => hash('sha256', code, 'base64url');
 
 export function newCode(letters = PAIRING_LETTERS): string {
   return formatCode(Array.from(randomBytes(letters), (byte) => CODE_LETTERS[byte % CODE_LETTERS.length]).join(''));
@@ -32,21 +32,28 @@ export async function pageAddress(api: Api): Promise<string> {
   return (await api.call('ingress.list', {})).find(({ links }) => links.includes(url))?.links[0] ?? url;
 }
 
+/** A new device trusts no `.local` name yet, so it begins with plain HTTP, where it is offered the certificate. */
+export const entryOf = (url: string): string => (url.endsWith('.local') ? url.replace('https:', 'http:') : url);
+
+/** For a QR code. */
+export const pairingLink = (url: string, code: string): string =>
+  `${entryOf(url)}${url.endsWith('.local') ? TRUST_PATH : '/'}#pair=${code}`;
+
 export function pairingSteps(url: string): readonly string[] {
-  const trust = `On a new device, first install the mesh's certificate from ${url.replace('https:', 'http:')}${TRUST_PATH}`;
-  const scan = `Scan the QR code, or open ${url} and type the code. It works once, within ${formatDuration(UI_LIMITS.pairingMs)}.`;
-  return url.endsWith('.local') ? [trust, scan] : [scan];
+  const scan = `Scan the QR code, or open ${entryOf(url)} and type the code. It works once, within ${formatDuration(UI_LIMITS.pairingMs)}.`;
+  return url.endsWith('.local') ? [scan, "If the device does not find that name, open a node's IP address."] : [scan];
 }
 
 export const recoveryAdvice = (url: string): string =>
-  `Print this code or write it down, and keep it safe. Whoever types it at ${url} becomes an admin. It is not shown again.`;
+  `Print this code or write it down, and keep it safe. Whoever types it at ${entryOf(url)} becomes an admin. It is not shown again.`;
 
-export const openPairing = (api: Api, code: string): Promise<null> => api.call('ui.open-pairing', { id: idOf(code) });
+export const openPairing = (api: Api, code: string): Promise<null> =>
+  api.call('ui.open-pairing', { id: pairingIdOf(code) });
 
 export async function receiveKey(api: Api, code: string, signal?: AbortSignal): Promise<string> {
   const { key, proof } = await api.call(
     'ui.await-pairing',
-    { id: idOf(code) },
+    { id: pairingIdOf(code) },
     { ...(signal && { signal }), timeoutMs: 0 },
   );
   // Every member can read the id, and could offer a key of its own.

@@ -1,5 +1,6 @@
 /** Serves the page from the agent. The page's own code is loaded when a browser first asks for it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Page } from '#agent/features/deploy/ingress/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { setupOffer } from '#agent/platform/host/setup-offer.ts';
 import type { RawHandler } from '#agent/platform/http/server.ts';
@@ -7,6 +8,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Devices } from './devices.ts';
 import { errors } from './errors.ts';
+import { FirstPairing } from './first-pairing.ts';
 import { hostNameOf, type PageRecord, pageRecord, RESERVED_KEYS } from './records.ts';
 import { approveForManagers } from './manager-requests.ts';
 
@@ -19,7 +21,9 @@ export function start(platform: Platform): Service<'ui'> {
   const hasDevices = (): boolean => devices.list().some(({ isSignedOut }) => !isSignedOut);
   const reserved = (): string[] =>
     platform.store.local.list(RESERVED_KEYS).entries.map(({ key }) => key.slice(RESERVED_KEYS.length));
-  const handle = lazyHandler(platform, devices);
+  const firstPairing = new FirstPairing(platform.directory);
+  const handle = lazyHandler(platform, devices, firstPairing);
+  let handleSetup: Page['handleSetup'];
   let isPublished = false;
   const publish = (): void =>
     platform.health.loop('serving the web page').runUntilDone(async () => {
@@ -27,7 +31,7 @@ export function start(platform: Platform): Service<'ui'> {
       isPublished = true;
       const ingress = await platform.use('ingress');
       const page = current();
-      ingress.setPage(page && { name: page.name, ...(page.isOn && { handle }) });
+      ingress.setPage(page && { name: page.name, ...(page.isOn && { handle, handleSetup }) });
     });
   const approve = (): void =>
     platform.health.loop("approving managers' changes").runUntilDone(() => approveForManagers(platform));
@@ -36,7 +40,12 @@ export function start(platform: Platform): Service<'ui'> {
   approve();
   platform.health.loop('setting up this card', { roundMsMax: Infinity }).runUntilDone(async () => {
     const offer = setupOffer(platform.stateDirectory);
-    if (offer !== undefined) await (await import('./setup.ts')).setUp(platform, offer);
+    if (offer === undefined) return;
+    const { setUp } = await import('./setup.ts');
+    await setUp(platform, offer, firstPairing, (handler) => {
+      handleSetup = handler;
+      publish();
+    });
   });
 
   const change = async (value: PageRecord | undefined, reason: string): Promise<string> => {
@@ -121,10 +130,11 @@ async function checkName(platform: Platform, name: string): Promise<void> {
 function lazyHandler(
   platform: Platform,
   devices: Devices,
+  firstPairing: FirstPairing,
 ): (request: IncomingMessage, response: ServerResponse) => void {
   let loading: Promise<RawHandler> | undefined;
   return (request, response) => {
-    loading ??= import('./mesh-page.ts').then(({ meshPage }) => meshPage(platform, devices));
+    loading ??= import('./mesh-page.ts').then(({ meshPage }) => meshPage(platform, devices, firstPairing));
     loading
       .then((handler) => handler(request, response))
       .catch((error: unknown) => {

@@ -1,17 +1,22 @@
 /** The set-up page. It has plain forms, because a page without HTTPS cannot make a key. */
 import { type Context, Hono } from 'hono';
+import { getCookie, setCookie } from 'hono/cookie';
 import { html, raw } from 'hono/html';
 import type { Platform } from '#agent/platform/feature.ts';
+import { newToken } from '#agent/platform/http/guards.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { pageFiles } from './page-files.ts';
-import type { Claims } from './setup-claim.ts';
+import { hostNameOf } from './records.ts';
+import type { Claims, Visitor } from './setup-claim.ts';
 import type { FoundMesh, Neighbours } from './setup-neighbours.ts';
 
 type Html = ReturnType<typeof html>;
 
 /** No connection may outlive the page, because the mesh's proxy takes over its port. */
 const HEADERS = { 'cache-control': 'no-store', 'x-frame-options': 'DENY', connection: 'close' };
+const COOKIE = 'robonet-setup';
+const COOKIE_SECONDS = 7 * 24 * 3_600;
 const STYLE =
   '.sign-in { padding-top: 6vh } .sign-in svg { width: 44px } code, a { white-space: nowrap } details form { margin-top: 14px }';
 /** A second tap would lose the response to the first. */
@@ -20,13 +25,16 @@ const link = document.querySelector('#next')?.href;
 const follow = () => fetch(link, { mode: 'no-cors' }).then(() => location.replace(link), () => window.setTimeout(follow, 2000));
 if (link) window.setTimeout(follow, 3000);`;
 
+const FINISH = html`<input type="hidden" name="finish" value="yes" />
+  <p>The mesh was started, but no device has signed in yet. This device becomes its admin.</p>
+  <button class="primary">Finish the set-up</button>`;
+
 export async function setupApplication(
   { node }: Platform,
   claims: Claims,
   neighbours: Neighbours,
 ): Promise<Hono<HttpEnv>> {
   const files = await pageFiles();
-  const addressOf = (c: Context<HttpEnv>): string => c.env.incoming.socket.remoteAddress ?? '';
   const send = (c: Context, status: 200 | 403, title: string, body: Html): Response | Promise<Response> => {
     const { name, fingerprint } = node.ownStatus().self;
     // oxfmt-ignore
@@ -50,9 +58,15 @@ export async function setupApplication(
           press “Restore its place” instead.
         </p>`,
       );
-    const obstacle = claims.obstacle(addressOf(c));
+    const obstacle = claims.obstacle(visitorOf(c));
     const problem =
       obstacle ?? error ?? (state === 'refused' ? new Error(stateReason ?? 'It was refused.') : undefined);
+    const mesh = claims.unfinished;
+    if (mesh !== undefined) {
+      const finish = formOf(self.fingerprint, claims.needsCode, FINISH);
+      const body = html`${problem && notice(problem)}${obstacle ? '' : finish}`;
+      return send(c, problem ? 403 : 200, `Finish setting up ${mesh}`, body);
+    }
     const forms = obstacle ? '' : choices(await neighbours.meshes(), self.fingerprint, claims.needsCode);
     return send(c, (obstacle ?? error) ? 403 : 200, 'Set up this machine', html`${problem && notice(problem)}${forms}`);
   };
@@ -61,16 +75,23 @@ export async function setupApplication(
     .post('/', async (c) => {
       const form = new URLSearchParams(await c.req.text());
       const field = (name: string): string => form.get(name)?.trim() ?? '';
-      const claimant = { address: addressOf(c), code: field('code'), fingerprint: field('fingerprint') };
+      const claimant = { ...visitorOf(c), code: field('code'), fingerprint: field('fingerprint') };
       if (form.has('join')) return claims.join(claimant, field('join')).then(() => start(c));
-      const link = await claims.found(claimant, field('name'), field('seen').split(','), c.req.raw.signal);
-      const wait = html`<p>
-        Keep this page open. If it has not moved on after a minute, <a id="next" href="${link}">continue</a>.
-      </p>`;
+      const link = await (form.has('finish')
+        ? claims.finish(claimant)
+        : claims.found(claimant, field('name'), field('seen').split(','), c.req.raw.signal));
+      const wait = html`<p>If this page has not moved on after a minute, <a id="next" href="${link}">continue</a>.</p>`;
       return send(c, 200, 'Starting your mesh…', wait);
     })
     .notFound((c) => c.text('not found', 404, HEADERS))
     .onError((error, c) => start(c, error));
+}
+
+/** The cookie comes with the form, so a browser has it even if it never sees the response to its claim. */
+function visitorOf(c: Context<HttpEnv>): Visitor {
+  const cookie = getCookie(c, COOKIE) || newToken();
+  setCookie(c, COOKIE, cookie, { httpOnly: true, sameSite: 'Lax', maxAge: COOKIE_SECONDS });
+  return { address: c.env.incoming.socket.remoteAddress ?? '', host: new URL(c.req.url).hostname, cookie };
 }
 
 function notice(error: Error): Html {
@@ -80,12 +101,15 @@ function notice(error: Error): Html {
   </div>`;
 }
 
-function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: boolean): Html {
+function formOf(fingerprint: string, needsCode: boolean, fields: Html | readonly Html[]): Html {
   const code = html`<label>Set-up code <input name="code" autocomplete="off" autocapitalize="off" required /></label>`;
-  const form = (fields: Html | readonly Html[]): Html =>
-    html`<form method="post">
-      <input type="hidden" name="fingerprint" value="${fingerprint}" />${needsCode && code}${fields}
-    </form>`;
+  return html`<form method="post">
+    <input type="hidden" name="fingerprint" value="${fingerprint}" />${needsCode && code}${fields}
+  </form>`;
+}
+
+function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: boolean): Html {
+  const form = (fields: Html | readonly Html[]): Html => formOf(fingerprint, needsCode, fields);
   const found = form(
     html`<input type="hidden" name="seen" value="${meshes.map(({ tag }) => tag).join()}" />
       <label>Name of the mesh <input name="name" value="${meshes.length === 0 ? 'home' : ''}" required /></label>
@@ -98,7 +122,10 @@ function choices(meshes: readonly FoundMesh[], fingerprint: string, needsCode: b
   const buttons = meshes.map(
     ({ tag, title }) => html`<button class="primary" name="join" value="${tag}">Join the mesh ${title}</button>`,
   );
-  return html`${form(buttons)}
+  const links = meshes.flatMap(({ name }) =>
+    name === undefined ? [] : [html`<a href="http://${hostNameOf(name)}.local/">Open the page of ${name}</a>`],
+  );
+  return html`${form(buttons)}${links}
     <details>
       <summary>Start a separate mesh instead</summary>
       ${found}

@@ -1,8 +1,11 @@
-/** Who may claim a card that has no mesh, and the two things that a claim can do. */
+/** Who may claim a card that has no mesh, or a mesh that has no admin yet, and what a claim can do. */
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
 import { hostname, uptime } from 'node:os';
 import { join } from 'node:path';
 import { TRUST_PATH } from '#agent/features/deploy/ingress/public/https.ts';
+import { SETUP_HOST } from '#agent/features/deploy/ingress/public/page-hosts.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { seedReport } from '#agent/platform/host/seed-report.ts';
 import { NO_SETUP_CODE, setupCodeDigest } from '#agent/platform/host/setup-offer.ts';
@@ -11,13 +14,21 @@ import { replaceFile } from '#core/node/disk.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { meshNameFault } from '#mesh/admission/names.ts';
 import { errors } from './errors.ts';
+import type { FirstPairing } from './first-pairing.ts';
 import { UI_LIMITS } from './limits.ts';
 import { hostNameOf } from './records.ts';
-import { foundMesh } from './setup-first-admin.ts';
-import { type Neighbours, SETUP_HOST } from './setup-neighbours.ts';
+import { endIfOwned, foundMesh, isInUse } from './setup-first-admin.ts';
+import type { Neighbours } from './setup-neighbours.ts';
 
-export interface Claimant {
+export interface Visitor {
   readonly address: string;
+  /** The host that it has asked for. */
+  readonly host: string;
+  /** A random value that tells its browser from others at the same address. */
+  readonly cookie: string;
+}
+
+export interface Claimant extends Visitor {
   readonly code: string;
   /** Of the card whose page was shown. Another card may have taken its name since. */
   readonly fingerprint: string;
@@ -25,17 +36,32 @@ export interface Claimant {
 
 const refusal = (message: string, next: string): Fault => new Fault(errors['RN-UI-020'], message, { next });
 
+const alreadyClaimed = (): Fault =>
+  refusal('This machine is already claimed.', 'If that was not you, write its card again.');
+
+const identityOf = ({ address, cookie }: Visitor): string =>
+  hash('sha256', `${address.replace(/^::ffff:/, '')} ${cookie}`);
+
+/** A phone that has typed an IP address may resolve no `.local` name. */
+const linkFor = ({ host }: Visitor, mesh: string, code: string): string =>
+  `http://${isIPv4(host) ? host : `${hostNameOf(mesh)}.local`}${TRUST_PATH}#pair=${code}`;
+
 export class Claims {
   readonly #platform: Platform;
   readonly #neighbours: Neighbours;
   readonly #codeDigest: string;
+  readonly #pairing: FirstPairing;
+  /** Holds the identity and the host of the browser that got the pairing code. A restart of the machine deletes it. */
+  readonly #claimantPath: string;
   /** The machine's uptime when its agent first started. A restart of the agent does not change it. */
   readonly #openedAtS: number;
   /** Monotonic times. */
   #wrongCodes: readonly number[] = [];
   #isBusy = false;
 
-  constructor(platform: Platform, neighbours: Neighbours, codeDigest: string) {
+  constructor(platform: Platform, neighbours: Neighbours, codeDigest: string, pairing: FirstPairing) {
+    this.#pairing = pairing;
+    this.#claimantPath = join(platform.runDirectory, 'setup-claimant');
     this.#platform = platform;
     this.#neighbours = neighbours;
     this.#codeDigest = codeDigest;
@@ -52,11 +78,19 @@ export class Claims {
     return this.#isBusy;
   }
 
-  /** Why a browser at this address cannot claim the card, whatever code it has. */
-  obstacle(address: string): Fault | undefined {
+  /** The name of the mesh that was started here, while it waits for its admin. */
+  get unfinished(): string | undefined {
+    return this.#pairing.code === undefined ? undefined : this.#platform.node.ownStatus().mesh?.name;
+  }
+
+  /** Why this browser cannot claim the card or finish its set-up, whatever code it has. */
+  obstacle(visitor: Visitor): Fault | undefined {
+    const { address } = visitor;
     const { mesh, state } = this.#platform.node.ownStatus();
-    const isClaimed = this.#isBusy || mesh !== null || state === 'joining' || state === 'lobby';
-    if (isClaimed) return refusal('This machine is already claimed.', 'If that was not you, write its card again.');
+    const isTaken = mesh !== null || state === 'joining' || state === 'lobby';
+    if (this.#isBusy)
+      return refusal('This machine is already claimed.', 'If that was you, reload this page in a minute.');
+    if (isTaken && this.unfinished === undefined) return alreadyClaimed();
     const report = seedReport(this.#platform.runDirectory);
     // The seed may have been given a code since it was last applied.
     if (report !== null && report.state !== 'followed')
@@ -67,6 +101,14 @@ export class Claims {
         'This machine can be set up only from its own network.',
         'Connect to the same router, without a VPN.',
       );
+    if (this.unfinished !== undefined && existsSync(this.#claimantPath)) {
+      const [identity, host] = readFileSync(this.#claimantPath, 'utf8').split(' ');
+      if (identity === identityOf(visitor)) return undefined;
+      return refusal(
+        `Only the browser that began this set-up can finish it, at http://${host}.`,
+        'To finish it here instead, switch the machine off and on, and reload this page.',
+      );
+    }
     if ((uptime() - this.#openedAtS) * SECOND < UI_LIMITS.setupMs) return undefined;
     return refusal('The time for setting this machine up has passed.', 'Switch it off and on, and reload this page.');
   }
@@ -74,7 +116,7 @@ export class Claims {
   /** `seen` has the tags of the meshes that the owner was offered. Returns the link that pairs the first admin. */
   found(claimant: Claimant, name: string, seen: readonly string[], signal: AbortSignal): Promise<string> {
     const neighbours = this.#neighbours;
-    return this.#claim(claimant, async () => {
+    return this.claim(claimant, async () => {
       const unfit = meshNameFault(name);
       if (unfit !== undefined) throw refusal(`That name cannot be used: ${unfit}.`, 'Choose another.');
       const host = `${hostNameOf(name)}.local`;
@@ -87,16 +129,32 @@ export class Claims {
         if (!isFirst) throw refusal('Another machine has just started a mesh.', 'Join that one, unless you want two.');
         // Nobody would get the link.
         signal.throwIfAborted();
-        return `http://${host}${TRUST_PATH}#pair=${await foundMesh(this.#platform, name)}`;
+        this.#remember(claimant);
+        return linkFor(claimant, name, await foundMesh(this.#platform, this.#pairing, name));
       } finally {
         neighbours.endFounding();
       }
     });
   }
 
+  /** Returns the link that `found` returned. */
+  finish(claimant: Claimant): Promise<string> {
+    return this.#ifEntitled(claimant, async () => {
+      const mesh = this.unfinished;
+      if (mesh === undefined) throw refusal('This machine has no mesh yet.', 'Start one, or join one.');
+      if (await isInUse(this.#platform))
+        throw refusal('This mesh is already in use from a terminal.', 'Run "robonet ui pair --role admin" there.');
+      await endIfOwned(this.#platform, this.#pairing);
+      const { code } = this.#pairing;
+      if (code === undefined) throw alreadyClaimed();
+      this.#remember(claimant);
+      return linkFor(claimant, mesh, code);
+    });
+  }
+
   join(claimant: Claimant, tag: string): Promise<void> {
     const { api, node } = this.#platform;
-    return this.#claim(claimant, async () => {
+    return this.claim(claimant, async () => {
       if (!(await this.#neighbours.meshes()).some((mesh) => mesh.tag === tag))
         throw refusal('That mesh does not answer.', 'Switch one of its machines on, and reload this page.');
       try {
@@ -109,8 +167,19 @@ export class Claims {
     });
   }
 
-  async #claim<Value>({ address, code, fingerprint }: Claimant, act: () => Promise<Value>): Promise<Value> {
-    const obstacle = this.obstacle(address);
+  /** Runs `act` if the card has no mesh, and this browser may claim it. */
+  async claim<Value>(claimant: Claimant, act: () => Promise<Value>): Promise<Value> {
+    if (this.unfinished !== undefined) throw refusal('This machine has already started a mesh.', '');
+    return this.#ifEntitled(claimant, act);
+  }
+
+  #remember(visitor: Visitor): void {
+    replaceFile(this.#claimantPath, Buffer.from(`${identityOf(visitor)} ${visitor.host}`));
+  }
+
+  async #ifEntitled<Value>(claimant: Claimant, act: () => Promise<Value>): Promise<Value> {
+    const { code, fingerprint } = claimant;
+    const obstacle = this.obstacle(claimant);
     if (obstacle !== undefined) throw obstacle;
     if (fingerprint !== this.#platform.node.ownStatus().self.fingerprint)
       throw refusal('Another new machine answers at this address now.', 'Check its name, and choose again.');

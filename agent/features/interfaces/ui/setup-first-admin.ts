@@ -1,47 +1,77 @@
 /** Takes a mesh that a browser has created to its first admin. Every step can be repeated after a power cut. */
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
+import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts';
 import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
-import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
-import { addDevice, newCode, openPairing, receiveKey } from './pairing.ts';
+import { Devices } from './devices.ts';
+import type { FirstPairing } from './first-pairing.ts';
+import { addDevice, newCode, openPairing, pairingIdOf, receiveKey } from './pairing.ts';
 
-const codePath = ({ directory }: Platform): string => join(directory, 'first-pairing');
-
-/** Returns the pairing code, which is valid until the mesh has an operator. */
-export async function foundMesh(platform: Platform, name: string): Promise<string> {
+/** Returns the pairing code. That is stored first, so that no power cut leaves a mesh without it. */
+export async function foundMesh({ api, node }: Platform, pairing: FirstPairing, name: string): Promise<string> {
   const code = newCode();
-  ensureDirectory(platform.directory);
-  await platform.api.call('init', { name });
-  replaceFile(codePath(platform), Buffer.from(code));
+  pairing.begin(code);
+  try {
+    await api.call('init', { name });
+  } finally {
+    if (node.ownStatus().mesh === null) pairing.end();
+  }
   return code;
 }
 
-/** Resolves when the mesh has an operator, or at once if `foundMesh` did not create it. */
-export async function pairFirstAdmin(platform: Platform): Promise<void> {
+/** Ends the pairing if a terminal has added an operator, or a node on which the admin may have signed in unseen. */
+export async function endIfOwned({ api, members }: Platform, pairing: FirstPairing): Promise<void> {
+  const operators = await api.call('approvals.operators', {});
+  if (operators.some(({ key }) => members.list().length > 1 || !pairing.keys.includes(key))) pairing.end();
+}
+
+/** A terminal needs no operator to use a mesh. Whoever claims it then would get more than a blank card. */
+export async function isInUse({ api, members }: Platform): Promise<boolean> {
+  const contents = [
+    members.list().filter(({ self }) => !self),
+    await api.call('services.definitions', {}),
+    (await api.call('secrets.list', {})).filter(({ name }) => name !== AUTHORITY_SECRET),
+    (await api.call('objects.list', {})).objects,
+    (await api.call('workflows.list', {})).workflows,
+  ];
+  return contents.some(({ length }) => length > 0);
+}
+
+/** Resolves when an admin has signed in, or at once if `foundMesh` did not create the mesh. */
+export async function pairFirstAdmin(platform: Platform, pairing: FirstPairing): Promise<void> {
   const { api, members, signal } = platform;
-  if (!existsSync(codePath(platform))) return;
-  const code = readFileSync(codePath(platform), 'utf8');
+  const { code, ended } = pairing;
+  if (code === undefined) return;
   const callApproved = onlyVoterCaller(platform);
-  const hasOperator = async (): Promise<boolean> => (await api.call('approvals.operators', {})).length > 0;
-  while (!(await hasOperator())) {
+  await endIfOwned(platform, pairing);
+  while (!ended.aborted) {
     await openPairing(api, code);
     if ((await api.call('ui.status', {})).url === null) {
       await callApproved('services.confirm-node', { node: members.self().aid });
       await ensureLocalAuthority(api, callApproved);
       await callApproved('ui.enable', {});
     }
-    try {
-      const key = await receiveKey(api, code, signal);
-      if (!(await hasOperator())) await addDevice(callApproved, { name: 'phone', role: 'admin', key });
-    } catch (error) {
-      if (!isFault(error) || error.code !== 'RN-UI-003' || signal.aborted) throw error;
-    }
+    const key = await receiveKey(api, code, AbortSignal.any([signal, ended])).catch((error: unknown) => {
+      const isExpected = ended.aborted || (isFault(error) && error.code === 'RN-UI-003');
+      if (!isExpected || signal.aborted) throw error;
+      return undefined;
+    });
+    await endIfOwned(platform, pairing);
+    if (key !== undefined && pairing.code !== undefined) await admit(platform, pairing, key);
   }
-  removeFile(codePath(platform));
+  await new Devices(platform).closePairing(pairingIdOf(code));
+}
+
+/** An earlier key is revoked first, because the pairing can end as soon as the new one is an operator's. */
+async function admit(platform: Platform, pairing: FirstPairing, key: string): Promise<void> {
+  const callApproved = onlyVoterCaller(platform);
+  pairing.choose(key);
+  const operators = await platform.api.call('approvals.operators', {});
+  for (const earlier of operators.filter((each) => pairing.isReplaced(each.key)))
+    await callApproved('approvals.revoke-operator', earlier);
+  if (!operators.some((each) => each.key === key)) await addDevice(callApproved, { name: 'phone', role: 'admin', key });
 }
 
 /** The requests of a mesh's only voter need no signature. */

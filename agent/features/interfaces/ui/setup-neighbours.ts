@@ -1,11 +1,10 @@
 /** What a card without a mesh sees of its LAN, and the names that it answers for. */
 import { type Lan, lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import { loadMulticastNames } from '#agent/features/deploy/ingress/contract.ts';
+import { SETUP_HOST } from '#agent/features/deploy/ingress/public/page-hosts.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** One unclaimed card at a time answers for it. */
-export const SETUP_HOST = 'robonet.local';
 /** Held while a card creates a mesh. Probing for a name has one winner (RFC 6762, section 8.2). */
 const FOUNDING_HOST = 'robonet-founding.local';
 
@@ -14,6 +13,7 @@ export interface FoundMesh {
   readonly tag: string;
   /** Its name, or else "of NODE". */
   readonly title: string;
+  readonly name?: string | undefined;
 }
 
 export interface Neighbours {
@@ -40,9 +40,10 @@ export async function openNeighbours({ members, settings, use }: Platform): Prom
     async meshes() {
       await discovery.probe(SECOND);
       const agents = discovery.agents().map(({ properties }) => properties);
-      return [...Map.groupBy(agents, ({ meshTag }) => meshTag)].flatMap(([tag, all]) =>
-        tag === null ? [] : [{ tag, title: all.find(({ meshName }) => meshName)?.meshName ?? `of ${all[0]?.name}` }],
-      );
+      return [...Map.groupBy(agents, ({ meshTag }) => meshTag)].flatMap(([tag, all]) => {
+        const name = all.find(({ meshName }) => meshName)?.meshName ?? undefined;
+        return tag === null ? [] : [{ tag, name, title: name ?? `of ${all[0]?.name}` }];
+      });
     },
     isTaken,
     async beginFounding() {

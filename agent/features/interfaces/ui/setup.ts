@@ -1,6 +1,8 @@
-/** A new card serves the set-up page until it has a mesh (docs/internals/ui.md#set-up). */
+/** A new card serves the set-up page until it has joined a mesh, or its own has an admin (docs/internals/ui.md#set-up). */
 import { createServer } from 'node:http';
 import type { Server } from 'node:net';
+import type { Page } from '#agent/features/deploy/ingress/contract.ts';
+import { SETUP_HOST } from '#agent/features/deploy/ingress/public/page-hosts.ts';
 import { HTTP_PORT } from '#agent/features/deploy/ingress/public/publication.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { endSetupOffer } from '#agent/platform/host/setup-offer.ts';
@@ -9,31 +11,52 @@ import { guarded } from '#agent/platform/http/server.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { listenersPort } from '#agent/platform/workloads/ports.ts';
 import { SECOND } from '#core/time/time.ts';
+import type { FirstPairing } from './first-pairing.ts';
 import { UI_LIMITS } from './limits.ts';
+import { hostNameOf } from './records.ts';
 import { setupApplication } from './setup-application.ts';
 import { Claims } from './setup-claim.ts';
 import { pairFirstAdmin } from './setup-first-admin.ts';
-import { openNeighbours, SETUP_HOST } from './setup-neighbours.ts';
+import { type Neighbours, openNeighbours } from './setup-neighbours.ts';
 
-export async function setUp(platform: Platform, codeDigest: string): Promise<void> {
-  if (platform.node.ownStatus().mesh === null) await serveUntilMember(platform, codeDigest);
-  await pairFirstAdmin(platform);
+type Handler = NonNullable<Page['handleSetup']>;
+
+/** `publish` gives the set-up page to the proxy, which has port 80 once there is a mesh. */
+export async function setUp(
+  platform: Platform,
+  codeDigest: string,
+  pairing: FirstPairing,
+  publish: (handler: Handler | undefined) => void,
+): Promise<void> {
+  const neighbours = await openNeighbours(platform);
+  const claims = new Claims(platform, neighbours, codeDigest, pairing);
+  if (platform.node.ownStatus().mesh === null) {
+    // The code of a mesh that was never created must not open one that the card joins.
+    pairing.end();
+    await serveUntilMember(platform, claims, neighbours);
+  }
+  if (claims.unfinished !== undefined) publish(await handlerOf(platform, claims, neighbours));
+  await pairFirstAdmin(platform, pairing);
+  publish(undefined);
   // A card that leaves its mesh keeps data, so it does not offer itself again.
   endSetupOffer(platform.stateDirectory);
 }
 
-async function serveUntilMember(platform: Platform, codeDigest: string): Promise<void> {
-  const { node, machine, health, log, signal } = platform;
-  const neighbours = await openNeighbours(platform);
-  const claims = new Claims(platform, neighbours, codeDigest);
+async function handlerOf(platform: Platform, claims: Claims, neighbours: Neighbours): Promise<Handler> {
+  const meshHosts = claims.unfinished === undefined ? [] : [`${hostNameOf(claims.unfinished)}.local`];
   const serve = guarded({
     handler: await setupApplication(platform, claims, neighbours),
     authenticate: 'handler',
     bodyBytesMax: UI_LIMITS.bodyBytesMax,
-    listen: { host: '::', port: HTTP_PORT, tls: 'off', allowedHosts: [SETUP_HOST] },
-    onError: (message) => log('warning', `the set-up page: ${message}`),
+    listen: { host: '::', port: HTTP_PORT, tls: 'off', allowedHosts: [SETUP_HOST, ...meshHosts] },
+    onError: (message) => platform.log('warning', `the set-up page: ${message}`),
   });
-  const http = createServer((request, response) => serve(request, response, false)).setTimeout(HTTP_LIMITS.idleMsMax);
+  return (request, response) => serve(request, response, false);
+}
+
+async function serveUntilMember(platform: Platform, claims: Claims, neighbours: Neighbours): Promise<void> {
+  const { node, machine, health, signal } = platform;
+  const http = createServer(await handlerOf(platform, claims, neighbours)).setTimeout(HTTP_LIMITS.idleMsMax);
   const listener = (await machine.use(listenersPort).open({ protocol: 'tcp', port: HTTP_PORT })) as Server;
   listener.maxConnections = HTTP_LIMITS.connectionsMax;
   listener.on('connection', (socket) => http.emit('connection', socket)).on('error', () => undefined);

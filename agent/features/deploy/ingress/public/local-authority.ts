@@ -1,7 +1,7 @@
 /** Creates the mesh's local certificate authority. */
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import { AUTHORITY_SECRET as name, LOCAL_DOMAINS } from './https.ts';
+import { AUTHORITY_SECRET as name, LOCAL_SCOPE } from './https.ts';
 
 /** Returns its certificate as PEM. With `replace`, every device must install the new one. */
 export async function ensureLocalAuthority(
@@ -13,7 +13,7 @@ export async function ensureLocalAuthority(
   if (local !== null && !replace) return local.certificate;
   const readers = await api.call('secrets.readers', { name, nodes: keyNodes });
   const { constrainedAuthority } = await import('#agent/platform/http/certificate.ts');
-  const { cert, key } = constrainedAuthority(LOCAL_DOMAINS);
+  const { cert, key } = constrainedAuthority(LOCAL_SCOPE);
   await callApproved('secrets.set', { name, envelope: seal(name, cert + key, readers) });
   await callApproved('ingress.set-https', { local: { certificate: cert } });
   return cert;

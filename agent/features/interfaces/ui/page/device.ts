@@ -4,6 +4,8 @@ import { recoveryMessage } from '../codes.ts';
 
 const STORE = 'keys';
 const ENTRY = 'device';
+const TRIAL_ENTRY = 'trial';
+const STORE_MS_MAX = 10_000;
 /** What precedes the seed of an Ed25519 key (RFC 8410). */
 const PKCS8_PREFIX = 'MC4CAQAwBQYDK2VwBCIEIA';
 
@@ -30,12 +32,39 @@ async function inStore<Result>(use: (store: IDBObjectStore) => IDBRequest<Result
   const opening = indexedDB.open('robonet');
   opening.addEventListener('upgradeneeded', () => opening.result.createObjectStore(STORE));
   const database = await resultOf(opening);
-  return resultOf(use(database.transaction(STORE, 'readwrite').objectStore(STORE))).finally(() => database.close());
+  try {
+    const transaction = database.transaction(STORE, 'readwrite', { durability: 'strict' });
+    const request = use(transaction.objectStore(STORE));
+    // A full disk fails the transaction after its request has succeeded.
+    await new Promise((resolve, reject) => {
+      transaction.addEventListener('complete', resolve);
+      transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('the change was not stored')));
+    });
+    return request.result;
+  } finally {
+    database.close();
+  }
 }
 
-export const loadKey = (): Promise<CryptoKeyPair | undefined> =>
-  inStore((store) => store.get(ENTRY) as IDBRequest<CryptoKeyPair | undefined>);
-export const saveKey = (pair: CryptoKeyPair): Promise<unknown> => inStore((store) => store.put(pair, ENTRY));
+export const loadKey = async (entry = ENTRY): Promise<CryptoKeyPair | undefined> =>
+  (await inStore((store) => store.get(entry) as IDBRequest<CryptoKeyPair | null | undefined>)) ?? undefined;
+
+/** Signs with the stored copy, because a browser may accept a key and return nothing, or never answer. */
+export async function saveKey(pair: CryptoKeyPair, entry = ENTRY): Promise<void> {
+  const isKept = async (): Promise<boolean> => {
+    await inStore((store) => store.put(pair, entry));
+    const copy = await loadKey(entry);
+    if (copy === undefined) return false;
+    await sign(copy, utf8(entry));
+    return (await publicKeyOf(copy)) === (await publicKeyOf(pair));
+  };
+  const timeout = new Promise<boolean>((resolve) => void setTimeout(resolve, STORE_MS_MAX, false));
+  if (!(await Promise.race([isKept().catch(() => false), timeout])))
+    throw new Error('This browser does not keep its key.');
+}
+
+/** Throws if the browser cannot keep a key. The device's present key stays. */
+export const checkStorage = async (): Promise<void> => saveKey(await createKey(), TRIAL_ENTRY);
 export const deleteKey = (): Promise<undefined> => inStore((store) => store.delete(ENTRY));
 export const createKey = (): Promise<CryptoKeyPair> => crypto.subtle.generateKey('Ed25519', false, ['sign']);
 

@@ -10,6 +10,7 @@ import { Menu, MorePage } from './menu.tsx';
 import { NoticeView } from './notice.tsx';
 import { hrefOf } from './route.ts';
 import { Sentence } from './sentence.tsx';
+import { readSetting, writeSetting } from './settings.ts';
 import { Pairing, SignIn } from './sign-in.tsx';
 import { usePage, useRoute } from './use-page.ts';
 
@@ -144,12 +145,12 @@ function Search({ label, route }: { label: string; route: Route }): JSX.Element 
 /** Switching back to the system's theme follows the system again. */
 function switchTheme(): void {
   const opposite = matchMedia('(prefers-color-scheme: dark)').matches ? 'light' : 'dark';
-  localStorage.setItem(THEME_KEY, localStorage.getItem(THEME_KEY) === opposite ? '' : opposite);
+  writeSetting(THEME_KEY, readSetting(THEME_KEY) === opposite ? '' : opposite);
   applyTheme();
 }
 
 function applyTheme(): void {
-  document.documentElement.style.colorScheme = localStorage.getItem(THEME_KEY) ?? '';
+  document.documentElement.style.colorScheme = readSetting(THEME_KEY);
 }
 
 const pairingCode = (): string | undefined => /^#pair=([\w-]+)/.exec(location.hash)?.[1];

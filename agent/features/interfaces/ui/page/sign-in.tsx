@@ -1,14 +1,19 @@
 /** What a browser sees until it has a token or is paired. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { isServedByMesh, noticeOf, pause, post, runJob, saveToken } from './api.ts';
-import { createKey, keyOfCode, offerOf, publicKeyOf, saveKey } from './device.ts';
+import { noticeOf, post, RequestError, runJob, saveToken } from './api.ts';
+import { awaitsAdmin, connection, isServedByMesh, pause } from './connection.ts';
+import { checkStorage, createKey, keyOfCode, offerOf, publicKeyOf, saveKey } from './device.ts';
 import { NoticeView } from './notice.tsx';
-import { parseRoute } from './route.ts';
+import { readSetting, writeSetting } from './settings.ts';
 import { formatCode, lettersOf, RECOVERY_LETTERS } from '../codes.ts';
 import type { Message } from '../panels/protocol.ts';
 
 const CONFIRMATION_POLLS = 600;
+const USED_CODE_KEY = 'robonet-used-code';
+const POLLS_PER_OFFER = 5;
+const STORAGE_ADVICE =
+  'Your code is still unused. Leave private browsing, allow website data, or open this address in another browser.';
 /** Safari on iOS deletes the key of a site that was not visited for a while, but not that of a Home Screen app. */
 const losesKey = 'standalone' in navigator && navigator.standalone === false && navigator.maxTouchPoints > 0;
 
@@ -60,16 +65,30 @@ export function Pairing({ code }: { code: string }): JSX.Element {
     event?.preventDefault();
     setMessage({ tone: 'active', text: 'Waiting for the pairing to be confirmed…', next: '' });
     pair(typed === code ? code : formatCode(lettersOf(typed))).then(
-      () => location.reload(),
+      () => {
+        // Until now the address had the code, so that a reload or another browser could try again.
+        history.replaceState(null, '', '#/');
+        location.reload();
+      },
       (error: unknown) => setMessage(noticeOf(error)),
     );
   };
   useEffect(() => {
-    history.replaceState(null, '', '#/');
     if (code !== '' && !losesKey) start();
   }, []);
   return (
     <Card title={code === '' ? 'This device is not paired' : 'Pairing this device'}>
+      {code === '' && awaitsAdmin() && (
+        <NoticeView
+          tone="active"
+          text="This mesh has no admin yet."
+          next="If you have just signed in, this browser has lost its key. Use another one."
+        >
+          <a class="button primary" href={`http://${location.host}/`}>
+            Finish the set-up
+          </a>
+        </NoticeView>
+      )}
       {losesKey && (
         <NoticeView
           tone="warning"
@@ -78,7 +97,7 @@ export function Pairing({ code }: { code: string }): JSX.Element {
         />
       )}
       <form onSubmit={start}>
-        <p>An admin gets a code for you under Devices. Your printed sign-in code works too.</p>
+        {code === '' && <p>An admin gets a code for you under Devices. Your printed sign-in code works too.</p>}
         <label>
           Code
           <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" required />
@@ -102,18 +121,32 @@ async function recover(code: string, own: CryptoKeyPair): Promise<void> {
   if (status === 'fulfilled') await saveKey(own);
 }
 
+async function isPaired(): Promise<boolean> {
+  const [{ status }] = await Promise.allSettled([post('paired', {})]);
+  return status === 'fulfilled';
+}
+
 async function pair(code: string): Promise<void> {
+  // A bookmark or a Home Screen icon may have kept the link.
+  if (readSetting(USED_CODE_KEY) === code && (await isPaired())) return;
   const key = await createKey().catch(() => {
     throw new Error('This browser cannot make a key. Update it, and try again.');
   });
   void navigator.storage?.persist?.();
+  await checkStorage().catch((error: unknown) => {
+    throw new RequestError({ message: (error as Error).message, next: STORAGE_ADVICE }, 0);
+  });
   if (lettersOf(code).length === RECOVERY_LETTERS) return recover(code, key);
   // A link with a wrong code must not cost a paired device its key.
-  await post('pair', await offerOf(key, code));
+  const offer = await offerOf(key, code);
+  await post('pair', offer);
   await saveKey(key);
-  for (let polls = 0; polls < CONFIRMATION_POLLS; polls += 1) {
-    const [{ status }] = await Promise.allSettled([post('page', parseRoute(''))]);
-    if (status === 'fulfilled') return;
+  writeSetting(USED_CODE_KEY, code);
+  connection().login = undefined;
+  for (let polls = 1; polls <= CONFIRMATION_POLLS; polls += 1) {
+    if (await isPaired()) return;
+    // A first node that has lost power has forgotten the offer.
+    if (polls % POLLS_PER_OFFER === 0 && awaitsAdmin()) await Promise.allSettled([post('pair', offer)]);
     await pause(1_000);
   }
   throw new Error('The pairing was not confirmed. Ask for a new code.');

@@ -3,7 +3,8 @@ import type { JSX } from 'preact';
 import { useContext, useRef } from 'preact/hooks';
 import type { Outcome } from '../panels/protocol.ts';
 import { Controls } from './actions.tsx';
-import { pause, post, RequestError } from './api.ts';
+import { post, RequestError } from './api.ts';
+import { pause } from './connection.ts';
 
 const PART_BYTES_MIN = 8 * 2 ** 20;
 const PARTS_MAX = 5_000;

@@ -37,6 +37,10 @@ export const loginMessage = (challenge: string): string => `robonet-page-login\0
 export interface Hello {
   /** Null from `robonet ui`, which takes a token. */
   readonly challenge: Challenge | null;
+  /** The mesh's first admin has not signed in yet. */
+  readonly awaitsAdmin?: boolean | undefined;
+  /** Where the page goes on if this node fails. */
+  readonly otherNodes?: readonly { readonly node: string; readonly hosts: readonly string[] }[] | undefined;
 }
 
 /** An action that has not ended. */

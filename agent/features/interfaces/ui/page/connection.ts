@@ -1,0 +1,89 @@
+/**
+ * Which node the page talks to. A browser keeps a name's address and its connections for minutes after that node has
+ * died, so the page goes on with another node under a host of its own.
+ */
+import type { Hello } from '../panels/protocol.ts';
+
+const PROBE_EVERY_MS = 1_000;
+const PROBE_MS_MAX = 2_500;
+const PROBE_FAILURES_MAX = 5;
+/** A node loads the page's code at its first request. */
+const HELLO_MS_MAX = 8_000;
+const NODES_REFRESH_MS = 10_000;
+
+export interface Connection {
+  /** Precedes each path. Empty for the page's own origin. */
+  readonly base: string;
+  /** The node that gave the last challenge. Undefined under `robonet ui`. */
+  node?: string | undefined;
+  login?: Record<string, string> | undefined;
+}
+
+let current: Connection = { base: '' };
+/** The last from `current`. */
+let greeting: Hello | undefined;
+let greetedAt = 0;
+let search: Promise<void> | undefined;
+
+export const connection = (): Connection => current;
+export const isServedByMesh = (): boolean => current.node !== undefined;
+export const awaitsAdmin = (): boolean => greeting?.awaitsAdmin === true;
+export const pause = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
+
+export async function hello(via: Connection, timeoutMs = HELLO_MS_MAX): Promise<Hello> {
+  const response = await fetch(`${via.base}api/hello`, { cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) });
+  const body = (await response.json()) as Hello;
+  if (via === current && response.ok) greeting = body;
+  return body;
+}
+
+/** Learns of the nodes that have joined or moved. */
+export function refreshNodes(): void {
+  if (!isServedByMesh() || performance.now() - greetedAt < NODES_REFRESH_MS) return;
+  greetedAt = performance.now();
+  void Promise.allSettled([hello(current)]);
+}
+
+/** Goes on with the first node that answers, which may be the same one. */
+export function failOver(failed: Connection): Promise<void> {
+  if (failed !== current || !isServedByMesh()) return Promise.resolve();
+  search ??= switchNode().finally(() => {
+    search = undefined;
+  });
+  return search;
+}
+
+async function switchNode(): Promise<void> {
+  const others = (greeting?.otherNodes ?? []).flatMap(({ node, hosts }) =>
+    hosts.map((host): Connection => ({ node, base: `https://${host}/` })),
+  );
+  const own = current.base === '' ? [] : [{ base: '' }];
+  const answers = [current, ...own, ...others].map(async (via: Connection) => {
+    const node = (await hello(via)).challenge?.node;
+    // On another network, a node of another mesh may have the address.
+    if (node === undefined || (via.base !== '' && node !== via.node)) throw new Error('another server answers');
+    return node === via.node ? via : { base: via.base, node };
+  });
+  current = await Promise.any(answers).catch(() => current);
+}
+
+/**
+ * A node that loses power closes no connection, so a request to it would wait for minutes. One that cannot be repeated
+ * waits longer, because the node may only be slow.
+ */
+export async function abortIfNodeFails(
+  via: Connection,
+  request: AbortController,
+  isRepeatable: boolean,
+): Promise<void> {
+  await pause(PROBE_EVERY_MS);
+  const asked = via.node;
+  for (let failures = 0; !request.signal.aborted;) {
+    const answering = (await hello(via, PROBE_MS_MAX).catch(() => undefined))?.challenge?.node;
+    failures = answering === undefined ? failures + 1 : 0;
+    if (failures > 0) await Promise.race([failOver(via), pause(PROBE_MS_MAX)]);
+    const hasMoved = answering !== undefined && answering !== asked;
+    if (hasMoved || failures === PROBE_FAILURES_MAX || (isRepeatable && via !== current)) request.abort();
+    await pause(PROBE_EVERY_MS);
+  }
+}

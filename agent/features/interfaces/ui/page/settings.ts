@@ -1,0 +1,19 @@
+/** Local storage. A browser that blocks the site's data throws on every use, and the values then last until a reload. */
+const unsaved = new Map<string, string>();
+
+export function readSetting(name: string): string {
+  try {
+    return unsaved.get(name) ?? localStorage.getItem(name) ?? '';
+  } catch {
+    return '';
+  }
+}
+
+export function writeSetting(name: string, value: string): void {
+  try {
+    localStorage.setItem(name, value);
+    unsaved.delete(name);
+  } catch {
+    unsaved.set(name, value);
+  }
+}
