@@ -79,7 +79,7 @@ test.each([
   const leads = alerts.map((alert) => bodyOf({ mesh: 'home', alert }).slice(0, headline.length));
   if (/^critical/m.test(terminal)) expect.soft(leads).toContain(headline);
 
-  await card.getByText('Details').click();
+  await card.locator('summary').click();
   expect(await card.locator('li').first().isVisible()).toBe(true);
   expect(faults).toEqual([]);
   // All cards have the same structure.

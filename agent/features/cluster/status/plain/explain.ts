@@ -88,13 +88,15 @@ function effectsOf(causes: readonly Located[], consequences: readonly Located[],
 }
 
 /** What to do if an offline node does not return. */
-function alternativeOf({ problem: { code } }: Located, consequences: readonly Located[]): string {
+function alternativeOf({ problem: { code, remedies = [] } }: Located, consequences: readonly Located[]): string {
   if (code !== 'NODE_DOWN' && code !== 'ISOLATED') return '';
   const offers = consequences.filter(
     ({ problem }) => problem.code !== 'NODE_DOWN' && problem.remedies?.some(({ assumesOff }) => assumesOff.length > 0),
   );
-  if (offers.length === 0)
-    return consequences.some(isFailover) ? ' If you can do without the lost changes, dismiss them.' : '';
+  if (offers.length === 0) {
+    const removal = remedies.some(({ method }) => method === 'forget') ? ' Remove it only if it is gone for good.' : '';
+    return consequences.some(isFailover) ? `${removal} Dismiss the lost changes if you can do without them.` : removal;
+  }
   if (code === 'ISOLATED') return ' If they are gone for good, unplug them and go on without them.';
   const needsBackup = offers.every(({ problem }) => problem.spare?.kind === 'backup');
   return ` If it stays offline, unplug it and ${needsBackup ? 'restore the backup' : 'go on without it'}.`;

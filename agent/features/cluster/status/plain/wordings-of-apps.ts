@@ -13,11 +13,7 @@ export const APP_WORDINGS: Wordings = {
     'Switch all nodes on, or see what the app needs.',
   ],
   SERVICE_STALLED: ['The latest version of {apps} is not running', UNKNOWN],
-  SERVICE_FILLS_DISK: [
-    '{apps} took too much disk space',
-    'roboNet has stopped it, and kept what it had saved.',
-    'Make room or raise its limit, then start it again.',
-  ],
+  SERVICE_FILLS_DISK: ['{apps} took too much disk space', 'roboNet has stopped it, and kept what it had saved.'],
   SERVICE_DATA_LEFT: [
     '{text}',
     'That data was not copied, and new data is saved apart from it.',

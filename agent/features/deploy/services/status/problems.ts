@@ -318,6 +318,7 @@ function missingDevice(name: string, device: string | undefined): Problem | unde
     'Plug it in; the service then starts by itself. If you have replaced the device, name the new one in the app.';
   const plain = {
     headline: `The device ${basename(device)} is not plugged in`,
+    data: 'Nothing from that device is recorded meanwhile.',
     step: 'Plug it in. The app then starts by itself.',
   };
   return { code: 'SERVICE_FAILING', severity: 'critical', subject: name, text, summary, next, plain };

@@ -111,6 +111,8 @@ function confirmedState(app: ServiceView, { obligations, problems }: Verdict): C
     isDown(problems, app.name) ||
     (app.state === 'degraded' && !hasServingReplica && !app.replicas.some(({ isAway }) => isAway));
   if (isOutage && app.spec.replicas > 0) return { text: 'down', tone: 'critical' };
+  const cannotSave = problems.some(({ code, service }) => code === 'VOLUME_UNAVAILABLE' && service === app.name);
+  if (cannotSave && app.spec.replicas > 0) return { text: 'cannot save', tone: 'critical' };
   if (app.state !== 'healthy' || app.spec.replicas === 0 || obligations === undefined) return stateCell(app);
   const state = serviceState(obligations, app.name);
   if (state === 'unknown') return UNKNOWN;
