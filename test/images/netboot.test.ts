@@ -1,5 +1,5 @@
 /** PCs install themselves from the network, beside a router that serves DHCP. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { addWindows, diskOf } from '../kit/pc-disks.ts';
@@ -43,13 +43,19 @@ async function onNode(script, stdin = '') {
 const eventually = (script) => waitFor(script, { withinMs: STEP_MS, everyMs: 10_000 }, () => onNode(script));
 const listening = () => onNode("ss -Hlntu | grep -E ':(67|69|4011|7469) ' || true");
 
-/** All that the DHCP client of another device learns. */
-function lease(mac = '02:00:00:00:00:99', options = '') {
-  const script = `printf '#!/bin/sh\\n[ $1 != bound ] || env | grep ^[a-z] | sort\\n' >"$1"; chmod +x "$1"
-ip netns add client; trap 'ip link del client; ip netns del client' EXIT
-ip link add client up master "$2" type veth peer name lan address ${mac} netns client; ip -n client link set lan up
-ip netns exec client busybox udhcpc -i lan -fnq -t 20 ${options} -s "$1"`;
-  return sh(script, join(folder, 'print-lease'), lan.lab.bridge);
+/** Runs a script on another device, whose interface is `lan`. */
+function asClient(mac, script) {
+  const whole = `ip netns add client; trap 'ip link del client; ip netns del client' EXIT
+ip link add client up master "$1" type veth peer name lan address ${mac} netns client; ip -n client link set lan up
+ip netns exec client sh -ec "$2"`;
+  return sh(whole, lan.lab.bridge, script);
+}
+
+/** All that an ordinary DHCP client learns. */
+function lease() {
+  const print = join(folder, 'print-lease');
+  writeFileSync(print, '#!/bin/sh\n[ $1 != bound ] || env | grep ^[a-z] | sort\n', { mode: 0o755 });
+  return asClient('02:00:00:00:00:99', `busybox udhcpc -i lan -fnq -t 20 -s ${print}`);
 }
 
 describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
@@ -62,7 +68,7 @@ describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
     const release = await publishRelease(folder, `http://${RELEASE}/`);
     servers.push(startCommand(['busybox', 'httpd', '-f', '-p', RELEASE, '-h', release], { timeoutMs: 10 * STEP_MS }));
     await onNode('mkdir -p /etc/robonet; cat >/etc/robonet/release.pub', readFileSync(`${release}.pub`));
-    await onNode('robonet colonize on --on attic -- --policy never --every 1h');
+    await onNode('robonet colonize on --on attic -- --policy never --every 10m');
     expect(await listening()).toBe('');
     await onNode(`robonet colonize on --netboot --install-empty --release http://${RELEASE}/`);
     await eventually('robonet colonize | grep "It answers network boots"');
@@ -77,15 +83,16 @@ describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
       sh('busybox wget -q -Y off -O - "$@"', ...words, `http://${address}:7469/${mac}/${name}`);
     const report = (phase, state) =>
       fetch('report', '--post-data', `${phase}\n${Object.values(diskOf('sda', state)).join('\t')}`);
-    const answer = async () => {
-      await lease(mac, '-V PXEClient:Arch:00007 -x 93:0007');
-      return onNode(`journalctl -t dnsmasq-dhcp -o cat | grep ${mac} | tail -n 1`);
+    const offers = () => {
+      const script = `tcpdump -lnv --immediate-mode -i lan udp and src port 67 & sleep 5
+busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007; sleep 3; kill $!`;
+      return asClient(mac, script);
     };
-    expect(await answer()).toMatch(/ proxy\s*$/);
+    expect(await offers()).toContain(`${address}.67 >`);
     expect(await sh('busybox tftp -g -r grub/grub.cfg -l - "$1"', address)).toContain(address);
     expect(await report('started', 'empty')).toMatch(/^install sda /);
     await report('finished', 'used');
-    expect(await answer()).toContain('proxy-ignored');
+    expect([...new Set((await offers()).match(/\S+(?=\.67 >)/g))]).toEqual(['10.77.0.1']);
     await lan.lab.addHost(boardWithCard('stand-in', 31, await fetch('seed')));
     await eventually('robonet nodes | grep -E "pc-000031.* online"');
   });
@@ -144,6 +151,7 @@ describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
   });
 
   test('`colonize off` leaves nothing listening', async () => {
+    expect(await listening()).not.toBe('');
     await onNode('robonet colonize off');
     await expect.poll(listening, { timeout: 60_000, interval: 2_000 }).toBe('');
     expect(await lease()).toBe(leaseBefore);

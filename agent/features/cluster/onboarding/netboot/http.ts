@@ -44,11 +44,18 @@ export function netbootHandler({ pcs, copy, mesh, onChange }: Serving): RawHandl
       );
     }
     if (name !== 'vmlinuz' && name !== 'initrd.img' && name !== 'image') return reply(404, 'not found');
-    if (name === 'vmlinuz') {
+    // GRUB seeks with a further request.
+    const offset = /^bytes=(\d{1,15})-$/.exec(request.headers.range ?? '')?.[1];
+    if (name === 'vmlinuz' && offset === undefined) {
       pcs.onBoot(mac);
       onChange();
     }
     const { path, bytes } = copy(name);
-    await pipeline(createReadStream(path), response.writeHead(200, { 'content-length': bytes }));
+    const start = Number(offset ?? 0);
+    if (start >= bytes) return reply(416, 'the file is shorter');
+    if (offset !== undefined) response.setHeader('Content-Range', `bytes ${start}-${bytes - 1}/${bytes}`);
+    // GRUB knows this header only in this letter case.
+    response.writeHead(offset === undefined ? 200 : 206, { 'Content-Length': bytes - start });
+    await pipeline(createReadStream(path, { start }), response);
   };
 }
