@@ -238,6 +238,7 @@ const handlers: Partial<ApiHandlers> = {
       request: null,
     }),
   invitations: () => invitations,
+  'onboarding.role': () => null,
   report: (request) => note('report', request, { heard: 2 }),
   'revoke-invitation': (request) => note('revoke-invitation', request, {}),
   approve: (request) => note('approve', request, waiting),

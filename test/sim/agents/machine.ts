@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { features } from '#agent/features.ts';
 import { POOL_COPY } from '#agent/features/deploy/volumes/disk/pool-copy.ts';
 import { EXECUTABLE } from '#agent/features/maintenance/update/install/executable.ts';
+import { STICK } from '#agent/features/cluster/onboarding/installer/port.ts';
 import { BOARD } from '#agent/features/maintenance/board/port.ts';
 import { DIAGNOSTICS } from '#agent/features/maintenance/support/port.ts';
 import { DISKS } from '#agent/features/maintenance/disks/port.ts';
@@ -299,7 +300,7 @@ export class SimMachine implements NetworkHost, FakeHost {
     if (port === DISKS) return this.drives.connect();
     if (port === NETWORK) return this.network.connect();
     if (port === SYSTEM_TIME) return this.time.connect();
-    if ([BOARD, DIAGNOSTICS, EXECUTABLE].includes(port))
+    if ([BOARD, DIAGNOSTICS, EXECUTABLE, STICK].includes(port))
       return port.linux({ ...FOLDERS, stateDirectory: '/not-installed' });
     if (port === POOL_COPY) return this.drives.poolCopy();
     if (port === volumeDisk) return this.disk.connect();

@@ -9,6 +9,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { pageFiles } from './page-files.ts';
 import { hostNameOf } from './records.ts';
 import type { Claims, Visitor } from './setup-claim.ts';
+import { beginInstall, installProgress, withInstallOffer } from './setup-install.ts';
 import type { FoundMesh, Neighbours } from './setup-neighbours.ts';
 
 type Html = ReturnType<typeof html>;
@@ -30,11 +31,12 @@ const FINISH = html`<input type="hidden" name="finish" value="yes" />
   <button class="primary">Finish the set-up</button>`;
 
 export async function setupApplication(
-  { node }: Platform,
+  { node, use }: Platform,
   claims: Claims,
   neighbours: Neighbours,
 ): Promise<Hono<HttpEnv>> {
   const files = await pageFiles();
+  const stick = await (await use('onboarding')).stick();
   const send = (c: Context, status: 200 | 403, title: string, body: Html): Response | Promise<Response> => {
     const { name, fingerprint } = node.ownStatus().self;
     // oxfmt-ignore
@@ -67,15 +69,26 @@ export async function setupApplication(
       const body = html`${problem && notice(problem)}${obstacle ? '' : finish}`;
       return send(c, problem ? 403 : 200, `Finish setting up ${mesh}`, body);
     }
-    const forms = obstacle ? '' : choices(await neighbours.meshes(), self.fingerprint, claims.needsCode);
+    const form = (fields: Html): Html => formOf(self.fingerprint, claims.needsCode, fields);
+    const forms = obstacle
+      ? ''
+      : withInstallOffer(stick, choices(await neighbours.meshes(), self.fingerprint, claims.needsCode), form);
     return send(c, (obstacle ?? error) ? 403 : 200, 'Set up this machine', html`${problem && notice(problem)}${forms}`);
   };
   return new Hono<HttpEnv>()
+    .use('/', async (c, next) => {
+      const progress = installProgress(stick);
+      return progress === undefined ? next() : send(c, 200, progress.title, progress.body);
+    })
     .get('/', (c) => start(c))
     .post('/', async (c) => {
       const form = new URLSearchParams(await c.req.text());
       const field = (name: string): string => form.get(name)?.trim() ?? '';
       const claimant = { ...visitorOf(c), code: field('code'), fingerprint: field('fingerprint') };
+      if (form.has('install')) {
+        await claims.claim(claimant, () => beginInstall(stick, field));
+        return c.body(null, 303, { ...HEADERS, location: '/' });
+      }
       if (form.has('join')) return claims.join(claimant, field('join')).then(() => start(c));
       const link = await (form.has('finish')
         ? claims.finish(claimant)
