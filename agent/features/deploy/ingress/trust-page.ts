@@ -53,7 +53,7 @@ async function look() {
   const needsOther = lacksName && hasAddressCertificate;
   byId('download').href = needsOther ? '${ADDRESS_CERTIFICATE_PATH}' : '${CERTIFICATE_PATH}';
   byId('compare').hidden = needsOther;
-  if (!(await answers('https://' + host))) return 'Then come back here. This page goes on once the certificate works.';
+  if (!(await answers('https://' + host))) return 'After installing it, come back here. This page then goes on.';
   const url = 'https://' + host + '/' + location.hash;
   if (lacksName && hasCode) document.cookie = 'robonet-paired=yes; path=/; max-age=34560000';
   if (movesOn) return new Promise(() => location.replace(url));

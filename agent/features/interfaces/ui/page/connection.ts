@@ -78,12 +78,15 @@ export async function abortIfNodeFails(
 ): Promise<void> {
   await pause(PROBE_EVERY_MS);
   const asked = via.node;
+  const abortIfLeft = (): void => {
+    if (isRepeatable && via !== current) request.abort();
+  };
   for (let failures = 0; !request.signal.aborted;) {
     const answering = (await hello(via, PROBE_MS_MAX).catch(() => undefined))?.challenge?.node;
     failures = answering === undefined ? failures + 1 : 0;
-    if (failures > 0) await Promise.race([failOver(via), pause(PROBE_MS_MAX)]);
+    if (failures > 0) void failOver(via).then(abortIfLeft);
     const hasMoved = answering !== undefined && answering !== asked;
-    if (hasMoved || failures === PROBE_FAILURES_MAX || (isRepeatable && via !== current)) request.abort();
+    if (hasMoved || failures === PROBE_FAILURES_MAX) request.abort();
     await pause(PROBE_EVERY_MS);
   }
 }

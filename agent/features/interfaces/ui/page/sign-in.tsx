@@ -61,6 +61,7 @@ export function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
 export function Pairing({ code }: { code: string }): JSX.Element {
   const [typed, setTyped] = useState(code);
   const [message, setMessage] = useState<Message>();
+  const isUnfinished = code === '' && awaitsAdmin();
   const start = (event?: Event): void => {
     event?.preventDefault();
     setMessage({ tone: 'active', text: 'Waiting for the pairing to be confirmed…', next: '' });
@@ -78,11 +79,11 @@ export function Pairing({ code }: { code: string }): JSX.Element {
   }, []);
   return (
     <Card title={code === '' ? 'This device is not paired' : 'Pairing this device'}>
-      {code === '' && awaitsAdmin() && (
+      {isUnfinished && (
         <NoticeView
           tone="active"
           text="This mesh has no admin yet."
-          next="If you have just signed in, this browser has lost its key. Use another one."
+          next="If you have just signed in, this browser has lost its key. Use another browser."
         >
           <a class="button primary" href={`http://${location.host}/`}>
             Finish the set-up
@@ -103,7 +104,7 @@ export function Pairing({ code }: { code: string }): JSX.Element {
           <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" required />
         </label>
         <div role="status">{message && <NoticeView {...message} />}</div>
-        <button class="primary" disabled={message?.tone === 'active'}>
+        <button class={isUnfinished ? undefined : 'primary'} disabled={message?.tone === 'active'}>
           Sign in
         </button>
       </form>

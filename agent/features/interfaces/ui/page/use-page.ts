@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Page, Route } from '../panels/protocol.ts';
 import { post, type RequestError, takeTokenFromAddress } from './api.ts';
+import { connection } from './connection.ts';
 import { parseRoute } from './route.ts';
 
 const REFRESH_MS = 2_000;
@@ -37,11 +38,13 @@ export function usePage(route: Route, isPaused: boolean): Loaded & { refresh(): 
     let timer: number | undefined;
     const load = async (): Promise<void> => {
       const startedAt = performance.now();
+      const via = connection();
       const result = await post<Page>('page', route, signal).catch((error: unknown) => error as RequestError);
       if (signal.aborted) return;
       setLoaded((before) => (result instanceof Error ? { ...before, error: result } : { page: result, route }));
+      const hasFailed = result instanceof Error || via !== connection();
       // A slow panel is refreshed less often, so that it cannot keep a small node busy.
-      if (!isPaused) schedule(Math.max(REFRESH_MS, result instanceof Error ? 0 : 2 * (performance.now() - startedAt)));
+      if (!isPaused) schedule(Math.max(REFRESH_MS, hasFailed ? 0 : 2 * (performance.now() - startedAt)));
     };
     const schedule = (delayMs: number): void => {
       timer = window.setTimeout(() => (document.hidden ? schedule(REFRESH_MS / 4) : void load()), delayMs);
