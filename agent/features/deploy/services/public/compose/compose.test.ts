@@ -391,6 +391,9 @@ test("balena's labels and device rules are grants, and the other labels are name
     'host path /lib/firmware',
     'all devices that match c 188:* rmw',
   ]);
-  expect(warnings).toEqual([expect.stringContaining('supervisor-api is not applied')]);
+  expect(warnings).toEqual([
+    expect.stringContaining("mounts the node's D-Bus"),
+    expect.stringContaining('supervisor-api is not applied'),
+  ]);
   expect(read(web("device_cgroup_rules: ['c 1:3 r,a *:* w']")).errors.join()).toContain('expected a rule');
 });

@@ -18,6 +18,9 @@ const MOUNTS = new Map([
   ['features.journal-logs', ['/var/log/journal', '/run/log/journal', '/etc/machine-id'].map(readOnly)],
 ]);
 
+const OTHER_BUS =
+  "this mounts the node's D-Bus, which may lack services of balenaOS such as NetworkManager and ModemManager";
+
 const ADVICE = new Map([
   ['features.supervisor-api', 'there is no balena supervisor, so BALENA_SUPERVISOR_ADDRESS is not set'],
   ['features.balena-api', 'there is no balenaCloud, so BALENA_API_KEY is not set'],
@@ -37,8 +40,10 @@ export function balenaMountsOf(draft: Draft, service: Field): (readonly [Field, 
     const name = label.replace(PREFIX, '');
     const mounts = MOUNTS.get(name);
     if (/^(?:0|false|off)$/i.test(textOf(field))) return [];
-    if (mounts !== undefined && /^(?:1|true|on)$/i.test(textOf(field)))
+    if (mounts !== undefined && /^(?:1|true|on)$/i.test(textOf(field))) {
+      if (name === 'features.dbus') draft.findings.warn(field.at, OTHER_BUS);
       return mounts.map((mount) => [field, mount] as const);
+    }
     const advice = mounts === undefined ? (ADVICE.get(name) ?? 'it has no equivalent') : "set it to '1'";
     draft.findings.warn(field.at, `the label ${label} is not applied: ${advice}`);
     return [];
