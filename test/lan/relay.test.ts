@@ -68,14 +68,15 @@ test('a file crosses the relay in both directions, although the link breaks in e
       await waitFor(
         'the transfer',
         { withinMs: 60_000, everyMs: 500 },
-        async () => (await site.bytes()) > before + 400_000,
+        async () => (await site.bytes()) > before + 800_000,
       );
       await site.setUp(false);
       await sleep(10_000);
       await site.setUp(true);
     };
     await Promise.all([lan.host('a').check(['sh', '-c', `cd /root; ${script}`], { timeoutMs: 120_000 }), interrupt()]);
-    expect((await site.bytes()) - before).toBeLessThan(1_350_000);
+    // Beginning again would take about 1.9 MB.
+    expect((await site.bytes()) - before).toBeLessThan(1_600_000);
   }
   expect(await sh('a', 'sha256sum <back')).toBe(sum);
 }, 240_000);
