@@ -5,8 +5,9 @@ import { CHECKSUM, NEW_PI_KERNEL, NO_NETWORK, PANIC } from './bad-updates.ts';
 import { STEP_MS, useCard } from './card-mesh.ts';
 import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
 
-/** Images up to release 0.4 lack the boot loaders' packages, so these move to the repository. */
-const AS_RELEASE_0_4 = `purge='chroot . apt-get -y --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin'
+/** Images up to release 0.4 keep their label. They lack the boot loaders' packages, so these move to the repository. */
+const AS_RELEASE_0_4 = `touch etc/robonet-own-disk
+purge='chroot . apt-get -y --allow-remove-essential purge --autoremove grub-efi-amd64-signed shim-signed grub-pc-bin'
 for name in $($purge -s | awk '/^Purg/ { print $2 }'); do
   mkdir -p run/$name/DEBIAN; chmod 755 run/$name/DEBIAN
   chroot . sh -c "dpkg -L $name | grep ^/ | tar -c --no-recursion --ignore-failed-read -T - 2>/dev/null" | tar -xC run/$name

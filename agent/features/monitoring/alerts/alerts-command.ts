@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
-import type { SilenceView } from './contract.ts';
+import type { AlertView, SilenceView } from './contract.ts';
 import { stateOf } from './state-words.ts';
 
 function scopeOf({ rule, node, until }: SilenceView): string {
