@@ -16,19 +16,25 @@ import { emptyDisk, publishRelease, sh, STEP_MS, untilWriting, usePcs } from './
 
 const RELEASE = '10.77.0.1:8000';
 const APP = { services: { web: { image: 'localhost/tiny:1', ports: ['8080:8080'], deploy: { mode: 'global' } } } };
-const alterations = [async (root) => (await dnsmasqPackages())(root)];
 const servers = [];
 let folder, leaseBefore;
+
+/** A lab host's files are in memory, where the image would count against the agent's limit. */
+async function stateOnDisk(root) {
+  folder = mkdtempSync('/var/tmp/robonet-netboot-');
+  await sh('mkdir -p "$1" "$2"; mount --bind "$1" "$2"', join(folder, 'state'), join(root, 'var/lib/robonet'));
+}
+const alterations = [stateOnDisk, async (root) => (await dnsmasqPackages())(root)];
 
 const lan = useLan(
   () => [{ name: 'attic', kind: 'full', alterations, programs: { robonet: robonetProgram() } }],
   async () => {
-    folder = mkdtempSync('/var/tmp/robonet-netboot-');
     servers.push(await serveAddresses(lan.lab.bridge, folder));
     await found(lan.host('attic'));
   },
 );
-afterAll(() => {
+afterAll(async () => {
+  await lan.host('attic').powerCut();
   for (const { child } of servers) child.kill();
   rmSync(folder, { recursive: true });
 });
@@ -85,7 +91,7 @@ describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
       fetch('report', '--post-data', `${phase}\n${Object.values(diskOf('sda', state)).join('\t')}`);
     const offers = () => {
       const script = `tcpdump -lnv --immediate-mode -i lan udp and src port 67 & sleep 5
-busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007; sleep 3; kill $!`;
+busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || true; sleep 3; kill $!`;
       return asClient(mac, script);
     };
     expect(await offers()).toContain(`${address}.67 >`);

@@ -47,6 +47,8 @@ export function netbootHandler({ pcs, copy, mesh, onChange }: Serving): RawHandl
     // GRUB seeks with a further request.
     const offset = /^bytes=(\d{1,15})-$/.exec(request.headers.range ?? '')?.[1];
     if (name === 'vmlinuz' && offset === undefined) {
+      // Its boot loader then exits, so a PC that was answered by mistake cannot restart for ever.
+      if (pcs.ignored().includes(mac)) return reply(404, 'this PC starts its own system');
       pcs.onBoot(mac);
       onChange();
     }

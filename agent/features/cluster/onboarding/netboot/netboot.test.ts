@@ -156,6 +156,7 @@ test('the script installs an empty disk file over HTTP, and its PC then gets no 
   const { stdout } = await promisify(execFile)('bash', ['--norc', '-c', script], { env });
   expect(stdout).toMatch(/^mesh: home$.*^name: pc-000003$/ms);
   expect(registry.views().at(-1)).toMatchObject({ mac, state: 'installed', disks: [{ state: 'used' }] });
+  expect((await fetch(`${env.SERVER}/vmlinuz`)).status).toBe(404);
   const rest = await fetch(`${env.SERVER}/vmlinuz`, { headers: { range: 'bytes=5-' } });
   expect(Buffer.from(await rest.arrayBuffer())).toEqual(packed.subarray(5));
   expect(registry.ignored()).toContain(mac);

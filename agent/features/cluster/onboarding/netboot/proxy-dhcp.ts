@@ -45,7 +45,7 @@ kernel \${from}/vmlinuz ${KERNEL_ARGUMENTS} robonet_server=\${from} && initrd \$
 
 /** Members name their own addresses, and other text would be an option of dnsmasq. */
 const hostsText = (macs: readonly string[]): string =>
-  macs.flatMap((mac) => (macAddress.safeParse(mac).success ? `${mac},ignore\n` : [])).join('');
+  macs.flatMap((mac) => (macAddress.safeParse(mac).success ? `${mac},set:ignored\n` : [])).join('');
 
 export async function startProxyDhcp({ folder, device, address, copy, ignored }: ProxyOptions): Promise<ProxyDhcp> {
   const put = (name: string, contents: string | Uint8Array): void => {
@@ -64,6 +64,8 @@ export async function startProxyDhcp({ folder, device, address, copy, ignored }:
     ...['--keep-in-foreground', '--conf-file=/dev/null', '--pid-file=', '--port=0', '--leasefile-ro', '--user=nobody'],
     ...[`--interface=${device}`, `--dhcp-range=${address},proxy`, `--dhcp-hostsfile=${folder}/ignored`],
     ...['--enable-tftp', `--tftp-root=${folder}/tftp`, '--dhcp-userclass=set:ipxe,iPXE', '--pxe-prompt=roboNet,0'],
+    // A proxy disregards the keyword `ignore` of a host.
+    '--dhcp-ignore=tag:ignored',
     '--pxe-service=x86-64_EFI,roboNet,shimx64.efi',
     '--pxe-service=BC_EFI,roboNet,shimx64.efi',
     '--pxe-service=tag:!ipxe,x86PC,roboNet,undionly.kpxe',
