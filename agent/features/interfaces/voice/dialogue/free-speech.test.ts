@@ -94,3 +94,18 @@ test('an order that voice cannot carry out is not taken for one that it can', as
   const decoded = { text: 'reboot attic', confidence: 0.7, free: { text: 'wake attic', confidence: 0.85 } };
   expect((await chooseTranscript(decoded, dialogue)).text).toBe('wake attic');
 });
+
+test('a clear short command does not give way to an odd question', async () => {
+  const decoded = { text: 'disk space', confidence: 0.75, free: { text: 'show pools space', confidence: 0.95 } };
+  expect((await chooseTranscript(decoded, { settings, phrasebook, kindOf })).text).toBe('disk space');
+});
+
+test.each([
+  ['read the kitchen', ['reboot kitchen'], 0.8],
+  ['read the kitchen', ['run the kitchen'], 0],
+  ['never reboot kitchen', ['reboot kitchen'], 0],
+  ['reboot attic', ['reboot kitchen'], 0],
+])('an order against "%s", followed by %j, has the confidence %d', async (text, alternatives, confidence) => {
+  const decoded = { text: 'reboot kitchen', confidence: 0.8, free: { text, confidence: 0.95, alternatives } };
+  expect((await chooseTranscript(decoded, { settings, phrasebook, kindOf })).confidence).toBe(confidence);
+});

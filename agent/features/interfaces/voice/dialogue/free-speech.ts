@@ -19,6 +19,10 @@ const GAINS = {
 const PENALTY = 0.1;
 /** Words that won against all others too are more certain than their sound alone says. */
 const AGREEMENT = 0.1;
+/** Above this, a short command gives way only to a common phrasing. */
+const CLEAR = 0.7;
+/** An order among this many next best hypotheses is a near miss. */
+const RUNNERS_UP = 2;
 const QUESTION_OR_REPORT =
   /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i(?!( want| need|'d like) to)|we|they|he|she)\b/;
 const NEGATION = /^(\S+ ){0,2}(not|no|never|nothing|nobody|without|avoid|\w+n't)\b/;
@@ -48,7 +52,7 @@ export async function chooseTranscript(
   const [request] = phrasebook.requestsIn(text);
   const isShort = request !== undefined && request.command !== 'sentence';
   const isOrder = (one: Request | undefined): boolean => one !== undefined && phrasebook.isOrder(one);
-  if (freeText === text) {
+  if (freeText === text || (isShort && JSON.stringify(request) === JSON.stringify(freeRequest))) {
     // One word agrees by chance too often, and a setting has no read-back.
     const counts = text.includes(' ') && !(isShort && ['setting', 'control'].includes(COMMANDS[request.command].group));
     return { text, confidence: counts ? Math.min(1, confidence + AGREEMENT) : confidence };
@@ -56,7 +60,9 @@ export async function chooseTranscript(
   const { unclear, order: orderMin } = CONFIDENCE_LIMITS[settings.strictness];
   const better = Math.max(confidence, free.confidence - PENALTY);
   const mayBeOrder = isOrder(request) && confidence >= orderMin;
-  if (gain >= (mayBeOrder || isShort ? GAINS.question : GAINS.rewording)) {
+  // Halting speech often fits some odd sequence of words better than its own.
+  const isSettled = isShort && !mayBeOrder && confidence > CLEAR && !phrasebook.isPhrasing(freeText);
+  if (!isSettled && gain >= (mayBeOrder || isShort ? GAINS.question : GAINS.rewording)) {
     // A question that sounds like an order or a prohibition is no repair of it.
     const isRepairable = freeRequest !== undefined && !isOrder(freeRequest) && !NEGATION.test(freeText);
     const question = await firstQuestion([freeText, ...(isRepairable ? (free.alternatives ?? []) : [])], dialogue);
@@ -83,7 +89,12 @@ export async function chooseTranscript(
   if (gain >= GAINS.noOrder && (QUESTION_OR_REPORT.test(freeText) || NEGATION.test(freeText)))
     return { text, confidence: 0 };
   const order = JSON.stringify(request);
-  const limits = phrasebook.isNearMiss(text, freeText) ? GAINS.nearMiss : GAINS.doubt;
+  const isRunnerUp =
+    !isOrder(freeRequest) &&
+    (free.alternatives ?? [])
+      .slice(0, RUNNERS_UP)
+      .some((other) => (phrasebook.afterWakePhrase(other) ?? other) === text);
+  const limits = isRunnerUp || phrasebook.isNearMiss(text, freeText) ? GAINS.nearMiss : GAINS.doubt;
   return gain < limits[settings.strictness] || order === dialogue.doubted
     ? { text, confidence }
     : { text, confidence: 0, doubted: order };

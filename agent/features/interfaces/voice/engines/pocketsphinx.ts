@@ -2,6 +2,7 @@
 import { basename, dirname } from 'node:path';
 import { inputPath, OUTPUT } from '#agent/platform/workloads/filter.ts';
 import { denoise } from '../audio/denoise.ts';
+import { FRAME_SAMPLES, levelOf } from '../audio/endpointer.ts';
 import { clip, toBytes } from '../audio/pcm.ts';
 import { type Grammar, wordsOf } from '../common/grammar.ts';
 import type { Language } from '../common/settings.ts';
@@ -21,8 +22,12 @@ const DECODER = ['pocketsphinx_batch', '-cepext', '', '-nbestext', ''];
 const COMMON_OPTIONS =
   `-hmm ${MODEL_FOLDER}/en-us -adcin yes -cepdir / -ctl ${CONTROL} -dict ${DICTIONARY} -fdict ${FILLER_DICTIONARY} -hypseg ${OUTPUT} ` +
   '-remove_silence no -compallsen yes';
-/** A low frame rate suits slow, single words. Fluent sentences lose their short sounds to it, and to a second removal of noise. */
-const FRONT_ENDS = { words: '-frate 85', sentences: '-frate 100 -remove_noise no' } as const;
+/** Fluent sentences lose their short sounds to a low frame rate and to a second removal of noise. Slow speech gains words at a high rate. */
+const FRONT_ENDS = { robust: '-frate 85', fluent: '-frate 100 -remove_noise no', slow: '-frate 60' } as const;
+/** Clean speech is this many times louder than its background (25 dB). */
+const CLEAN_RATIO = 18;
+/** The mean length of a phone, in frames, beyond which speech is slow. */
+const PHONE_FRAMES_MAX = 13;
 const GRAMMAR_OPTIONS = `-fsg ${GRAMMAR} -bestpath no -beam 1e-80 -pbeam 1e-80 -wbeam 1e-60 -fillprob 1e-3 -silprob 0.1`;
 /** The second pass applies the trigrams exactly. The N-best list goes to the file that the utterance's id names. */
 const FREE_OPTIONS =
@@ -69,7 +74,8 @@ export async function recognize(
 ): Promise<Transcript> {
   const audio = toBytes(prepare(samples));
   const { prefix = '', words: further, phrasings = [] } = grammar;
-  const frontEnd = phrasings.length > 0 ? FRONT_ENDS.sentences : FRONT_ENDS.words;
+  const hasSentences = phrasings.length > 0;
+  let frontEnd: string = hasSentences && isClean(samples) ? FRONT_ENDS.fluent : FRONT_ENDS.robust;
   const decode = async (options: string, words: readonly string[], model: string): Promise<string> => {
     const control = `${AUDIO} 0 -1 ${basename(OUTPUT)}\n`;
     const inputs = [audio, control, await dictionaryOf(words, language, signal), FILLERS, model];
@@ -81,10 +87,16 @@ export async function recognize(
     return (await runProgram(program, args, inputs, signal)).toString();
   };
   const models = modelsOf(grammar);
-  const [path, phones] = await Promise.all([
-    decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg).then(segmentsOf),
-    decode(PHONE_OPTIONS, ['a'], '').then(segmentsOf),
-  ]);
+  const decodeBoth = (): Promise<[Segment[], Segment[]]> =>
+    Promise.all([
+      decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg).then(segmentsOf),
+      decode(PHONE_OPTIONS, ['a'], '').then(segmentsOf),
+    ]);
+  let [path, phones] = await decodeBoth();
+  if (hasSentences && isSlow(phones)) {
+    frontEnd = FRONT_ENDS.slow;
+    [path, phones] = await decodeBoth();
+  }
   const heard = transcriptOf(path, phones, prefix, LOSS_MAX[language]);
   const isRequest = prefix === '' || (heard.prefixConfidence >= PREFIX_CONFIDENCE_MIN && heard.text !== prefix);
   if (further === undefined || !isRequest || heard.confidence >= CERTAIN) return heard;
@@ -125,6 +137,18 @@ function transcriptOf(
     confidence: confidenceOf(path, phones, prefixWords.length < words.length ? prefixEnd : 0, Infinity, lossMax),
     prefixConfidence: prefixWords.length === 0 ? 0 : confidenceOf(path, phones, 0, prefixEnd, lossMax),
   };
+}
+
+/** An utterance begins and ends with its background. */
+function isClean(samples: Int16Array): boolean {
+  const margin = 3 * FRAME_SAMPLES;
+  const background = Math.min(levelOf(samples.subarray(0, margin)), levelOf(samples.subarray(-margin)));
+  return levelOf(samples) > CLEAN_RATIO * background;
+}
+
+function isSlow(phones: readonly Segment[]): boolean {
+  const lengths = phones.filter(({ word }) => /^(?!SIL)[A-Z]/.test(word)).map(({ start, end }) => end - start);
+  return lengths.reduce((sum, length) => sum + length, 0) > PHONE_FRAMES_MAX * lengths.length;
 }
 
 function prepare(samples: Int16Array): Int16Array {
