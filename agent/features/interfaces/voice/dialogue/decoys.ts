@@ -19,6 +19,7 @@ export const DECOYS: Readonly<Record<Language, Decoys>> = {
     strays: 'who | why | they | she | did | should',
     talk: [
       '(turn | switch) (on | off | up | down) the [kitchen | bedroom | office | garage] (light | lights | music | radio | television | heating | oven | volume)',
+      'no (reboot | restart | shutdown | updates) [please]',
       '(shut | close | open | lock) the (door | window | fridge | gate)',
       '(shut up | sit down | calm down | slow down | come down | lie down | hurry up | wake up | get up | show off | hang on | hold on | never mind | nothing | not now)',
       '(hello | good morning | good night | goodbye | thank you | thanks | see you later | how are you | excuse me | i love you | oh no | all right then)',

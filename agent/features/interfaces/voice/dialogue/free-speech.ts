@@ -12,7 +12,7 @@ const GAINS = {
   unsupported: 0.1,
   misheard: 0.35,
   noOrder: 0.02,
-  doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 },
+  doubt: { lenient: 0.14, normal: 0.12, strict: 0.08 },
   nearMiss: { lenient: 0.28, normal: 0.28, strict: 0.08 },
 } as const;
 /** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
