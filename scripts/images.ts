@@ -27,6 +27,7 @@ const kinds = [
   'netboot',
   'stick',
   'undo',
+  'undo-boot',
   'arm-undo',
   'container',
   'debian',
@@ -94,7 +95,7 @@ async function runTests(chosen: readonly Kind[], filters: readonly string[]): Pr
   try {
     const code = await exitCodeOf(process.execPath, [
       ...['scripts/lab-shell.ts', '--', process.execPath, 'node_modules/vitest/vitest.mjs'],
-      ...['run', '--project', 'images', '-t', chosen.map((kind) => `kind ${kind}`).join('|')],
+      ...['run', '--project', 'images', '-t', chosen.map((kind) => `kind ${kind}(?!-)`).join('|')],
       ...reporters.map((name) => `--reporter=${name}`),
       `--outputFile.json=${path}`,
       ...filters,
@@ -125,8 +126,8 @@ async function buildImage(recipe: string): Promise<void> {
 async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
   const withImages = async (): Promise<void> => {
-    if (wants('arm64', 'arm-undo')) await buildImage('raspberry-pi');
-    if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo')) await buildImage('mini-pc');
+    if (wants('arm64', 'arm-undo', 'undo-boot')) await buildImage('raspberry-pi');
+    if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'undo-boot')) await buildImage('mini-pc');
     if (wants('netboot')) await step('network boot files', () => writeNetbootFiles(root, output).then(dnsmasqPackages));
     if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
   };
@@ -146,7 +147,7 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
   await Promise.all([withImages(), withoutImages()]);
   const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'arm-undo', ...APP_KINDS))
+  if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'undo-boot', 'arm-undo', ...APP_KINDS))
     await step('machines', () => runTests(chosen, others));
 }
 

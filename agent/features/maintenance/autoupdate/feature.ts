@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const autoupdate: Feature = {
   name: 'autoupdate',
-  requires: ['actions', 'alerts', 'approvals', 'operations', 'images', 'services', 'status', 'workflows'],
+  requires: ['actions', 'alerts', 'approvals', 'operations', 'images', 'services', 'status', 'update', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   requestText: () => import('./request-text.ts'),

@@ -86,7 +86,7 @@ async function rotatedRecord(platform: Platform, key: string): Promise<z.infer<t
   const dataKey = await objects.activeKey();
   if (objects.isExposed(dataKey))
     throw new Fault(errors['RN-BACKUP-009'], 'a removed node or a remote device could still read a new key', {
-      effect: 'Nothing was changed.',
+      changedNothing: true,
       next: 'The store replaces its own key first. Start the nodes that are offline, and try again in a minute.',
     });
   return {
