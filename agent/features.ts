@@ -92,12 +92,12 @@ export const features: readonly Feature[] = [
   files,
   actions,
   workflows,
-  autoupdate,
   backups,
   apply,
   language,
   voice,
   federation,
   update,
+  autoupdate,
   ui,
 ];
