@@ -196,7 +196,7 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await click('Add a Wi-Fi network');
     await shows('no node at this site has Wi-Fi', dialog());
     await click('Back');
-    await follow(last);
+    await follow(new RegExp(`^${last}$`));
     await shows(/^10\.77\.0\.1$/);
     await click('Set the address');
     await fill({ Address: '10.77.0.50' });

@@ -98,7 +98,7 @@ async function uploads({ api }: PanelRequest): Promise<readonly Block[]> {
 }
 
 function releaseBlock(request: PanelRequest, releases: UpdateStatus): Details {
-  const { check, nodes } = releases;
+  const { check, nodes, rollout } = releases;
   return {
     kind: 'details',
     title: 'roboNet',
@@ -110,7 +110,7 @@ function releaseBlock(request: PanelRequest, releases: UpdateStatus): Details {
       ['Without internet', { text: releaseFilePanel.title, link: { panel: releaseFilePanel.id } }],
     ],
     actions: [
-      { ...startUpdateAction(request.api, undefined), primary: true },
+      ...(rollout?.state === 'running' ? [] : [{ ...startUpdateAction(request.api, undefined), primary: true }]),
       { ...releaseScheduleAction(request, releases), label: 'Schedule' },
     ],
   };
