@@ -27,7 +27,7 @@ function privateFieldsOf(secret: string): readonly string[] {
 }
 
 /** The passwords in a line of a configuration file or in a URL. A plain word is left out, because it is often the name of the user or the database too. */
-function passwordsIn(line: string): readonly string[] {
+export function passwordsIn(line: string): readonly string[] {
   const assigned =
     /(?:pass(?:word|wd|phrase)?|pwd?|psk|secret|token|key)["']?\s*[=:]\s*(?:"([^"]+)"|'([^']+)'|([^\s"']\S*))/gi;
   return [...line.matchAll(assigned), ...line.matchAll(/:\/\/[^/:@\s]*:([^/@\s]+)@/g)]

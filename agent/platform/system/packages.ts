@@ -52,7 +52,9 @@ function aptError(code: number | null, log: string): Error {
   const failed = /^dpkg: error processing package (\S+)/m.exec(log)?.[1];
   const complaint = lines.find((line) => line.startsWith('E:')) ?? lines.at(-1) ?? '';
   const cause = failed === undefined ? complaint : `${failed} could not be configured`;
-  return new Error(`apt exited with code ${String(code)}: ${cause}`);
+  const text = `apt exited with code ${String(code)}: ${cause}`;
+  const isOffline = /failure resolving|Could not (?:resolve|connect)|Unable to connect|is unreachable/.test(cause);
+  return new Error(isOffline ? `it cannot reach its package server, and may have no internet (${text})` : text);
 }
 
 /** `variables` have the form NAME=VALUE. With `APT_CONFIG` and its like, apt works on another tree. */

@@ -1,4 +1,5 @@
 /** Operations as clients and `status` see them. */
+import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { errors } from '#agent/platform/operations/errors.ts';
@@ -46,6 +47,9 @@ function parsed(parse: () => unknown): unknown {
   }
 }
 
+/** Without the technical detail in brackets, and short enough for a phone's screen. */
+const gistOf = (cause: string): string => cause.replace(/ \(.*/s, '').replace(/^(.{140}).+/s, '$1…');
+
 export function problemsOf(platform: Platform, operation: Operation): Problem[] {
   const { progress, own } = operation;
   const { id, title, state, activity, isStuck, error, startedAt, node, awaitedRequest } = viewOf(platform, operation);
@@ -59,7 +63,9 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
       error?.code === errors['RN-OPERATION-003'].code
         ? advise`End it with ${cancel}, and start it again if it is still needed.`
         : advise`Once that is fixed, continue with ${resume}. Otherwise end it with ${cancel}.`;
-    return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${error?.message ?? ''}`, ...advice }];
+    const cause = (error?.message ?? '').replace(/^stopped, /, '');
+    const plain = { headline: withoutJargon(`roboNet could not finish ${title}: ${gistOf(cause)}`, []) };
+    return [{ ...common, code: 'OPERATION_STOPPED', text: `${title} has stopped: ${cause}`, plain, ...advice }];
   }
   if (state !== 'running') return [];
   const isOrphaned = own?.local === undefined && isAway(platform.members, node);

@@ -263,6 +263,8 @@ export class Problems {
         return [
           {
             ...waitingFor(service, successor),
+            // Whether it runs is for the successor to say.
+            isOutage: false,
             plain: {
               headline: `${name} says that it has taken over from ${self}`,
               step: `If you did that, let ${self} rejoin.`,

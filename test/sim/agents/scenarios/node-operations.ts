@@ -135,6 +135,10 @@ async function takesOverVote(world) {
   const cuts = await finishes(world, 'node take-over a --yes', { on: b });
   assert.deepEqual(cuts, ['making this node the only voter', 'taking over the volumes of a']);
   await returns(world, a, b);
+  await sleep(60_000);
+  const { out } = await world.robonet('status', b);
+  assert.match(out, /b says that it has taken over from a/);
+  assert.doesNotMatch(out, /is down|not working|1 down/);
   await rejoinsFromPage(world, b);
   await assertRejoined(world, a, b);
 }

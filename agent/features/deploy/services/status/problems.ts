@@ -19,6 +19,7 @@ import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import { absenceOf } from '../cluster/local-devices.ts';
 import { diskStopProblem } from '../disk-guard/disk-problems.ts';
 import { describeFailures, isMissingOn, whyUpdateWaits, isExpectedlyAbsent } from '../cluster/global-services.ts';
+import { readablePasswords } from './readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const logsOf = (name: string): Remedy =>
@@ -85,6 +86,7 @@ export class Problems {
 
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
+    const hasRemoteDevice = this.#parts.platform.members.list().some(isRemote);
     // A remote device knows too little of the other nodes to judge the mesh.
     const ofMesh = isRemote(this.#parts.platform.members.self())
       ? []
@@ -97,6 +99,7 @@ export class Problems {
               ...this.#ofRevokedDevice(entry),
               ...this.#leftData(entry),
               ...ulimits(entry),
+              ...(hasRemoteDevice ? readablePasswords(entry.key, entry.value.spec) : []),
             ].map((problem) => ({ ...problem, service: entry.key })),
           ),
         ];

@@ -45,7 +45,9 @@ export async function planTakeover(
 
 function stepsOf({ moved, resumed }: Takeover, repair: RepairPlan | undefined): readonly string[] {
   return [
-    ...(repair === undefined ? [] : [`make ${repair.heir} the only voter, in place of ${repair.lost.join(', ')}`]),
+    ...(repair === undefined
+      ? []
+      : [`let ${repair.heir} alone decide for the mesh, in place of ${repair.lost.join(', ')}`]),
     ...(repair?.stopped.map((what) => `cancel the request: ${what}`) ?? []),
     ...moved.map(
       ({ service, to, lostSince }) =>

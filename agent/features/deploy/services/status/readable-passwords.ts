@@ -1,0 +1,29 @@
+/** Every member stores each app's definition, so a remote device's card reveals a password that is written in it. Pure. */
+import { passwordsIn } from '#agent/platform/config/redactor.ts';
+import type { Problem } from '#agent/platform/feature.ts';
+import type { ServiceSpec } from '../public/spec.ts';
+
+const PASSWORD_NAME = /(?:pass(?:word|wd|phrase)?|secret|token)$/i;
+const NO_PASSWORD = /^(?:|true|false|yes|no|[01]|\/.*)$/i;
+
+/** The names of the variables and files that seem to hold one. */
+function placesOfPasswords({ containers = {} }: ServiceSpec): readonly string[] {
+  const values = Object.values(containers).flatMap(({ environment = {}, mounts = [] }) => [
+    ...Object.entries(environment),
+    ...mounts.flatMap((mount) => (mount.type === 'text' ? [[mount.target, mount.content] as const] : [])),
+  ]);
+  const places = values.flatMap(([name, value]) => {
+    if (typeof value !== 'string' || NO_PASSWORD.test(value)) return [];
+    return PASSWORD_NAME.test(name) || passwordsIn(`${name}=${value}`).length > 0 ? [name] : [];
+  });
+  return [...new Set(places)];
+}
+
+/** For a mesh that has a remote device. */
+export function readablePasswords(name: string, spec: ServiceSpec): readonly Problem[] {
+  const places = placesOfPasswords(spec);
+  if (places.length === 0) return [];
+  const text = `the card of each remote device reveals ${places.join(', ')} of ${name}`;
+  const next = "If that is a password, change it, and keep it in the app's .env or a secret, not in its Compose file.";
+  return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
+}
