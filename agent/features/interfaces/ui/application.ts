@@ -60,6 +60,7 @@ const route = z.object({
   item: text.optional(),
   query: text.optional(),
   timeZone: text.optional(),
+  isByAddress: z.boolean().optional(),
   sinceMs: z
     .number()
     .min(MINUTE)

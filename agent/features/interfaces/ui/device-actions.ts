@@ -5,7 +5,7 @@ import { dependantsOf } from '#agent/features/cluster/approvals/public/dependant
 import { adoptionId, revocation, revocationResult } from '#agent/features/cluster/operations/public/revocation.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, Block, PanelRequest, Values } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -137,4 +137,14 @@ export function revokeAction({ api, formatDate }: PanelRequest, operator: Operat
       };
     },
   };
+}
+
+/** For an admin who is paired at an IP address. A name moves to another node, but an address does not. */
+export async function lockOutWarning(api: ApiCaller): Promise<readonly Block[]> {
+  const { devices } = await api.call('ui.status', {});
+  if (devices.some(({ isRecoveryCode }) => isRecoveryCode === true)) return [];
+  const text = 'Get a sign-in code before you close this tab.';
+  const next = 'Without one, this device is locked out if the node at this address fails, or its address changes.';
+  const actions = [{ ...recoveryCodeAction(api), label: 'Get a sign-in code' }];
+  return [{ kind: 'notices', notices: [{ tone: 'warning', text, next, actions }] }];
 }

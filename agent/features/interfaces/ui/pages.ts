@@ -13,6 +13,7 @@ import { appsPanel } from './apps/apps-panel.ts';
 import { catalogPanel } from './apps/catalog-panel.ts';
 import { withProgress } from './checklist.ts';
 import { devicesPanel } from './devices-panel.ts';
+import { lockOutWarning } from './device-actions.ts';
 import { errors } from './errors.ts';
 import { alertsPanel } from './panels/alerts.ts';
 import { approvalsPanel } from './panels/approvals.ts';
@@ -138,7 +139,7 @@ export class Pages {
   }
 
   async #load(
-    { panel, item, query = '', sinceMs = HOUR, timeZone: asked }: Route,
+    { panel, item, query = '', sinceMs = HOUR, timeZone: asked, isByAddress }: Route,
     snapshot: Snapshot,
     signal: AbortSignal,
   ): Promise<readonly PageBlock<Action>[]> {
@@ -164,7 +165,9 @@ export class Pages {
       const steps = parts.map(async (each) => (await each.checklist?.(request).catch(failureBlock)) ?? []);
       return withProgress((await Promise.all(steps)).flat());
     };
-    return found.load({ ...request, tiles, checklist });
+    const blocks = await found.load({ ...request, tiles, checklist });
+    const mayBeLockedOut = isByAddress === true && this.#mayCall('ui.add-device');
+    return mayBeLockedOut ? [...(await lockOutWarning(api)), ...blocks] : blocks;
   }
 
   #withButtons(block: PageBlock<Action>): PageBlock {

@@ -121,7 +121,7 @@ function addressForm(state: NetworkState | undefined): Form {
         label: 'Address',
         shownFor: 'fixed-other',
         value: state?.interfaces[0]?.addresses[0] ?? '',
-        hint: 'If this page came from the old address, open it again afterwards.',
+        hint: 'A phone that opens this page by the old address needs a sign-in code afterwards. Get one under Devices first.',
       },
       { name: 'gateway', label: 'Gateway', ...unchanged },
       { name: 'dns', label: 'Name servers', ...unchanged },

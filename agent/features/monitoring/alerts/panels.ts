@@ -48,7 +48,10 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
     },
   };
   const send: Action = { label: 'Send a test message', method: 'alerts.notify', input: {}, run: test };
-  const lack = receivers.length === 0 ? 'None yet, so nobody hears of a failure' : suspended;
+  const { problems } = await api.call('status', {});
+  const isFailing = problems.some(({ code }) => code === 'ALERT_UNDELIVERED');
+  const fault = suspended ?? (isFailing ? `${receivers.join(', ')}: a message was not delivered` : undefined);
+  const lack = receivers.length === 0 ? 'None yet, so nobody hears of a failure' : fault;
   const state = { text: lack ?? receivers.join(', '), tone: lack === undefined ? 'good' : 'warning' } as const;
   // Adding one would also resume the suspended receivers, unseen.
   const actions = [...(suspended === undefined ? [add] : []), ...(receivers.length === 0 ? [] : [send, edit])];

@@ -27,8 +27,6 @@ let search: Promise<void> | undefined;
 
 export const connection = (): Connection => current;
 export const isServedByMesh = (): boolean => current.node !== undefined;
-/** A browser keeps its key under the page's host. A name moves to another node, but an IP address does not. */
-export const hasLostOwnAddress = (): boolean => current.base !== '' && /^[\d.]+$/.test(location.hostname);
 export const awaitsAdmin = (): boolean => greeting?.awaitsAdmin === true;
 export const pause = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 

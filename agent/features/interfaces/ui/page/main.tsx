@@ -5,7 +5,6 @@ import { MORE_PANEL, type Route } from '../panels/protocol.ts';
 import { Actions } from './actions.tsx';
 import { Announcer } from './announcer.tsx';
 import { Blocks } from './blocks.tsx';
-import { hasLostOwnAddress } from './connection.ts';
 import { Icon } from './icon.tsx';
 import { Menu, MorePage } from './menu.tsx';
 import { NoticeView } from './notice.tsx';
@@ -92,13 +91,6 @@ function App(): JSX.Element {
         </div>
         <div role="alert">
           {error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}
-          {hasLostOwnAddress() && (
-            <NoticeView
-              tone="warning"
-              text="Keep this tab open until you have a sign-in code."
-              next={`This device is paired only at ${location.hostname}, which stopped answering. An admin prints a code under Devices.`}
-            />
-          )}
         </div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
           {blocks ? (

@@ -10,7 +10,8 @@ const REFRESH_MS = 2_000;
 export function useRoute(): Route {
   const read = (): Route => {
     takeTokenFromAddress();
-    return { ...parseRoute(location.hash), timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone };
+    const isByAddress = location.protocol === 'https:' && /^[\d.]+$/.test(location.hostname);
+    return { ...parseRoute(location.hash), isByAddress, timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone };
   };
   const [route, setRoute] = useState(read);
   useEffect(() => {

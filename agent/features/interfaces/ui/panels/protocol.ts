@@ -79,6 +79,8 @@ export type PageBlock<Action = Button> = Block<Action> | MeshMap | ChecklistProg
 export interface Route extends Link {
   readonly sinceMs?: number | undefined;
   readonly timeZone?: string | undefined;
+  /** The page was opened at a node's IP address, under which the browser keeps its key. */
+  readonly isByAddress?: boolean | undefined;
 }
 
 export interface Page {
