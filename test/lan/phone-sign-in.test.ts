@@ -94,6 +94,7 @@ test('a key that is lost after the pairing is replaced, and the first sign-in en
   await forgetful.close();
   admin = await byAddress.open(link);
   await shows(admin, /0 of \d set-up steps done/);
+  await shows(admin, 'Get a sign-in code before you close this tab');
   await inspect(admin, 'checklist');
   expect(await operators()).toMatchObject([{ name: 'phone', role: 'admin' }]);
   await visit(admin, 'more');
