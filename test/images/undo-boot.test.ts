@@ -12,7 +12,8 @@ import { imageOf } from './boards.ts';
 import { onDisk, prepareCard, STEP_MS } from './card-mesh.ts';
 import { Machine } from './machine.ts';
 
-const STARTED = /init-bottom \.\.\. done/;
+/** The Pi image sends only the kernel's log to the serial line. */
+const STARTED = /init-bottom \.\.\. done|systemd\[1\]:/;
 
 /** The build machine's kernel may lack vfat, so a tmpfs stands in for the boot partition. */
 const update = (disk, kind, ending) => `mount -t sysfs -o ro sys sys
