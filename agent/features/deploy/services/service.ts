@@ -51,6 +51,7 @@ import { DiskStops } from './records/disk-stops.ts';
 import { ignoreLostQuorum } from '#agent/platform/store/store.ts';
 import { touchesOf } from './rights.ts';
 import { setOnNode } from './scheduling/node-overrides.ts';
+import { passwordsToChange } from './status/readable-passwords.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { reportsViaLeader } from './status/leader-reports.ts';
 
@@ -221,7 +222,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
         path: await dismiss(parts, name, node, principal, dryRun),
       }),
       'services.revert-node': (input, context) => new Revert(parts, registry, input, context).run(changes),
-      'services.dependants': (holder) => parts.permissions.dependants(holder),
+      'services.dependants': (holder) => {
+        const readable = isRemote(members.get(holder.node ?? '')) ? records.all() : [];
+        const passwords = readable.flatMap(({ key, value }) => passwordsToChange(key, value.spec));
+        return [...parts.permissions.dependants(holder), ...passwords];
+      },
       'services.list': ({ name, skipRemote }) =>
         listServices(parts, name, skipRemote === true ? reportsViaLeader(parts) : undefined),
       'services.versions': ({ name }) => listVersions(parts, name),

@@ -47,6 +47,25 @@ export const scenarios: Record<string, Scenario> = {
     assert.match(await world.must('backup ls /srv/media'), /film/);
   },
 
+  async 'a restore leaves an app on its offline device, and gives the date of its copy'(world) {
+    await Owner.setUp(world, 1, 0);
+    const device = await joinAsRemote(world, await world.addMachine());
+    const app = Object.assign(new GlobalApp(world), { settings: 'on: [b]', writeMs: Infinity });
+    assert.equal((await app.deploy()).code, 0);
+    await world.must(BACK_UP);
+    await printKey(world);
+    const restore = `backup restore sensor --from ${BACKUP}`;
+    assert.match(await printed(world, `${restore} --dry-run`), /the copy of sensor@b is from 20/);
+    world.faults.begin([device]);
+    device.powerCut();
+    await sleep(150_000);
+    assert.match((await world.robonet('status')).out, /b is offline, so sensor is out of reach/);
+    await assert.rejects(world.must(`${restore} --yes`), /the remote device b, which is offline/);
+    await printed(world, 'app down sensor', 75);
+    const { out, err } = await world.robonet(`${restore} --dry-run`);
+    assert.match(out + err, /on each of b/);
+  },
+
   async 'a restore brings back pins, stops and absences, and names a missing mark'(world) {
     await Owner.setUp(world, 1, 0);
     await joinAsRemote(world, await world.addMachine());

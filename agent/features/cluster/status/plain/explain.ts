@@ -10,6 +10,7 @@ type Effect = readonly [template: string, applies: (problem: Problem) => boolean
 /** Worst first. An app is named only with the first that applies to it. */
 const APP_EFFECTS: readonly Effect[] = [
   ['{apps} {is|are} down', ({ isOutage }) => isOutage === true],
+  ['{apps} {is|are} out of reach', ({ service, plain }) => plain?.headline === `${service} is out of reach`],
   ['{apps} cannot save data', ({ code }) => code === 'VOLUME_UNAVAILABLE'],
   ['{apps} {is|are} not working properly', ({ explains = [], service }) => explains.includes(fact('serving', service))],
   ['{apps} moved to another node', ({ code }) => code === 'VOLUME_CHANGES_LOST'],

@@ -77,6 +77,10 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
 
 /** The node that takes the place of the former one, unless only another has the architecture of the images. */
 function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): string {
+  const heir = nodes.find(({ name }) => name === nodeFor(node));
+  // An app keeps a remote device that it names, also while that is offline.
+  const isKept = heir === undefined || (heir.isRemote === true && spec.mode === 'global');
+  if (isKept && spec.on.includes(node)) return nodeFor(node);
   const pins = Object.values(spec.containers ?? {}).flatMap(({ pin }) => pin ?? []);
   const isOnlyOn = (name: string): boolean => spec.on.length > 0 && spec.on.every((each) => nodeFor(each) === name);
   const allowed = nodes.filter(({ name, isRemote }) => isRemote !== true || isOnlyOn(name));

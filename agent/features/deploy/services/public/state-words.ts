@@ -49,5 +49,6 @@ export function isRolledOut({ state, spec, version, replicas, unplaced, stalled 
 export function versionWord({ version }: ServiceView, replica: ServiceView['replicas'][number] | undefined): string {
   const running = replica?.runningVersion ?? replica?.version ?? version;
   if (replica?.isPinned === true) return `${running.slice(0, 7)} (pinned)`;
+  if (replica?.state === 'unreachable' && replica.isMonitored === true) return `${running.slice(0, 7)} (unconfirmed)`;
   return running.slice(0, 7) + (running === version ? '' : ' (old)');
 }

@@ -140,12 +140,14 @@ export class Problems {
     const self = platform.members.self();
     const isExpected = isMissingOn(this.#parts, self, name, spec) && platform.workloads.refusal() === null;
     const obstacles = isExpected ? nodes.obstacles(self, name, spec) : [];
-    const wait = self.leader ? whyUpdateWaits(this.#parts, name) : null;
+    const wait = self.leader && !isExpectedlyAbsent(this.#parts, name, spec) ? whyUpdateWaits(this.#parts, name) : null;
     const why = obstacles.length > 0 ? `its present version cannot start here: ${obstacles.join(', ')}` : wait;
     if (why === null) return [];
     const text = `service ${name} is incomplete: ${why}`;
     const advice = advise`Remove that cause, or choose other nodes. See ${detailsOf(name)}.`;
-    return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, text, ...advice }];
+    const plain = { headline: `${name} is incomplete: ${why}` };
+    const words = { text, ...(why === wait && { plain }), ...advice };
+    return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, ...words }];
   }
 
   /** Apps do not return by themselves after a failover, because each move restarts one. */
@@ -210,8 +212,11 @@ export class Problems {
       const summary = `${String(placed.length)} of ${String(spec.replicas)} replicas on reachable nodes`;
       const possibleHosts = spec.on.length > 0 ? spec.on : platform.members.list().map(({ aid }) => aid);
       const hosts = [...replicas.map(({ node }) => node), ...possibleHosts].filter((node) => !nodes.isOnline(node));
+      // A remote device runs its app without its link.
+      const mayStillRun = placed.length === 0 && replicas.some(({ node }) => isRemote(nodes.find(node)));
       const links = {
-        isOutage: placed.length === 0,
+        ...(mayStillRun && { plain: { headline: `${name} is out of reach` } }),
+        isOutage: placed.length === 0 && !mayStillRun,
         explains: [fact('serving', name)],
         dependsOn: [fact('storing', name), ...hosts.slice(0, 4).map((node) => fact('online', node))],
       };

@@ -1,5 +1,6 @@
 /** Every member stores each app's definition, so a remote device's card reveals a password that is written in it. Pure. */
 import { passwordsIn } from '#agent/platform/config/redactor.ts';
+import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Problem } from '#agent/platform/feature.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
@@ -26,4 +27,13 @@ export function readablePasswords(name: string, spec: ServiceSpec): readonly Pro
   const text = `the card of each remote device reveals ${places.join(', ')} of ${name}`;
   const next = "If that is a password, change it, and keep it in the app's .env or a secret, not in its Compose file.";
   return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
+}
+
+/** For a remote device that leaves the mesh. */
+export function passwordsToChange(name: string, spec: ServiceSpec): readonly Dependant[] {
+  return placesOfPasswords(spec).map((place) => ({
+    what: `${place} of ${name}, which the node can read`,
+    ends: false,
+    next: "if it is a password, change it, and keep it in the app's .env",
+  }));
 }

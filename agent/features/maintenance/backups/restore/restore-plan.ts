@@ -314,7 +314,7 @@ export function findApp(name: string, items: readonly SavedItem[]): SavedItem {
 /** What the restore replaces. An app that is tied to lost nodes is deployed again. Throws if it exists and is intact. */
 async function lossOf(
   app: string,
-  { volumes, attempt, request: { replace: replaces, secret } }: Sources,
+  { volumes, attempt, request: { replace: replaces, secret, on } }: Sources,
   { api, copy, nodes, nodeFor }: Omit<Restore, 'read' | 'readPrivate' | 'checkKeptPath'>,
 ): Promise<'all' | 'volumes' | undefined> {
   if (secret !== undefined) return 'all';
@@ -329,12 +329,23 @@ async function lossOf(
   if (spec === undefined) return isLost ? 'all' : undefined;
   const hasNode =
     spec.on.length === 0 || nodes.some((node) => spec.on.includes(node.aid) || spec.on.includes(node.name));
+  if (copy === undefined && on === undefined && !hasNode) await refuseOfflineDevices(name, spec.on, api);
   if (copy === undefined && spec.volumes !== undefined && !hasNode) return 'all';
   if (isLost) return 'volumes';
   if (replaces && copy === undefined) return 'all';
   throw new Fault('RN-CLI-001', `${name} exists, and a restore does not replace it`, {
     next: `Restore a copy with --as NAME, or replace its data with \`robonet backup restore ${app}\`.`,
   });
+}
+
+/** A remote device that is offline is not lost: it probably goes on running its app. */
+async function refuseOfflineDevices(app: string, on: readonly string[], api: ApiCaller): Promise<void> {
+  const { nodes } = await api.call('status', {});
+  const device = nodes.find((node) => isRemote(node) && (on.includes(node.aid) || on.includes(node.name)));
+  if (device !== undefined)
+    throw new Fault('RN-MESH-023', `${app} runs on the remote device ${device.name}, which is offline`, {
+      next: 'Restore it when the device is back. If it is gone for good, remove it first, or choose a node with --on.',
+    });
 }
 
 /** After a short import, a replica keeps its earlier state until its next check, and then until it has been started. */

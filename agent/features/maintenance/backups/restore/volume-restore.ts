@@ -7,10 +7,11 @@ import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
-import { type Entry, totalBytes } from '../model/generations.ts';
+import { type Entry, snapshotOf, totalBytes } from '../model/generations.ts';
 import { chooseGeneration, type Chosen } from '../format/choose-generation.ts';
 import { LOCAL, referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
 import type { RestoreStep } from '#agent/platform/contract/backup.ts';
@@ -28,6 +29,8 @@ interface VolumeOptions {
   readonly on?: string | undefined;
   readonly isDryRun?: boolean;
 }
+
+const DATES_SHOWN = 5;
 
 const serviceOf = (volume: string): string => volume.slice(0, volume.indexOf('/'));
 const isLocal = (entries: readonly Entry[]): boolean => entries[0]?.etag === LOCAL;
@@ -53,6 +56,9 @@ export class VolumeRestore {
   #existing = new Set<string>();
   /** Those of them whose holder has left the mesh. */
   #orphaned = new Set<string>();
+  /** The services whose nodes may be away. */
+  #oftenAway = new Set<string>();
+  #isPartial = false;
   /** The service whose existing volumes are replaced, because they are lost. */
   #lost: string | undefined;
   /** With `--volume SERVICE`, the volumes that the generation lacks stay as they are. */
@@ -139,10 +145,25 @@ export class VolumeRestore {
     const archives = all.filter(([volume]) => isLost || !this.#existing.has(volume));
     for (const [volume, entries] of archives) this.#planned.set(volume, entries);
     this.#plannedOn = isNodeSet(service) ? undefined : node;
+    const mayBeOlder = !isNodeSet(service) && (this.#isPartial || this.#oftenAway.has(service));
     return {
-      notes: isLost ? ['its data returns to the backup, and any newer copy is kept as a snapshot'] : [],
+      notes: [
+        ...(isLost ? ['its data returns to the backup, and any newer copy is kept as a snapshot'] : []),
+        ...this.#datesOf(mayBeOlder ? [service] : []),
+      ],
       apply: () => this.#import(newName, archives, node),
     };
+  }
+
+  /** Oldest first. A run keeps the earlier copy of a node that it could not reach, so the backup's own date may be later. */
+  #datesOf(sets: readonly string[]): string[] {
+    const dated = sets.flatMap((set) => {
+      const entries = this.#archivesOf(set).flatMap(([, each]) => each);
+      const times = entries.flatMap((entry) => Date.parse(snapshotOf(entry)?.time ?? '') || []);
+      return times.length === 0 ? [] : [{ set, at: Math.max(...times) }];
+    });
+    const oldest = dated.toSorted((a, b) => a.at - b.at).slice(0, DATES_SHOWN);
+    return oldest.map(({ set, at }) => `the copy of ${set} is from ${formatTimestamp(at)}`);
   }
 
   /** Each node gets at most one set, and its own before that of a node which it replaces. */
@@ -163,7 +184,7 @@ export class VolumeRestore {
       return { notes: [`without ${set}, for which no node is left`], apply: () => Promise.resolve() };
     });
     return {
-      notes: [...new Set(steps.flatMap(({ notes = [] }) => notes))],
+      notes: [...new Set(steps.flatMap(({ notes = [] }) => notes)), ...this.#datesOf(this.nodeSetsOf(service))],
       apply: () => Array.fromAsync(steps, (step) => step.apply()),
     };
   }
@@ -232,6 +253,8 @@ export class VolumeRestore {
     const { volumes } = await volumesOfMesh(this.#client, this.#context);
     this.#existing = new Set(volumes.map(referenceOf));
     this.#orphaned = new Set(volumes.filter(({ isOrphaned }) => isOrphaned === true).map(referenceOf));
+    this.#oftenAway = new Set(volumes.filter(({ mayBeAway }) => mayBeAway === true).map(({ service }) => service));
+    this.#isPartial = generation.isPartial === true;
     this.#reader = new VolumeReader(this.#folder, generation.number);
     this.#archives = Map.groupBy(generation.entries, ({ name }) => name);
   }
