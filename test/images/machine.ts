@@ -249,11 +249,17 @@ export class Machine {
   async followReboot(withinMs: number): Promise<void> {
     const options = { withinMs, everyMs: 1_000, evidence: () => this.evidence() };
     await waitFor('the machine reboots', options, () => this.#process?.exitCode === 0);
+    this.#start = await this.#firmware();
     this.powerOn();
   }
 
   /** Pull the plug. What the system had not written yet is gone. */
   async powerCut(): Promise<void> {
+    await this.#kill();
+    this.#start = await this.#firmware();
+  }
+
+  async #kill(): Promise<void> {
     const child = this.#process;
     this.#process = null;
     if (child === null || child.exitCode !== null) return;
@@ -280,7 +286,7 @@ export class Machine {
   }
 
   async remove(): Promise<void> {
-    await this.powerCut();
+    await this.#kill();
     await runChecked(['ip', 'link', 'delete', this.#port]);
     await rm(this.#folder, { recursive: true, force: true });
   }
@@ -293,7 +299,12 @@ export class Machine {
     }
     if (kind === 'bios') return [];
     if (kind !== 'arm64') return uefiFirmware(this.#folder, kind === 'secure');
-    const partition = fatOf(disk, (await partitionsOf(disk)).fatAt);
+    const { fatAt, rootAt } = await partitionsOf(disk);
+    // The first boot changes cmdline.txt.
+    const card = this.#options.isUnattended ? disk : join(this.#folder, 'head');
+    const head = [`if=${join(this.#folder, 'card.qcow2')}`, `of=${card}`, 'bs=1M', `count=${rootAt / 2 ** 20}`];
+    if (card !== disk) await runChecked(['qemu-img', 'dd', '-f', 'qcow2', '-O', 'raw', ...head]);
+    const partition = fatOf(card, fatAt);
     const text = (name: string): Promise<string> => useTool(['mtype', '-i', partition, `::/${name}`]);
     const config = await text('config.txt');
     const [, kernel = ''] = /^kernel=(.+?)\r?$/m.exec(config) ?? [];
