@@ -234,8 +234,11 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
   await eventually(() =>
     expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })),
   );
-  expect((await attic.robonet(['do', 'pool status'])).out).toContain(
-    'Pool twice has 1 worker, 0 unfinished jobs and 1 failed.',
+  // The last attempt has ended the worker, which then starts again.
+  await eventually(async () =>
+    expect((await attic.robonet(['do', 'pool status'])).out).toContain(
+      'Pool twice has 1 worker, 0 unfinished jobs and 1 failed.',
+    ),
   );
   const [, workers, stuck] = await panels[0]!.load({ api: attic.client, item: 'twice' });
   expect([workers, stuck]).toMatchObject([
