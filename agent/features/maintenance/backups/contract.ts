@@ -390,7 +390,13 @@ export const contract = {
       safeguard: 'undo',
       timeline: 'restore {name} from its backup',
       input: z.strictObject({ name: setName, dryRun }),
-      output: z.object({ at: time }),
+      output: z.object({
+        at: time,
+        older: z
+          .array(z.string())
+          .optional()
+          .describe('the volume sets that this backup missed, whose data is from an earlier one'),
+      }),
     },
     'backups.forget': {
       summary: 'End the schedule of a backup and stop reporting on it. Its files stay.',

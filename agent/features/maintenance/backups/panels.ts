@@ -1,5 +1,4 @@
 /** Backups on the web page. */
-import { hostPathWarnings } from '#agent/features/deploy/services/public/host-data.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
 import type {
   Block,
@@ -19,6 +18,7 @@ import { filesPanel } from './page/files-panel.ts';
 import { describePolicy } from './model/history.ts';
 import { scheduleByTime } from './reports/history-report.ts';
 import { runNow } from './public/run-now.ts';
+import { restoreAppAction } from './page/restore-app-action.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
 import { keyAction, scheduleAction } from './page/set-up-actions.ts';
 
@@ -45,6 +45,8 @@ export const panels: readonly Panel[] = [
     async load(request) {
       const { api } = request;
       const [destinations, apps] = await Promise.all([api.call('backups.list', {}), api.call('backups.apps', {})]);
+      const definitions = await api.call('services.definitions', {});
+      const globals = definitions.filter(({ spec }) => spec.mode === 'global').map(({ name }) => name);
       const links = [
         { label: 'Browse files', panel: filesPanel.id, method: 'backups.files' },
         { label: 'Set-up', panel: 'setup' },
@@ -64,7 +66,7 @@ export const panels: readonly Panel[] = [
           kind: 'table',
           title: 'Apps',
           columns: ['App', 'Last backup', 'Oldest backup', 'Last drill', 'Note'],
-          rows: apps.map((app) => appRow(request, app)),
+          rows: apps.map((app) => appRow(request, app, globals.includes(app.name))),
           empty: 'No apps yet.',
         },
       ];
@@ -176,7 +178,11 @@ async function runBackup(
   return { message, tone: lacksData ? 'warning' : 'good' };
 }
 
-function appRow(request: PanelRequest, { name, hasData, backedUpAt, since, isPartial, drill }: AppBackup): Row {
+function appRow(
+  request: PanelRequest,
+  { name, hasData, backedUpAt, since, isPartial, drill }: AppBackup,
+  isGlobal: boolean,
+): Row {
   const omission: Cell = isPartial ? { text: 'Backed up only in part', tone: 'warning' } : null;
   return {
     cells: [
@@ -191,26 +197,6 @@ function appRow(request: PanelRequest, { name, hasData, backedUpAt, since, isPar
           },
       drill?.ok === false ? drill.text : omission,
     ],
-    actions: backedUpAt === null || !hasData ? [] : [restoreAction(request, name)],
-  };
-}
-
-function restoreAction({ api, formatDate }: PanelRequest, name: string): Action {
-  return {
-    label: 'Restore',
-    method: 'backups.restore-app',
-    input: { name },
-    done: `${name}'s data is back from the backup.`,
-    async preview() {
-      const { at } = await api.call('backups.restore-app', { name, dryRun: true });
-      const [app] = await api.call('services.list', { name });
-      return {
-        warnings: app === undefined ? [] : hostPathWarnings(app.spec),
-        steps: [
-          `Return ${name}'s data to the backup of ${formatDate(at)}.`,
-          `${name} is stopped meanwhile, and its present data is kept.`,
-        ],
-      };
-    },
+    actions: backedUpAt === null || !hasData ? [] : [restoreAppAction(request, name, isGlobal)],
   };
 }

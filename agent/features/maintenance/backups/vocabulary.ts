@@ -447,8 +447,8 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       slots: { app },
       input: ({ app }) => ({ name: app }),
-      answer: ({ at }, { app }) => ({
-        text: `${app} has its data from the backup of ${momentWords(at)}. Its previous data is kept.`,
+      answer: ({ at, older }, { app }) => ({
+        text: `${app} has its data from the backup of ${momentWords(at)}${older ? `, and ${listOf(older)} from an earlier one` : ''}. Its previous data is kept.`,
       }),
     }),
     restatedFrame({

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { departure } from '#agent/features/cluster/members/public/departure.ts';
 import { removal } from '#agent/features/cluster/members/public/removal.ts';
 import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
+import { forgetAction } from '#agent/features/interfaces/ui/panels/node-actions.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
 import { GlobalApp } from '../global-app.ts';
 import { interrupted, onEachSize } from '../interruption.ts';
@@ -161,6 +162,20 @@ async function takesOverVolumes(world) {
 
 export const scenarios: Record<string, Scenario> = {
   ...onEachSize('tasks.retire', retires, { quick: 2, alone: ['node retire a --yes', /cannot retire itself/] }),
+  async 'the page restores the rights of what a removed node had set up'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    await b.apiWithoutKey('services.apply', { name: 'probe', spec: { command: ['serve'], on: ['a'] } });
+    assert(await world.until(() => a.programs('probe').length === 1));
+    world.faults.begin([b]);
+    b.powerCut();
+    await sleep(30_000);
+    const { steps, message } = await press(world, (api) => forgetAction(api, 'b'), {});
+    assert.match(steps, /Keep service probe running/);
+    assert.equal(message, 'b is no longer a member.');
+    await sleep(15_000);
+    assert.equal(a.programs('probe').length, 1);
+  },
   'a retirement finishes on another node (long)': (world) => retires(world, 4, true),
 
   async 'a retirement ends when its node is returned to service (long)'(world) {

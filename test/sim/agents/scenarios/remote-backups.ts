@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { restoreAppAction } from '#agent/features/maintenance/backups/page/restore-app-action.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { App } from '../app.ts';
 import { archiveOf } from '../fakes/volume-archives.ts';
 import { GlobalApp } from '../global-app.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
+import { press } from '../page.ts';
 import { inFeature, joinAsRemote } from '../remote-device.ts';
 import type { Scenario } from '../world.ts';
 import { printKey, replaceMesh, RESTORE_ALL } from './restore-operation.ts';
@@ -64,6 +66,29 @@ export const scenarios: Record<string, Scenario> = {
     await printed(world, 'app down sensor', 75);
     const { out, err } = await world.robonet(`${restore} --dry-run`);
     assert.match(out + err, /on each of b/);
+  },
+
+  async 'the page restores one node of a fleet, and says which the backup has missed'(world) {
+    await Owner.setUp(world, 1, 0);
+    const device = await joinAsRemote(world, await world.addMachine());
+    const app = Object.assign(new GlobalApp(world), { writeMs: Infinity });
+    assert.equal((await app.deploy()).code, 0);
+    await world.must(`${BACK_UP} --every 24h --on a`);
+    world.faults.begin(world.machines);
+    device.powerCut();
+    await sleep(100_000);
+    await world.must('backup run');
+    const restore = (set) =>
+      press(world, (api) => restoreAppAction({ api, formatDate: String }, 'sensor', true), { set });
+    const { fields, steps } = await restore('sensor@a');
+    assert.deepEqual(
+      fields[0].choices.map(({ label }) => label),
+      ['a', 'b', 'All nodes'],
+    );
+    assert.match(steps, /sensor@a's data to the backup of/);
+    device.powerOn();
+    await sleep(30_000);
+    assert.match((await restore('sensor@b')).steps, /sensor@b's data to a backup from before/);
   },
 
   async 'a restore brings back pins, stops and absences, and names a missing mark'(world) {

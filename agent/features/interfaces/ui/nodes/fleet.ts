@@ -65,7 +65,9 @@ export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView
       operation === 'reboot' && phase === 'certified' && targets[outcomes.length]?.aid === node.aid,
   );
   if (isRestarting && firing === 0) return { text: 'restarting', tone: 'active' };
-  if (!isOnline(node) && absences.has(node.aid) && firing === 0) return { text: 'away', tone: 'muted' };
+  const isExpected =
+    absences.has(node.aid) && !status.problems.some((each) => each.code === 'NODE_DOWN' && each.node === node.name);
+  if (!isOnline(node) && isExpected && firing === 0) return { text: 'away', tone: 'muted' };
   if (state.tone !== 'good') return state;
   if (firing > 0) return { text: `online, ${counted(firing, 'alert')}`, tone: 'warning' };
   return verifyActions(node).length > 0 ? { text: 'online, unconfirmed', tone: 'active' } : state;

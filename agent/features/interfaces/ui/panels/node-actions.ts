@@ -110,12 +110,24 @@ export function forgetAction(api: ApiCaller, name: string): Action {
   const steps = planned(api, async (caller) => {
     const node = findNode(await caller.call('status', {}), name);
     const { losses, acceptance } = await lossesOfDeparture(caller, 'forget', node);
+    const dependants = await caller.call('approvals.all-dependants', { node: node.aid }, { timeoutMs: 0 });
+    const kept = dependants.flatMap(({ what, ends, adoption }) => (ends && adoption ? [{ what, ...adoption }] : []));
     return {
-      steps: [`Permanently remove ${node.name} (${node.fingerprint}) from the mesh. Its identity cannot rejoin.`],
-      warnings: await lossesWith(caller, node, losses),
-      async apply({ operate }) {
+      steps: [
+        ...kept.map(({ what }) => `Keep ${what} running with your rights. It was set up on ${node.name}.`),
+        `Permanently remove ${node.name} (${node.fingerprint}) from the mesh. Its identity cannot rejoin.`,
+      ],
+      warnings: await lossesWith(caller, node, losses, kept),
+      async apply({ operate, callApproved }) {
+        const failures: string[] = [];
+        for (const { what, method, input } of kept)
+          await callApproved(method, input as never).catch((error: unknown) => {
+            if (!isFault(error)) throw error;
+            failures.push(`This has stopped: ${what} (${error.message}).`);
+          });
         await operate(removal, { node: node.aid, name: node.name }, acceptance);
-        return { message: `${node.name} is no longer a member.` };
+        const message = [`${node.name} is no longer a member.`, ...failures].join(' ');
+        return failures.length === 0 ? { message } : { message, tone: 'warning' };
       },
     };
   });
@@ -181,8 +193,10 @@ async function lossesWith(
   api: Caller,
   { aid: node, name }: NodeView,
   losses: readonly Loss[],
+  kept: readonly { readonly what: string }[] = [],
 ): Promise<readonly string[]> {
-  const dependants = await api.call('approvals.all-dependants', { node }, { timeoutMs: 0 });
+  const all = await api.call('approvals.all-dependants', { node }, { timeoutMs: 0 });
+  const dependants = all.filter(({ what }) => !kept.some((each) => each.what === what));
   return [
     ...(losses.length > 0 ? [`${describeOnlyCopies(name, losses)}. The mesh loses it.`] : []),
     ...dependants.map(({ what, ends }) => `${ends ? 'This stops' : 'You must still change this'}: ${what}.`),

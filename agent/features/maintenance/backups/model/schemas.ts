@@ -185,3 +185,6 @@ export const generationView = z.strictObject({
   bytes: count,
 });
 export type GenerationView = z.infer<typeof generationView>;
+
+/** The entry in `omitted` for volumes of which a run has kept the earlier copy. */
+export const missedText = (set: string): string => `the latest data of ${set}, whose node was offline`;

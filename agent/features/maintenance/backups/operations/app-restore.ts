@@ -1,4 +1,5 @@
 /** Returns the volumes of an existing app to a scheduled backup, without a client that has the backup's disk. */
+import { missedText } from '../model/schemas.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -11,7 +12,12 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 const POLL_MS = 500;
 
 /** It goes on if the caller disconnects. Returns when the backup was made. */
-export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by: Principal): Promise<{ at: number }> {
+export async function restoreApp(
+  parts: Parts,
+  name: string,
+  dryRun: boolean,
+  by: Principal,
+): Promise<{ at: number; older?: string[] }> {
   const { platform } = parts;
   const acting = platform.as(by);
   const app = (await acting.api.call('services.definitions', {})).find((each) => each.name === serviceOfSet(name));
@@ -23,18 +29,20 @@ export async function restoreApp(parts: Parts, name: string, dryRun: boolean, by
     });
   const source = newestBackup(parts, serviceOfSet(name));
   if (source === undefined) throw new Fault(errors['RN-BACKUP-004'], `no scheduled backup holds ${name}`, { next });
-  const { runner, path, at } = source;
+  const { runner, path, at, omitted } = source;
   const feature = await platform.use('volumes');
   const sets = [...feature.states().keys()].filter((set) => namesSet(name, set));
   const isAtomic = (await Array.fromAsync(sets, (set) => checkImport(acting, set, runner))).every(Boolean);
-  if (dryRun) return { at };
+  const older = sets.filter((set) => omitted.includes(missedText(set)));
+  const result = { at, ...(older.length > 0 && { older }) };
+  if (dryRun) return result;
 
   for (const set of sets) await feature.keepUndoPoint(set, by);
   const run = (isCheck: boolean): Promise<unknown> =>
     Array.fromAsync(acting.streams.open(runner, 'backups.restore-here', { name, path, dryRun: isCheck }));
   if (isAtomic || volumes.length === 1 || app?.spec.replicas === 0) await run(false);
   else await restoreStopped(acting, name, run);
-  return { at };
+  return result;
 }
 
 /** Throws unless the caller may make the import. False if the holder or the runner imports one volume at a time. */
@@ -70,12 +78,12 @@ async function restoreStopped(
 function newestBackup(
   { registry, scheduler }: Parts,
   name: string,
-): { runner: string; path: string; at: number } | undefined {
+): { runner: string; path: string; at: number; omitted: readonly string[] } | undefined {
   const holding = registry.schedules().flatMap((schedule) => {
     const good = registry.find(schedule)?.lastGood;
     const runner = scheduler.runnerOf(schedule);
     return runner !== undefined && good?.apps?.includes(name) === true
-      ? [{ runner, path: schedule.path, at: good.at }]
+      ? [{ runner, path: schedule.path, at: good.at, omitted: good.omitted ?? [] }]
       : [];
   });
   return holding.sort((a, b) => b.at - a.at)[0];

@@ -4,7 +4,7 @@ import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
-import type { Destination, Failure, Outcome, Place } from '../model/schemas.ts';
+import { missedText, type Destination, type Failure, type Outcome, type Place } from '../model/schemas.ts';
 import { ALWAYS_OMITTED } from '../reports/coverage.ts';
 import { spaceOf } from '../target/disk.ts';
 import { totalBytes } from '../model/generations.ts';
@@ -52,7 +52,7 @@ export async function reportRun(
   const { path } = folder;
   const omitted = [...(state?.omitted ?? ['apps, secrets and settings (run `robonet update`)'])];
   const offline = volumes?.offline ?? [];
-  omitted.push(...offline.map((set) => `the latest data of ${set}, whose node was offline`));
+  omitted.push(...offline.map(missedText));
   const { report, generation, policy, ...rest } = result;
   const failure =
     failureOf(result, shellWord(place.path)) ??
