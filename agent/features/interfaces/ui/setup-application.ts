@@ -76,7 +76,7 @@ export async function setupApplication(
     return send(c, (obstacle ?? error) ? 403 : 200, 'Set up this machine', html`${problem && notice(problem)}${forms}`);
   };
   return new Hono<HttpEnv>()
-    .use('/', async (c, next) => {
+    .use('/', async (c: Context<HttpEnv>, next) => {
       const progress = installProgress(stick);
       return progress === undefined ? next() : send(c, 200, progress.title, progress.body);
     })

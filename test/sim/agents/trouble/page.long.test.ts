@@ -17,7 +17,8 @@ const SCREEN = { ...PHONE, viewport: { width: 390, height: 664 }, timezoneId: 'A
 let session;
 const simulator = await Simulator.build([], [join(import.meta.dirname, 'situations.ts')]);
 const browser = await launchBrowser();
-const server = createServer(await createApplication(features, { sessionOf: () => session }));
+const application = await createApplication(features, { sessionOf: () => session });
+const server = createServer((request, response) => void application(request, response));
 await once(server.listen(0, '127.0.0.1'), 'listening');
 
 afterAll(async () => {

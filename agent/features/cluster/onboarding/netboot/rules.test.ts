@@ -45,7 +45,7 @@ test('three failures end the attempts', () => {
 
 test('any label leaves a disk used, and a bad line refuses the whole report', () => {
   const line = (disk) => Object.values(disk).join('\t');
-  const label = fc.string({ unit: fc.constantFrom(...'a \t\r\u001B\u202Eé'), maxLength: 300 });
+  const label = fc.string({ unit: fc.constantFrom('a', ' ', '\t', '\r', '\u001B', '\u202E', 'é'), maxLength: 300 });
   const property = fc.property(label, (contents) => {
     const { disks } = parseReport(`started\tPC\t\n${line({ ...USED, contents })}`);
     expect(disks).toEqual([{ ...USED, contents: expect.not.stringMatching(/\p{C}/u) }]);

@@ -11,7 +11,7 @@ const NOTHING = { volumes: [], others: [] };
 const waiting = (service, spare) => ({ code: 'VOLUME_WAITING', service, isOutage: true, spare });
 const copy = (behindMs) => ({ kind: 'copy', node: 'shed', at: 0, behindMs });
 
-function explained(cause, consequences = [], held = undefined) {
+function explained(cause, consequences = [], held?) {
   const root = { node: attic, problem: { text: 'it broke', ...cause } };
   const others = consequences.map((problem) => ({ node: null, problem: { text: '', ...problem }, causes: [root] }));
   return withPlainWords([root, ...others], { self: 'shed', onlyCopies: new Map(held && [['a', held]]) })[0].plain;

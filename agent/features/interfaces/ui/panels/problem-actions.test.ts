@@ -36,7 +36,7 @@ const INDIRECT = [
   [/\$\{words\} --every/, { words: 'backup run /b --every 1d' }],
   [/\$\{words\} --resume/, { words: 'backup restore --resume' }],
   [/'workflows.approve'/, { words: 'workflow approve' }],
-];
+] as const;
 
 const sources = globSync('agent/**/*.ts')
   .filter((path) => !/\.test\.ts$|health\/remedy\.ts$/.test(path))
