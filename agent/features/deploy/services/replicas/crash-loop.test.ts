@@ -8,7 +8,7 @@ test.each([
   [undefined, false, []],
 ])('a replica that has left %j in a crash loop is reported until it is stable: %s', (tried, isStable, texts) => {
   const parts = {
-    platform: { members: { self: () => ({ aid: 'shed' }) }, clock: { now: () => ({ mono: 0 }) } },
+    platform: { members: { self: () => ({ aid: 'shed' }), list: () => [] }, clock: { now: () => ({ mono: 0 }) } },
     records: { all: () => [], placementOf: () => ({ replicas: [{ node: 'shed', tried }] }) },
     permissions: { isProtected: () => false },
     diskStops: { of: () => undefined },

@@ -36,8 +36,8 @@ test("an app's own flags, a log, a field and a command to copy stay", () => {
 
 test('a remedy is named by its button', () => {
   const restart = remedy('repairs', 'service update a --restart', ['services.restart', { name: 'a' }]);
-  const update = remedy('repairs', 'update --everywhere', null);
-  const { next } = noticeOf({}, { severity: 'warning', text: '', ...advise`Run ${restart}, or run ${update}.` });
+  const renew = remedy('repairs', 'https local --renew', null);
+  const { next } = noticeOf({}, { severity: 'warning', text: '', ...advise`Run ${restart}, or run ${renew}.` });
   expect(reword({ next }).next).toBe('Choose “Restart”. In a terminal, `robonet status` names further steps.');
 });
 
