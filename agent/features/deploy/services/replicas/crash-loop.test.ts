@@ -12,7 +12,7 @@ test.each([
     records: { all: () => [], placementOf: () => ({ replicas: [{ node: 'shed', tried }] }) },
     permissions: { isProtected: () => false },
     diskStops: { of: () => undefined },
-    nodes: { nameOf: (node) => node },
+    nodes: { replicasOf: () => [{ node: 'shed' }], nameOf: (node) => node },
   };
   const problems = new Problems(parts, new Obligations(parts));
   const listed = problems.list({ replicas: [{ name: 'web', state: 'healthy', failures: 0, isStable }] });
