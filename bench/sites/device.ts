@@ -65,7 +65,7 @@ export class Device {
 
   /** Both directions at its own interface, which includes multicast on its LAN. */
   async interfaceBytes(): Promise<number> {
-    return Number(await sh(this.host, "awk '/eth0/ {print $2 + $10}' /proc/net/dev"));
+    return Number(await sh(this.host, "awk '/ eth0:/ {print $2 + $10}' /proc/net/dev"));
   }
 }
 

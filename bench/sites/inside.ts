@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appImage } from '#bench/household/apps.ts';
 import { Household, sh } from '#bench/household/household.ts';
-import { DAY, SECOND } from '#core/time/time.ts';
+import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { type Device, type Home, pushVersion, setUpHome, TRANSFER_MS_MAX } from './device.ts';
@@ -47,7 +47,9 @@ async function measureIdle({ laptop, members }: Home, device: Device): Promise<v
   await sleep(SETTLE_MS);
   const linkBefore = await device.site.bytes();
   const interfaceBefore = await device.interfaceBytes();
-  await sleep(idleSeconds * SECOND);
+  await during(sleep(idleSeconds * SECOND), MINUTE, async () => {
+    process.stderr.write(`idle: ${(await device.site.bytes()) - linkBefore} bytes on the link so far\n`);
+  });
   const perDay = (bytes: number): number => (bytes / 1e6) * (DAY / (idleSeconds * SECOND));
   report(`idle beside ${apps} apps, MB a day on the link`, perDay((await device.site.bytes()) - linkBefore));
   report("the same at the device's interface", perDay((await device.interfaceBytes()) - interfaceBefore));
