@@ -253,6 +253,8 @@ export interface Notice<Button = Action> {
   readonly tone: Tone;
   readonly text: string;
   readonly next: string;
+  /** What a request would do. Never folded. */
+  readonly effects?: readonly string[];
   /** Folded: a problem's full text, and then what follows from it. */
   readonly consequences?: readonly { readonly text: string; readonly next: string }[];
   /** Folded. */

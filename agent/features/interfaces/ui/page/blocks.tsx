@@ -4,7 +4,7 @@ import type { LabelledLink, Notice } from '#agent/platform/contract/panel.ts';
 import type { Button, PageBlock, Route } from '../panels/protocol.ts';
 import { Buttons } from './actions.tsx';
 import { CardsView, DetailsView } from './cards.tsx';
-import { CellView } from './cell.tsx';
+import { CellView, Prose } from './cell.tsx';
 import { ChartView } from './chart.tsx';
 import { GraphView } from './graph.tsx';
 import { MapView } from './map.tsx';
@@ -148,6 +148,15 @@ function Notices({ notices }: { notices: readonly Notice<Button>[] }): JSX.Eleme
   const shown = Math.min(NOTICES_SHOWN, urgent.length);
   const views = notices.map((notice, index) => (
     <NoticeView key={index} {...notice}>
+      {notice.effects && (
+        <ul>
+          {notice.effects.map((text) => (
+            <li key={text}>
+              <Prose text={text} />
+            </li>
+          ))}
+        </ul>
+      )}
       <Folded lines={notice.details} />
       <Buttons buttons={notice.actions} subject={notice.subject} />
       {notice.link && <LinkButton link={notice.link} />}

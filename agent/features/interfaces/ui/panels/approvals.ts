@@ -107,7 +107,7 @@ function requestNotice(view: CommandView, isOwn: boolean, expiry: string): Notic
     text: `Request from ${requesterText(view)}`,
     subject: `the request from ${requesterText(view)}: ${main[0] ?? what}`,
     next: isOpen ? `It needs an admin's approval by ${expiry}.` : progress,
-    consequences: main.map((text) => ({ text, next: '' })),
+    effects: main,
     details: [
       ...effects.filter(({ isDetail }) => isDetail).map(({ text }) => text),
       ...(what.includes(reason) ? [] : [`The requester's reason: ${reason}`]),
