@@ -291,7 +291,7 @@ test("a manager's grant waits even on the only voter, until an admin device sign
   await eventually(async () => expect((await attic.robonet(['events'])).out).toContain('manual approval is needed'));
   const [{ id: request }] = attic.node.status().approvals;
   expect((await manager.post('page', { panel: 'approvals' })).blocks[0].notices).toMatchObject([
-    { text: 'Request from phone (via attic)', consequences: expect.any(Array), actions: [{ label: 'Withdraw' }] },
+    { text: 'Request from phone (via attic)', effects: expect.any(Array), actions: [{ label: 'Withdraw' }] },
   ]);
   await admin.press({ panel: 'approvals' }, 'Approve');
   await eventually(async () =>
