@@ -18,7 +18,13 @@ const node = (name, more = {}, system = {}) => ({
   capabilities: { agentVersion: '0.9.0', labels: {}, skills: systemSkills(system) },
   ...more,
 });
-const fleetOf = (nodes, more) => ({ nodes, apps: [], status: { approvals: [] }, absences: new Map(), ...more });
+const fleetOf = (nodes, more) => ({
+  nodes,
+  apps: [],
+  status: { approvals: [], problems: [] },
+  absences: new Map(),
+  ...more,
+});
 const textsOf = (fleet) => nodeList({}, fleet).rows.map(({ cells }) => cells.map((cell) => cell?.text ?? cell));
 const DOWN = { liveness: 'down' };
 const OLD = { version: 'old', images: { web: 'nas:5000/meter:1.9' } };
