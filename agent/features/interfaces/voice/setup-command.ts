@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { localClient } from '#agent/cli/connection.ts';
-import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
+import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

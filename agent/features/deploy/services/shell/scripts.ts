@@ -1,4 +1,4 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 import { HOST_PATH_FUNCTIONS } from '#agent/platform/workloads/shell/scripts.ts';
 
 export const HOST_PATHS_SCRIPT = HOST_PATH_FUNCTIONS + shellScript(import.meta.url, 'host-paths.sh');

@@ -1,4 +1,4 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const READ_BACKUP = shellScript(import.meta.url, 'read-backup.sh');
 export const RUN_RESTIC = shellScript(import.meta.url, 'restic.sh');

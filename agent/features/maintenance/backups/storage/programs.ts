@@ -2,7 +2,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
-import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
+import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Environment } from '#mesh/driver/operator/user-folder.ts';

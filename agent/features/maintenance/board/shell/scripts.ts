@@ -1,3 +1,3 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const INTERFACES_SCRIPT = shellScript(import.meta.url, 'interfaces.sh');

@@ -1,5 +1,5 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
-import { APT_FUNCTIONS } from '#agent/platform/system/shell/scripts.ts';
+import { shellScript } from '#core/node/shell-script.ts';
+import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 
 const script = (file: string): string => shellScript(import.meta.url, 'functions.sh', file);
 

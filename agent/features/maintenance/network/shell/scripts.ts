@@ -1,4 +1,4 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const SURVEY = shellScript(import.meta.url, 'survey.sh');
 export const TRIAL = shellScript(import.meta.url, 'trial.sh');

@@ -1,3 +1,3 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const DESCRIBE_SYSTEM = shellScript(import.meta.url, 'describe-system.sh');

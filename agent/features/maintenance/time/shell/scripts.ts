@@ -1,3 +1,3 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const SET_CLOCK = shellScript(import.meta.url, 'set-clock.sh');

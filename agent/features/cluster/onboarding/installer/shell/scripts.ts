@@ -1,4 +1,4 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 export const STICK_SCRIPT = shellScript(import.meta.url, 'disks.sh', 'stick.sh');
 export const NETWORK_SCRIPT = shellScript(import.meta.url, 'disks.sh', 'network.sh');

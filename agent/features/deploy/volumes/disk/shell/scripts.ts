@@ -1,4 +1,4 @@
-import { shellScript } from '#agent/platform/machine/shell-script.ts';
+import { shellScript } from '#core/node/shell-script.ts';
 
 const script = (...files: readonly string[]): string => shellScript(import.meta.url, 'functions.sh', ...files);
 

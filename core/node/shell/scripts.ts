@@ -1,0 +1,3 @@
+import { shellScript } from '../shell-script.ts';
+
+export const APT_FUNCTIONS = shellScript(import.meta.url, 'apt.sh');
