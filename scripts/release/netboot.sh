@@ -10,7 +10,9 @@ mountroot() {
   mkdir /run/installer
   (
     export PATH=/robonet/bin SYS=/sys/block DEV=/dev WORK=/run/installer SERVER="$robonet_server"
-    timeout 20 busybox wget -q -O /run/script "$SERVER/script" && bash /run/script
+    consoles=$(sed 's,tty,/dev/tty,g' /sys/class/tty/console/active)
+    # shellcheck disable=SC2086
+    timeout 20 busybox wget -q -O /run/script "$SERVER/script" && bash /run/script 2>&1 | tee $consoles >/dev/null 2>&1
   )
   sync
   /robonet/bin/busybox reboot -f
