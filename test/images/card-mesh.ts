@@ -1,11 +1,11 @@
-/** A mesh of the lab host `laptop` and the QEMU machine `attic`, which runs an image, with a package repository on the LAN. */
+/** Meshes of a laptop and a QEMU machine that runs an image. They share a LAN, where each has a package repository. */
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { partitionsOf } from '#provisioner/image/partitions.ts';
 import { indexPackages, PACKAGE_FUNCTION } from '../kit/debian-packages.ts';
-import { runChecked, startCommand } from '../lan/lab/command.ts';
+import { runChecked, type RunningCommand, startCommand } from '../lan/lab/command.ts';
 import type { Host } from '../lan/lab/host/host.ts';
 import type { Lab } from '../lan/lab/lab.ts';
 import { waitFor } from '../lan/lab/wait-for.ts';
@@ -19,7 +19,6 @@ import { FOR_EMULATION, Machine, type MachineKind } from './machine.ts';
 
 /** For one step without KVM. */
 export const STEP_MS = 2_400_000;
-const REPOSITORY = '10.77.0.1:8000';
 
 /** It writes a random record at its first start, and serves it. It runs its node's Perl, and so fits any processor. */
 const SERVER = `use IO::Socket::INET;
@@ -51,7 +50,7 @@ sync -f .`;
 
 /** The first-boot check would reject these changes. Most of the system is copied here, to spare the emulator. */
 export const prepareCard = (kind: MachineKind, alteration: string): string => `touch etc/robonet-checked
-rm -f etc/apt/sources.list.d/*; echo 'deb [trusted=yes] http://${REPOSITORY} ./' >etc/apt/sources.list
+rm -f etc/apt/sources.list.d/*
 echo 'Acquire::http::Proxy "DIRECT";' >etc/apt/apt.conf.d/zz-lan
 (cd mnt; package sample 1 true); chroot . dpkg -i /mnt/sample.deb
 ${alteration}
@@ -62,6 +61,9 @@ mkdir -p var/lib/robonet-system/copy; rsync -aH --exclude=/usr/local usr boot va
 }`;
 
 interface CardOptions {
+  /** Of the node. */
+  readonly name: string;
+  readonly kind: MachineKind;
   /** A script for `onDisk`, which can add packages to `mnt`. */
   readonly alteration?: string;
   readonly wifi?: { readonly network: string; readonly password: string };
@@ -74,39 +76,53 @@ class CardMesh {
   address = '';
   /** What the app holds. */
   record = '';
+  readonly name: string;
+  readonly #options: CardOptions;
+  /** From 1 to 9, and unique on the LAN. */
+  readonly #number: number;
   #folder = '';
   #version = 1;
-  readonly #servers = [];
+  #repository: RunningCommand | undefined;
 
-  /** Call `close` also if this fails. */
-  async start(lab: Lab, kind: MachineKind, { alteration = '', wifi, daysBehind }: CardOptions): Promise<void> {
-    const folder = await mkdtemp('/var/tmp/robonet-card-');
+  constructor(options: CardOptions, number: number) {
+    this.name = options.name;
+    this.#options = options;
+    this.#number = number;
+  }
+
+  /** `top` is the router's folder. Call `close` also if this fails. */
+  async start(lab: Lab, top: string): Promise<void> {
+    const { name, kind, alteration = '', wifi, daysBehind } = this.#options;
+    const folder = join(top, name);
     this.#folder = folder;
     const repository = join(folder, 'repository');
-    await mkdir(repository);
-    this.laptop = await lab.addHost({ name: 'laptop', ownsKey: true, programs: laptopPrograms() });
-    await found(this.laptop);
-    this.#servers.push(await serveAddresses(lab.bridge, folder));
-    const httpd = ['busybox', 'httpd', '-f', '-p', REPOSITORY, '-h', repository];
-    this.#servers.push(startCommand(httpd, { timeoutMs: 10 * STEP_MS }));
+    await mkdir(repository, { recursive: true });
+    const programs = { ...laptopPrograms(), busybox: '/bin/busybox' };
+    this.laptop = await lab.addHost({ name: `laptop-${this.#number}`, ownsKey: true, programs });
+    await found(this.laptop, { name: `home-${this.#number}` });
+    const server = `10.77.0.1:800${this.#number}`;
+    const httpd = ['busybox', 'httpd', '-f', '-p', server, '-h', repository];
+    this.#repository = startCommand(httpd, { timeoutMs: 10 * STEP_MS });
     const image = imageOf(kind === 'arm64' ? 'robonet-raspberry-pi' : 'robonet-mini-pc');
     const key = this.laptop.path('/root/.ssh/id_ed25519.pub');
-    const seed = ['--name', 'attic', '--ssh-key', key];
+    const seed = ['--name', name, '--ssh-key', key];
     if (wifi) {
       await writeFile(join(folder, 'wifi'), wifi.password, { mode: 0o600 });
       seed.push('--wifi', wifi.network, '--wifi-country', 'DE', '--wifi-password-file', join(folder, 'wifi'));
     }
     const [disk] = await cardsFrom(this.laptop, image, folder, seed);
     const clock = daysBehind && new Date(Date.now() - daysBehind * DAY).toISOString().slice(0, 19);
-    await onDisk(disk, repository, prepareCard(kind, alteration));
-    const hardware = { mac: '3c:d9:2b:00:00:05', cardSize: '6G', processors: 1, memoryMebibytes: 2_048 };
-    const options = { name: 'attic', kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
-    this.machine = await Machine.make(options, join(folder, 'attic'));
+    const source = `echo 'deb [trusted=yes] http://${server} ./' >etc/apt/sources.list`;
+    await onDisk(disk, repository, prepareCard(kind, `${source}\n${alteration}`));
+    const mac = `3c:d9:2b:00:00:0${this.#number}`;
+    const hardware = { mac, cardSize: '6G', processors: 1, memoryMebibytes: 2_048 };
+    const options = { name, kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
+    this.machine = await Machine.make(options, join(folder, 'machine'));
     this.machine.powerOn();
     // QEMU's hardware clock would forget its correction at each reboot.
     options.clock = undefined;
-    await this.eventually('robonet nodes | grep -E "attic.* online"');
-    this.address = (await readFile(join(folder, 'leases'), 'utf8')).split(' ')[2];
+    await this.eventually(`robonet nodes | grep -E "${name}.* online"`);
+    this.address = new RegExp(`${mac} (\\S+)`).exec(await readFile(join(top, 'leases'), 'utf8'))[1];
   }
 
   async deploy(): Promise<void> {
@@ -114,15 +130,17 @@ class CardMesh {
     await this.sh('cat >notes.tar', await imageWithoutPrograms({ name: WEB.image, text: '', architecture }));
     await this.sh(
       'mkdir notes; cat >notes/compose.yaml',
-      JSON.stringify({ services: { web: WEB }, volumes: { data: {} } }),
+      JSON.stringify({ name: `notes-${this.#number}`, services: { web: WEB }, volumes: { data: {} } }),
     );
-    await this.eventually('robonet image push notes.tar; robonet app up notes --on attic --yes');
+    await this.eventually(`robonet image push notes.tar; robonet app up notes --on ${this.name} --yes`);
     this.record = await this.readRecord();
   }
 
   /** Waits until the mesh knows the app to be healthy. */
   readRecord(): Promise<string> {
-    return this.eventually(`curl -fsS -m 20 http://${this.address}:8080 | grep .; robonet app list --check >&2`);
+    return this.eventually(
+      `timeout 20 busybox wget -qO- http://${this.address}:8080 | grep .; robonet app list --check >&2`,
+    );
   }
 
   /** Offers the next version of the package `sample`, whose installation runs this script. Returns that version. */
@@ -138,7 +156,7 @@ class CardMesh {
   async sh(script: string, stdin: string | Uint8Array = ''): Promise<string> {
     const argv = ['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script];
     const output = (await this.laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
-    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${script}\n${output}\n`);
+    process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${this.name}: ${script}\n${output}\n`);
     return output;
   }
 
@@ -154,20 +172,39 @@ class CardMesh {
 
   async close(): Promise<void> {
     await this.machine?.remove();
-    for (const { child } of this.#servers) child.kill();
+    await this.laptop?.powerCut();
+    this.#repository?.child.kill();
     await rm(this.#folder, { recursive: true, force: true });
   }
 }
 
-/** Each test must end with the node in its mesh, and the app's record intact. */
-export function useCard(kind, options: CardOptions = {}): CardMesh {
-  const lan = useLan(() => []);
-  const mesh = new CardMesh();
-  beforeAll(async () => {
-    await mesh.start(lan.lab, kind, options);
-    await mesh.deploy();
-  }, 2 * STEP_MS);
-  afterEach(async () => expect(await mesh.readRecord()).toBe(mesh.record), STEP_MS);
-  afterAll(() => mesh.close());
-  return mesh;
+type DescribeCard = (title: string, options: CardOptions, tests: (mesh: CardMesh) => void) => void;
+
+/** Cards run at once, and the tests of each in order. Each test must end with the node in its mesh, and the app's record intact. */
+export function useCards(): DescribeCard {
+  let folder, router;
+  let count = 0;
+  const lan = useLan(
+    () => [],
+    async () => {
+      folder = await mkdtemp('/var/tmp/robonet-card-');
+      router = await serveAddresses(lan.lab.bridge, folder);
+    },
+  );
+  afterAll(async () => {
+    router.child.kill();
+    await rm(folder, { recursive: true });
+  });
+  return (title, options, tests) => {
+    const mesh = new CardMesh(options, ++count);
+    describe(title, { concurrent: true, timeout: 2 * STEP_MS }, () => {
+      beforeAll(async () => {
+        await mesh.start(lan.lab, folder);
+        await mesh.deploy();
+      }, 2 * STEP_MS);
+      afterEach(async () => expect(await mesh.readRecord()).toBe(mesh.record), STEP_MS);
+      afterAll(() => mesh.close());
+      describe(mesh.name, { concurrent: false }, () => tests(mesh));
+    });
+  };
 }

@@ -54,17 +54,17 @@ export async function untilWriting(disk: string): Promise<void> {
   );
 }
 
-/** Returns the function that switches a PC on. It runs until the next one does. */
+/** Returns the function that switches a PC on. It outlasts its test, because the mesh may have made it a voter. */
 export function usePcs(): (options: Omit<MachineOptions, 'cardSize'>) => Promise<Machine> {
   const hardware = { cardSize: '16G', processors: 1, memoryMebibytes: 2_048, isUnattended: true };
-  let machine: Machine | undefined;
+  const machines: Machine[] = [];
   afterEach(({ task }) => {
-    if (task.result.state === 'fail') process.stderr.write(`${machine?.evidence()}\n`);
+    if (task.result.state === 'fail') for (const machine of machines) process.stderr.write(`${machine.evidence()}\n`);
   });
-  afterAll(() => machine?.remove());
+  afterAll(() => Promise.all(machines.map((machine) => machine.remove())));
   return async (options) => {
-    await machine?.remove();
-    machine = await Machine.make({ ...hardware, ...options }, `${options.disk}.machine`);
+    const machine = await Machine.make({ ...hardware, ...options }, `${options.disk}.machine`);
+    machines.push(machine);
     machine.powerOn();
     return machine;
   };

@@ -66,7 +66,6 @@ function lease() {
 
 describe('kind netboot', { timeout: 4 * STEP_MS }, () => {
   const switchOn = usePcs();
-  let pc;
 
   test('the option starts a proxy, and other clients get the lease that they had', async () => {
     leaseBefore = await lease();
@@ -111,12 +110,19 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await onNode('mkdir web; cat >web/compose.yaml; robonet app up web --yes', JSON.stringify(APP));
   });
 
-  test('a BIOS PC with NTFS starts its own system unchanged until the owner confirms', async () => {
+  test.concurrent('a BIOS PC with NTFS is unchanged until the owner confirms, and joins afterwards', async () => {
     const disk = await emptyDisk(join(folder, 'family'));
     addWindows(disk);
     await sh('cp --sparse=auto "$1" "$1.before"', disk);
     const mac = '3c:d9:2b:00:00:12';
-    pc = await switchOn({ name: 'family', kind: 'bios', disk, mac, bridge: lan.lab.bridge, networkBoot: 'first' });
+    const pc = await switchOn({
+      name: 'family',
+      kind: 'bios',
+      disk,
+      mac,
+      bridge: lan.lab.bridge,
+      networkBoot: 'first',
+    });
     await pc.shows(/OWN SYSTEM/, STEP_MS);
     await pc.powerCut();
     const since = pc.console.length;
@@ -130,29 +136,29 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await onNode(`robonet colonize install ${mac} --erase vda`);
     pc.powerOn();
     await pc.shows(/roboNet: installed[^]*checking the card/, STEP_MS);
-  });
-
-  test('it joins afterwards', async () => {
     await pc.shows(/member of homelab/, STEP_MS);
     await eventually('robonet nodes | grep -E "pc-000012.* online"');
     expect(pc.console.match(/roboNet: installing/g)).toHaveLength(1);
-    await pc.powerCut();
   });
 
-  test('an empty PC with Secure Boot begins to install itself', async () => {
+  test.concurrent('an empty PC with Secure Boot runs the app with no step by the owner, and uses all of its 4 TB', async () => {
     const disk = await emptyDisk(join(folder, 'empty'), 4e12);
     const mac = '3c:d9:2b:00:00:11';
-    pc = await switchOn({ name: 'empty', kind: 'secure', disk, mac, bridge: lan.lab.bridge, networkBoot: 'last' });
+    const pc = await switchOn({
+      name: 'empty',
+      kind: 'secure',
+      disk,
+      mac,
+      bridge: lan.lab.bridge,
+      networkBoot: 'last',
+    });
     await untilWriting(disk);
     expect(await onNode('robonet requests')).toContain(`(${mac}): installing`);
-  });
-
-  test('it joins and runs the app with no step by the owner, and uses all of its 4 TB', async () => {
     await pc.shows(/member of homelab/, STEP_MS);
     const [, address] = /:00:11 (\S+)/.exec(readFileSync(join(folder, 'leases'), 'utf8'));
     await eventually(`curl -fsS -m 20 http://${address}:8080 | grep everywhere`);
     const facts = await onNode("robonet run --on pc-000011 -- sh -c 'cat /sys/kernel/security/lockdown; df -H /'");
-    expect.soft(facts).toContain('[integrity]');
+    expect(facts).toContain('[integrity]');
     expect(facts).toMatch(/ (4\.0|3\.9)T /);
   });
 

@@ -1,4 +1,4 @@
-/** Tests for a card that `useCard` has started: a clock that is days behind, a wrong address and a wrong Wi-Fi password. */
+/** Tests for a card that `useCards` has started: a clock that is days behind, a wrong address and a wrong Wi-Fi password. */
 import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '#core/time/time.ts';
 
@@ -27,7 +27,7 @@ export function testClock(mesh): void {
     };
     await expectOffset(0);
     expect(await mesh.sh(`robonet node time set ${new Date(Date.now() - DAY).toISOString()} --yes`)).toContain(
-      'on attic.',
+      `on ${mesh.name}.`,
     );
     await expectOffset(-1 * DAY);
     await mesh.sh('robonet node time set --yes');
@@ -39,7 +39,7 @@ export function testClock(mesh): void {
 /** Must come last, because the access point does not outlast a reboot. */
 export function testNetwork(mesh): void {
   const change = (words, password = '') =>
-    mesh.sh(`robonet node network ${words} --on attic --yes 2>&1 || :`, password);
+    mesh.sh(`robonet node network ${words} --on ${mesh.name} --yes 2>&1 || :`, password);
   const isOnWifi = () => mesh.eventually(`robonet node network --json | grep -E '"connected": ?"Küche 2"'`);
 
   test('reverts a wrong fixed address', async () => {

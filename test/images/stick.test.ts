@@ -59,6 +59,7 @@ describe('kind stick', { timeout: 6 * STEP_MS }, () => {
     await press(page, 'Start a new mesh');
     await owner.becomeAdmin(page);
     expect(new Set([...asBuilt, ...(await identifiersOf(stick)), ...(await identifiersOf(disk))]).size).toBe(12);
+    await pc.powerCut();
   });
 
   test('a personalised stick installs one empty PC after another', async () => {
