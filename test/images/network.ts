@@ -20,12 +20,14 @@ export const NETWORK_CARD = { daysBehind: 3, wifi: { network: 'Küche 2', passwo
 
 /** Must come before the first reboot. */
 export function testClock(mesh): void {
-  test("takes the mesh's time and then an admin's, also into its hardware clock", async () => {
+  test("takes the mesh's time and then an admin's, also into its hardware clock", async ({ onTestFailed }) => {
     const expectOffset = async (offsetMs) => {
       for (const seconds of (await mesh.onCard('date +%s; cat /sys/class/rtc/rtc0/since_epoch')).split('\n'))
         expect(Math.abs(Number(seconds) * 1_000 - Date.now() - offsetMs)).toBeLessThan(MINUTE);
     };
     await expectOffset(0);
+    // With a wrong clock, the card would fail all later tests.
+    onTestFailed(() => mesh.sh('robonet node time set --yes'));
     expect(await mesh.sh(`robonet node time set ${new Date(Date.now() - DAY).toISOString()} --yes`)).toContain(
       `on ${mesh.name}.`,
     );
@@ -40,7 +42,11 @@ export function testClock(mesh): void {
 export function testNetwork(mesh): void {
   const change = (words, password = '') =>
     mesh.sh(`robonet node network ${words} --on ${mesh.name} --yes 2>&1 || :`, password);
-  const isOnWifi = () => mesh.eventually(`robonet node network --json | grep -E '"connected": ?"Küche 2"'`);
+  const isOnWifi = async () => {
+    const { nodes } = JSON.parse(await mesh.eventually(`robonet node network --json | grep '"connected":"Küche 2"'`));
+    const { interfaces } = nodes.find(({ node }) => node === mesh.name).network;
+    [mesh.address] = interfaces.find(({ name }) => name === 'wlan0').addresses[0].split('/');
+  };
 
   test('reverts a wrong fixed address', async () => {
     expect(await change('address 10.9.9.9 --gateway 10.9.9.1')).toContain('the gateway 10.9.9.1 did not answer');

@@ -8,17 +8,16 @@ now() {
   printf '%d.%03d' $((ms / 1000)) $((ms % 1000))
 }
 
-# The images have no hwclock. timedated also sets the hardware clock, but refuses while a time service runs.
+# The images have no hwclock, and timedated refuses while a time service runs.
 set_hardware_clock() {
   if command -v hwclock; then
     hwclock --systohc
-  elif systemctl -q is-active systemd-timesyncd; then
-    trap 'systemctl --no-block start systemd-timesyncd' EXIT
-    systemctl stop systemd-timesyncd
-    timedatectl set-time "@$(now "$1")"
-  else
-    timedatectl set-time "@$(now "$1")"
+    return
   fi
+  grep -qsx LOCAL /etc/adjtime || export TZ=UTC
+  perl -e 'my $RTC_SET_TIME = 0x4024700a;
+open(my $rtc, "<", "/dev/rtc0") or die $!;
+ioctl($rtc, $RTC_SET_TIME, my $time = pack("i9", localtime)) or die $!'
 }
 
 date --set="@$(now "$1")"
@@ -29,6 +28,5 @@ if command -v fake-hwclock; then fake-hwclock save force; fi
 difference=$(($(cat /sys/class/rtc/rtc0/since_epoch || echo 0) - $(date +%s)))
 if [ "${difference#-}" -gt 5 ]; then
   # The running system has the time even if the hardware refuses it.
-  set_hardware_clock "$1" || true
-  date --set="@$(now "$1")"
+  set_hardware_clock || true
 fi
