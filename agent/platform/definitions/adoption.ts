@@ -1,5 +1,6 @@
 /** Recognises the approved transaction of an adoption, so that voters can approve it for an admin who signed the adoption in advance. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Author } from '../authority/author.ts';
 import type { RequestedWrites } from '../contract/operation.ts';
 
 /** Any member that may start work can write these without an approval. */
@@ -27,6 +28,21 @@ export function onlyChangesAuthors({ writes, stored, revisionOf }: RequestedWrit
         ? isDeepStrictEqual(withoutAuthor(write.value), withoutAuthor(stored(write.key)))
         : write.kind === 'delete' && isUnusedApproval(write.key),
     )
+  );
+}
+
+/** The same for an approval that this node got without an operator's key. */
+export function onlyAdoptsFromNode(node: string, request: RequestedWrites): boolean {
+  const isNodes = (key: string): boolean => {
+    const { author } = (request.stored(key) ?? {}) as { readonly author?: Partial<Author> };
+    return author?.node === node && author.key === undefined;
+  };
+  const withOperator = (key: string): unknown =>
+    isNodes(key) ? { ...(request.stored(key) as object), author: { key: '' } } : request.stored(key);
+  return (
+    request.writes.some(
+      (write) => write.kind === 'put' && !write.key.startsWith(ORDINARY_KEYS) && isNodes(write.key),
+    ) && onlyChangesAuthors({ ...request, stored: withOperator })
   );
 }
 

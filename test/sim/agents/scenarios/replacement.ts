@@ -108,6 +108,21 @@ async function withoutPassword(world) {
 }
 
 export const scenarios: Record<string, Scenario> = {
+  async 'what was set up in the terminal of a replaced node keeps running'(world) {
+    await Owner.setUp(world, 3, 0);
+    const [a, b, c] = world.machines;
+    const spec = { command: ['serve'], on: ['a'], grant: { write: ['/srv/probe'] } };
+    const { request } = await b.apiWithoutKey('services.apply', { name: 'probe', spec });
+    await sleep(2_000);
+    await world.must(`approve ${request} --yes`, c);
+    assert(await world.until(() => a.programs('probe').length === 1));
+    const { code, err } = await world.robonet(await reflash(world, b), a);
+    assert.equal(code, 0, err);
+    await sleep(15_000);
+    assert.equal(a.programs('probe').length, 1);
+    assert.match(err, /keep service probe running/);
+  },
+
   async 'one confirmation returns the name, the labels, the vote and an app that failed over'(world) {
     await Owner.setUp(world, 3, 1);
     const [app] = world.apps;

@@ -12,6 +12,7 @@ import type { Loss } from '#core/errors/loss.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Board, digestOf, type Replacement } from './replacement.ts';
+import { adoptionsOf } from './replacement-adoptions.ts';
 import { type App, appsOf, describeApp, describeNodeSet, nodeSetsOf, repinned } from './replacement-apps.ts';
 import { scheduleInput } from './replacement-writes.ts';
 import { type SignedWrite, signedWritesOf } from './signed-writes.ts';
@@ -42,6 +43,7 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
   const apps = await appsOf(api, board);
   const sets = await nodeSetsOf(api, board);
   const names = await namesOf(api, board);
+  const adoptions = await adoptionsOf(api, board);
   const lost = (await api.call('secrets.list', {}))
     .filter(({ nodes, sharedWith = [] }) => [...nodes, ...sharedWith].every((reader) => reader === former?.name))
     .map((secret) => secret.name);
@@ -51,6 +53,7 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
   });
   const steps = [
     `give ${machine.name} (${machine.fingerprint}) the name, labels, settings${wasVoter ? ', vote' : ''} and secrets of ${name}, and trust it with the passwords of all apps, also pinned ones`,
+    ...adoptions.map(({ what }) => `keep ${what} running with your rights, since it was set up on ${name}`),
     ...(former ? [`permanently close the former identity of ${name} (${former.fingerprint})`] : []),
     ...(change ? diffLines(change).map((line) => `apply ${line}`) : []),
     ...(dataDisk === undefined ? [] : ['use its data disk again, which must be connected']),
@@ -66,6 +69,7 @@ export async function planReplacement(api: ApiCaller<ClientOptions>, reference: 
   const input = {
     board,
     apps: apps.map((app) => ({ name: app.name, digest: digestOf(repinned(app.spec, board)) })),
+    adoptions: adoptions.map(({ what, digest }) => ({ what, digest })),
     sets: sets.map((set) => ({ name: set.name, hasSubstitute: set.substitute !== undefined })),
     names,
     schedules,

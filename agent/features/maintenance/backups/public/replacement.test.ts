@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { digestOf, replacement } from './replacement.ts';
+import { adoptionDigest, digestOf, replacement } from './replacement.ts';
 
 const spec = { on: ['new'] };
 const name = { name: 'printer', port: 631, on: ['new'], allow: [] };
@@ -11,6 +11,7 @@ const SIGNED = {
     { name: 'meter@attic', hasSubstitute: true },
     { name: 'probe@attic', hasSubstitute: false },
   ],
+  adoptions: [{ digest: adoptionDigest({ method: 'services.apply', input: { name: 'notes', spec } }) }],
   names: [name],
   schedules: [schedule],
   sources: ['/srv/backup'],
@@ -28,6 +29,7 @@ test.each([
   ['config.change', { restore: 'new' }, [{ restore: 'other' }]],
   ['backups.schedule', { node: 'new' }, [{ node: 'other' }]],
   ['services.apply', { name: 'wiki', spec }, [{ name: 'vault' }, { spec: { on: ['other'] } }]],
+  ['services.apply', { name: 'notes', spec, adopt: true }, [{ name: 'vault' }, { spec: { on: ['other'] } }]],
   ['volumes.move', { volume: 'wiki' }, [{ volume: 'vault' }]],
   ['volumes.hand-over', { service: 'wiki', to: 'new' }, [{ service: 'vault' }, { to: 'other' }]],
   ['volumes.take-over', { service: 'wiki' }, [{ service: 'vault' }, { isHolderOff: true }]],
@@ -122,4 +124,17 @@ test('a voter does not approve the removal of volumes that the board holds by no
   expect(approves(removing('meter@attic'), { 'volumes/trusted/sets/meter@attic': { id: 'a1', holder: 'new' } })).toBe(
     false,
   );
+});
+
+test.each([
+  ["the former node's approval", { node: 'old' }, {}, true],
+  ["another node's", { node: 'other' }, {}, false],
+  ["an operator's", { node: 'old', key: 'kim' }, {}, false],
+  ['a changed one', { node: 'old' }, { grant: 'root' }, false],
+  ['one without an operator', { node: 'old' }, { author: { node: 'new' } }, false],
+])('whether it may take over %s', (_, author, change, expected) => {
+  const value = { grant: 'port', author: { node: 'new', key: 'admin' }, ...change };
+  const writes = [{ kind: 'put', key: 'services/approved/notes/1', value }];
+  const request = { writes, stored: () => ({ grant: 'port', author }), revisionOf: () => 1 };
+  expect(replacement.approves(SIGNED, request)).toBe(expected);
 });

@@ -11,6 +11,7 @@ import {
   type OperationKind,
   type RequestedWrites,
 } from '#agent/platform/contract/operation.ts';
+import { onlyAdoptsFromNode } from '#agent/platform/definitions/adoption.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { onlyMovesSchedule, onlyRemovesSet, scheduleInput } from './replacement-writes.ts';
 import { type RestoreRequest, restoreRequest, subjectOf } from './restore.ts';
@@ -35,9 +36,14 @@ export type Board = z.output<typeof board>;
 const plannedApp = z.object({ name: text, digest: text });
 export type PlannedApp = z.output<typeof plannedApp>;
 
+const plannedAdoption = z.object({ what: text, digest: text });
+export type PlannedAdoption = z.output<typeof plannedAdoption>;
+
 const input = z.object({
   board,
   apps: z.array(plannedApp),
+  /** What the owner takes over from the former identity. */
+  adoptions: z.array(plannedAdoption).optional(),
   /** Of global apps. One with a substitute is removed once its data is in that. */
   sets: z.array(z.object({ name: text, hasSubstitute: z.boolean() })),
   names: z.array(z.object({ name: text, port: z.int(), on: z.array(identity), allow: z.array(text) })),
@@ -78,6 +84,9 @@ export const PARTLY_RESTORED = 'RN-BACKUP-019';
 
 export const digestOf = (value: unknown): string => hash('sha256', canonicalJson(value), 'base64url').slice(0, 22);
 
+export const adoptionDigest = ({ method, input: { name, path, spec } }: Call): string =>
+  digestOf([method, name ?? path ?? null, spec ?? null]);
+
 export function removalOf({ aid, formerAid, name }: Board): Removal {
   return { node: formerAid, name: `the former ${name}`, close: { replacedBy: aid } };
 }
@@ -95,7 +104,10 @@ export const replacement: OperationKind<Replacement> = {
   ],
   avoids: (signed) => signed.board.aid,
   permits: (signed, call) =>
-    permitsRemoval(removalOf(signed.board), call) || permits(signed, call) || followsRestore(signed, call),
+    permitsRemoval(removalOf(signed.board), call) ||
+    permits(signed, call) ||
+    followsRestore(signed, call) ||
+    adopts(signed, call),
   approves,
 };
 
@@ -155,6 +167,10 @@ function permits(signed: Replacement, { method, input: given }: Call): boolean {
   }
 }
 
+function adopts({ adoptions = [] }: Replacement, call: Call): boolean {
+  return adoptions.some(({ digest }) => digest === adoptionDigest(call));
+}
+
 export function restoresPart(
   { board: { aid }, sources, restorable }: Omit<Replacement, 'by'>,
   given: unknown,
@@ -193,6 +209,7 @@ function approves(signed: Replacement, request: RequestedWrites): boolean {
   const { formerAid } = signed.board;
   return (
     coversRequest(signed.writes, request) ||
+    ((signed.adoptions ?? []).length > 0 && onlyAdoptsFromNode(formerAid, request)) ||
     onlyRestoresSettings(signed.board, request) ||
     signed.schedules.some((settings) => onlyMovesSchedule(settings, signed.board, request)) ||
     signed.sets.some(({ name, hasSubstitute }) => hasSubstitute && onlyRemovesSet(name, formerAid, request))

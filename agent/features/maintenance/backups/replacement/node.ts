@@ -9,9 +9,16 @@ import { reporterOf } from '#agent/platform/contract/work-context.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
+import { adoptionsOf } from '../public/replacement-adoptions.ts';
 import { errors } from '../storage/errors.ts';
 import { type Context, until } from './parts.ts';
 import { restoreFromBackup } from './restore.ts';
+
+/** What is no longer listed has another author by now. */
+export async function adopt({ input, platform, callApproved }: Context, digest: string): Promise<void> {
+  const due = (await adoptionsOf(platform.api, input.board)).find((each) => each.digest === digest);
+  if (due !== undefined) await callApproved(due.method, due.input as never);
+}
 
 export async function restoreSettings(context: Context): Promise<void> {
   const { input, platform, signal, callApproved, emit } = context;

@@ -18,7 +18,16 @@ import { type Board, removalOf, type Replacement, replacement } from '../public/
 import { findBoard } from '../public/replacement-plan.ts';
 import { errors } from '../storage/errors.ts';
 import { endRecovery, returnApp, returnNodeSet } from './apps.ts';
-import { giveVote, lostSecrets, mountDisk, prepare, restoreSecret, restoreSettings, useOwnDisk } from './node.ts';
+import {
+  adopt,
+  giveVote,
+  lostSecrets,
+  mountDisk,
+  prepare,
+  restoreSecret,
+  restoreSettings,
+  useOwnDisk,
+} from './node.ts';
 import { BEGINNING, type Checkpoint, checkpoint, type Context, markDone } from './parts.ts';
 
 const CONFIRMATION = 'confirmation';
@@ -46,6 +55,14 @@ export interface Observed extends Checkpoint {
 }
 
 type Step = Part | RemovalStep | 'confirm' | 'report';
+
+/** They come before the former identity is closed, so that nothing stops. */
+function adoptionParts({ adoptions = [] }: Replacement): readonly Part[] {
+  return adoptions.map(({ what, digest }) => ({
+    what: `the rights of ${what}`,
+    run: (context) => adopt(context, digest),
+  }));
+}
 
 function partsOf({ board, apps, sets, names, schedules }: Replacement, secrets: readonly string[]): readonly Part[] {
   const part = (what: string, run: Part['run']): Part => ({ what, run });
@@ -86,12 +103,15 @@ export function nextStep(input: Replacement, observed: Observed): Next<Step> {
       return { kind: 'step', step: 'confirm', text: 'confirming the new system' };
     return { kind: 'wait', text: `the new system of ${board.name} to join` };
   }
-  const removal = nextRemovalStep(removalOf(board), status);
-  if (removal !== undefined) return removal;
-  const due = partsOf(input, observed.lostSecrets).find(
-    ({ what }) => !done.includes(what) && !Object.hasOwn(failed, what),
-  );
-  if (due !== undefined) return { kind: 'step', step: due, text: `restoring ${due.what}` };
+  const firstDue = (parts: readonly Part[]): Next<Step> | undefined => {
+    const due = parts.find(({ what }) => !done.includes(what) && !Object.hasOwn(failed, what));
+    return due && { kind: 'step', step: due, text: `restoring ${due.what}` };
+  };
+  const next =
+    firstDue(adoptionParts(input)) ??
+    nextRemovalStep(removalOf(board), status) ??
+    firstDue(partsOf(input, observed.lostSecrets));
+  if (next !== undefined) return next;
   if (Object.keys(failed).length > 0) return { kind: 'step', step: 'report', text: 'listing what is not back' };
   return { kind: 'done' };
 }
