@@ -43,6 +43,11 @@ export async function takeBaseline(platform: Platform): Promise<Baseline> {
   return { parts, ...(await peersAndApps(platform)) };
 }
 
+/** For a node without an undo. The rollout sees its network and its apps, but not whether it could take over others. */
+export async function takePodmanBaseline({ machine }: Platform): Promise<Baseline> {
+  return { parts: (await machine.use(SYSTEM_UNDO).works('containers')) ? ['containers'] : [], peers: [], apps: [] };
+}
+
 /** Causes come before their effects. */
 export async function firstRegression(platform: Platform, before: Baseline): Promise<Regression | undefined> {
   const { machine, members } = platform;

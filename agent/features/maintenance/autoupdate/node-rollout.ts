@@ -2,10 +2,10 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
-import { isCovered, isLeftOut, mayBeOffline, type Records } from './records.ts';
+import { isCovered, isLeftOut, mayBeOffline, NODES_WORKFLOW, type Records } from './records.ts';
 
 /** A remote device is the hardest to repair, so it comes last. */
 const turnOf = (node: NodeView): number => (isRemote(node) ? 2 : Number(node.voter));
@@ -35,10 +35,22 @@ export async function updateNodes(
     if (isTracked) await records.unfinished.put(aid, run);
     const { outcome, text } = await updateNode(platform, aid, run, signal);
     if (isTracked && outcome !== 'unknown') await records.unfinished.delete(aid);
-    if (outcome !== 'done') throw stopped([`the update stopped at ${name}: ${text}`, ...lines].join('. '));
+    if (outcome !== 'done') {
+      const summary = [`the update stopped at ${name}: ${text}`, ...lines].join('. ');
+      await notifyOfFailure(platform, run, summary);
+      throw stopped(summary);
+    }
     lines.push(`${name}: ${text}`);
   }
   return lines.join('. ') || 'no node is covered';
+}
+
+/** A workflow reports only the runs that its schedule began. Its source and key are these, so that one message goes out. */
+async function notifyOfFailure({ api }: Platform, run: string, text: string): Promise<void> {
+  const summary = `Not all nodes' packages were updated: ${text}`.slice(0, 1_000);
+  await api
+    .call('alerts.notify', { source: NODES_WORKFLOW, summary, severity: 'warning', key: run })
+    .catch(ignoreFault);
 }
 
 async function updateNode(

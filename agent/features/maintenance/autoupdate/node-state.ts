@@ -17,7 +17,7 @@ export const savedState = nodeProgress.extend({
   packages: z.array(z.string()).optional(),
   /** The services that must be healthy afterwards, on any node. */
   healthy: z.array(z.string()),
-  /** Only a card has one. */
+  /** What must work afterwards on this node. */
   before: baseline.optional(),
   isDrained: z.boolean(),
   /** The boot in which the packages were downloaded. */

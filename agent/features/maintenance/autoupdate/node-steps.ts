@@ -6,7 +6,7 @@ import { POWER } from '#agent/platform/system/power.ts';
 import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { takeBaseline } from './baseline.ts';
+import { type Baseline, firstRegression, takeBaseline, takePodmanBaseline } from './baseline.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { hasEnded, type State } from './node-state.ts';
@@ -62,7 +62,9 @@ export class NodeSteps {
     if (hasUpdates && this.#trial.isPossible)
       return { text, hasUpdates, preparation: 'copying', before: state.before ?? (await takeBaseline(this.#platform)) };
     const isDisruptive = hasUpdates || (state.mayReboot && this.#packages.needsReboot());
-    return { text, hasUpdates, preparation: undefined, phase: isDisruptive ? afterPreparation(state) : 'installing' };
+    const before = state.before ?? (hasUpdates ? await takePodmanBaseline(this.#platform) : undefined);
+    const phase = isDisruptive ? afterPreparation(state) : 'installing';
+    return { text, hasUpdates, before, preparation: undefined, phase };
   }
 
   async #copy(state: State): Change {
@@ -101,11 +103,12 @@ export class NodeSteps {
   }
 
   async #check(state: State, signal: AbortSignal): Change {
-    const { failure, healthy } = state;
+    const { failure, healthy, before } = state;
     const rejection = await this.#trial.judge(signal, failure);
     if (rejection?.wasInterrupted === true && failure === undefined) return this.#beginAgain(state, signal);
     const cause = rejection?.text ?? failure;
     if (cause !== undefined) throw stopped(cause);
+    if (!this.#trial.isPossible && before !== undefined) await this.#awaitBaseline(before, signal);
     if (healthy.length > 0) await this.#awaitHealthy(healthy, signal);
     return { phase: 'done' };
   }
@@ -131,6 +134,18 @@ export class NodeSteps {
     }
     await this.#awaitHealthy(state.healthy, signal);
     return true;
+  }
+
+  async #awaitBaseline(before: Baseline, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#platform;
+    const beganAt = clock.mono();
+    for (;;) {
+      const regression = await firstRegression(this.#platform, before);
+      if (regression === undefined) return;
+      if (clock.mono() - beganAt > regression.graceMs)
+        throw stopped(`${regression.text} afterwards, and this system cannot undo an update`);
+      await clock.sleep(LIMITS.checkMs, { signal });
+    }
   }
 
   async #awaitHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {

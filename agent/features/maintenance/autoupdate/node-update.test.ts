@@ -12,6 +12,7 @@ const POLICY = { cron: '0 2 * * *', timezone: 'UTC', on: [], mayReboot: true, se
 const DUE = 10 * DAY + 2 * HOUR;
 const nodes = ['a', 'b', 'c'].map((name) => ({ aid: name, name, self: name === 'a', voter: true }));
 const mesh = {
+  api: { call: vi.fn(async () => undefined) },
   members: { self: () => nodes[0], list: () => nodes, get: vi.fn() },
   store: { raw: { local: new Map() } },
 };
@@ -46,6 +47,7 @@ test.each([
   ['without an approved schedule', { policy: null }, 'no approved schedule'],
   ['that covers only other nodes', { policy: { ...POLICY, on: ['b'] } }, 'no approved schedule'],
   ['at another time', { now: DUE - HOUR }, 'allows no update now'],
+  ['with a clock that is behind', { now: DUE - HOUR, policy: { ...POLICY, setAt: DUE } }, 'its clock is behind'],
   ['twice for one scheduled time', { now: DUE + HOUR, saved: { phase: 'done', slot: DUE } }, 'allows no update now'],
   ['while a voter is offline', { policy: { ...POLICY, on: ['a'] }, offline: 'c' }, 'unreachable'],
   ['that has failed elsewhere', { other: { phase: 'failed', run: 'run' } }, 'it failed on b'],
@@ -54,13 +56,14 @@ test.each([
   await expect(request(given)).rejects.toThrow(message);
 });
 
-test('no node is asked after the first failure', async () => {
+test('no node is asked after the first failure, and the owner hears of it', async () => {
   const call = vi.fn(async (node) => ({ phase: node === 'b' ? 'failed' : 'done', text: '' }));
   const platform = { ...mesh, clock: { mono: () => 0 }, rpc: { call } };
   await expect(
     updateNodes(platform, { nodePolicy: { local: { get: () => ({ value: POLICY }) } } }, 'run'),
   ).rejects.toThrow('stopped at b');
   expect(call.mock.calls.map(([node]) => node)).toEqual(['a', 'b']);
+  expect(mesh.api.call).toHaveBeenCalledWith('alerts.notify', expect.objectContaining({ key: 'run' }));
 });
 
 test("a node's unexpected errors end the run within seconds", async () => {
@@ -86,6 +89,7 @@ test.each([
   const ports = {
     upgrade: async () => steps.add('update-packages'),
     needsReboot: () => true,
+    protection: () => 'none',
     bootId: () => String(steps.has('reboot')),
   };
   const update = new NodeUpdate({

@@ -49,7 +49,10 @@ export class NodeUpdate {
   }
 
   get progress(): NodeProgress | null {
-    return this.#state === undefined ? null : nodeProgress.parse(this.#state);
+    if (this.#state === undefined) return null;
+    const progress = nodeProgress.parse(this.#state);
+    // Until the end, the text is only the expected result.
+    return hasEnded(progress) ? progress : { ...progress, text: '' };
   }
 
   /** Release 0.4 began its updates without an operation. */
@@ -81,9 +84,15 @@ export class NodeUpdate {
     const meanwhile = begun();
     if (meanwhile !== null) return meanwhile;
     const slot = openSlot(policy, this.#state?.slot ?? 0, clock.wall());
+    const isBehind = policy.setAt > clock.wall() + LIMITS.clockSkewMs;
+    if (slot === undefined && isBehind)
+      throw stopped('its clock is behind the one that set the schedule; correct the time, and set the schedule again');
     if (slot === undefined)
       throw stopped('its schedule allows no update now; `robonet auto-update nodes --now` starts one');
-    return this.#begin({ run, slot, mayReboot: policy.mayReboot, healthy });
+    // Otherwise each further run would find nothing to update here, and break the next node.
+    const mayBeBroken = this.#state?.phase === 'failed' && !this.#trial.isPossible;
+    const before = mayBeBroken ? this.#state?.before : undefined;
+    return this.#begin({ run, slot, mayReboot: policy.mayReboot, healthy, before });
   }
 
   /** The same for an approved `update-packages`, which reboots only to undo itself. */
@@ -132,7 +141,9 @@ export class NodeUpdate {
     if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
   }
 
-  async #begin(given: Pick<State, 'healthy' | 'mayReboot' | 'packages' | 'run' | 'slot'>): Promise<NodeProgress> {
+  async #begin(
+    given: Pick<State, 'before' | 'healthy' | 'mayReboot' | 'packages' | 'run' | 'slot'>,
+  ): Promise<NodeProgress> {
     const state: State = {
       ...given,
       at: this.#platform.clock.wall(),

@@ -1,5 +1,6 @@
 /** The feature's keys in the replicated store. */
 import * as z from 'zod';
+import { AUTO_UPDATE_PREFIX } from '#agent/features/work/workflows/public/schedule-draft.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -8,6 +9,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { appUpdates, cron, timezone } from './contract.ts';
 
 export const NODES_KEY = 'approved/nodes';
+export const NODES_WORKFLOW = `${AUTO_UPDATE_PREFIX}nodes`;
 
 /** The voters' standing approval for the nodes to update themselves. */
 export const nodePolicy = z.object({

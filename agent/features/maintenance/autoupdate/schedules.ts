@@ -10,11 +10,18 @@ import { formatLimit } from '#core/terminal/duration.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { nodeProgress, type NodeSchedule, type Overview, type Scheduled } from './contract.ts';
 import { stopped } from './errors.ts';
-import { isCovered, mustBeOnline, type NodePolicy, NODES_KEY, type Records, UNCHECKED } from './records.ts';
+import {
+  isCovered,
+  mustBeOnline,
+  type NodePolicy,
+  NODES_KEY,
+  NODES_WORKFLOW,
+  type Records,
+  UNCHECKED,
+} from './records.ts';
 import { describePolicy } from './request-text.ts';
 
 const APP_PREFIX = `${AUTO_UPDATE_PREFIX}app-`;
-const NODES_WORKFLOW = `${AUTO_UPDATE_PREFIX}nodes`;
 const DEFAULT_CRONS = { app: '0 4 * * *', nodes: '0 2 * * 0' } as const;
 
 type AppSchedule = Overview['apps'][number];

@@ -27,7 +27,8 @@ dns() {
 
 # Running containers outlive a broken Podman, so this starts one. catatonit needs no library, and therefore no image.
 containers() {
-  folder=/var/lib/robonet-system/probe
+  folder=/var/lib/robonet-probe
+  trap 'rm -rf --one-file-system $folder' EXIT
   mkdir -p $folder
   cp "$(command -v catatonit)" $folder/
   timeout -k 10 240 podman run --rm --replace --name=robonet-probe --cgroups=disabled --log-driver=none --rootfs $folder /catatonit --version

@@ -110,6 +110,26 @@ export const scenarios: Record<string, Scenario> = {
   'a broken Podman is undone (long)': undoes(SCHEDULED, 3, { breaks: 'containers' }, 'Podman could not'),
   'a broken app is undone': undoes(SCHEDULED, 1, { breaks: 'apps' }, 'app1 was no longer healthy'),
 
+  async 'without an undo, a broken Podman stops each run until it works again'(world) {
+    await setUp(world, 2, 0, { name: 'crun', breaks: 'containers' });
+    for (const { system } of world.machines) system.protection = 'none';
+    const list = async () => (await world.robonet('auto-update list')).out;
+    const runUntil = async (end) => {
+      void world.robonet(SCHEDULED);
+      await sleep(MINUTE);
+      assert(await world.until(async () => end.test(await list()), 8 * MINUTE, 20_000), await list());
+      await sleep(MINUTE);
+    };
+    await runUntil(/: failed .*Podman could not start a container/);
+    await runUntil(/: failed .*Podman could not start a container/);
+    assert.deepEqual(
+      installedCounts(world).toSorted((a, b) => a - b),
+      [0, 1],
+    );
+    for (const { system } of world.machines) Object.assign(system, { installed: [], repository: [{ name: 'crun' }] });
+    await runUntil(/a: done.*b: done/s);
+  },
+
   async 'a good update stays, with its apps (long)'(world) {
     await setUp(world, 3, 1, KERNEL);
     void world.robonet(SCHEDULED);
