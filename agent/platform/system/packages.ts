@@ -8,7 +8,7 @@ import { outputOf } from '../sandbox/execution.ts';
 import { runAsRoot } from '../workloads/root-script.ts';
 import { cardKind } from './card-kind.ts';
 import { SYSTEM_LIMITS as LIMITS } from './limits.ts';
-import { findOutdated, type Outdated } from './outdated.ts';
+import { findOutdated, keptBackIn, type Outdated } from './outdated.ts';
 import { SYSTEM_SCRIPT } from './shell/scripts.ts';
 import { UpgradeJob } from './upgrade-job.ts';
 
@@ -104,10 +104,9 @@ export function aptPackages(folders: MachineFolders, variables: readonly string[
     download: async (names) => {
       const log = await change('download', ...upgradeArguments(names));
       await job.forget();
-      const keptBack = /^The following packages have been kept back:\n((?: .*\n)+)/m.exec(log)?.[1];
       return {
         count: Number(/^(\d+) upgraded/m.exec(log)?.[1] ?? 0),
-        keptBack: keptBack?.trim().split(/\s+/) ?? [],
+        keptBack: keptBackIn(log),
         isUnfinished: /^\d+ not fully installed/m.test(log),
       };
     },

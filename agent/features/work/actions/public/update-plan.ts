@@ -38,7 +38,7 @@ export async function planUpdate(machine: Machine, names: readonly string[]): Pr
     const updates =
       count === null
         ? 'updates are unknown until the package lists are fetched'
-        : `${String(count)} update${count === 1 ? '' : 's'} available`;
+        : `${String(count)} update${count === 1 ? '' : 's'} available by its last package lists, which it fetches again`;
     return protection.can ? { can: true, text: `${updates}; ${protection.text}` } : protection;
   } catch (error) {
     return { can: false, text: messageOf(error) };

@@ -59,6 +59,11 @@ test.skipIf(!existsSync('/usr/bin/apt-get'))(
     install(3);
     expect(await outdatedPackages(options)).toMatchObject([{ finding: 'outdated packages', count: 1 }]);
 
+    // Without that new package, apt keeps the update back.
+    writeFileSync(join(root, 'source/Packages'), `${record(4)}Depends: extra\n${file}`);
+    execFileSync('apt-get', [...options, 'update'], { env, stdio: 'pipe' });
+    expect(await outdatedPackages(options)).toMatchObject([{ finding: 'outdated packages', count: 1 }]);
+
     for (const name of readdirSync(join(root, 'lists')).filter((each) => each.includes('Packages')))
       rmSync(join(root, 'lists', name));
     expect(await outdatedPackages(options)).toEqual(unknown('without package lists; run `apt-get update`'));

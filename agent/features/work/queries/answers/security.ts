@@ -26,6 +26,7 @@ const SECURITY_UPDATES = 'security updates';
 const WHY_UNKNOWN = {
   'no-apt': 'without apt',
   failed: 'because apt failed',
+  unfinished: 'because an installation has not finished',
   'no-lists': 'without package lists; run `apt-get update`',
 } as const;
 const SSH_SETTINGS = [
