@@ -27,7 +27,7 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
       ['Empty PCs', settings ? `installed ${settings.installsEmpty ? 'unasked' : 'after your confirmation'}` : null],
       ['Release', settings?.release ?? null],
     ],
-    actions: [settings ? off : onAction(base)],
+    actions: [settings ? off : onAction(base, role === null)],
   };
   return settings ? [details, pcTable(role.pcs ?? [])] : [details];
 }
@@ -38,7 +38,7 @@ function stateOf(role: RoleView | null): Cell {
   return { text: `not ready: ${role.netbootObstacle}`, tone: 'warning' };
 }
 
-function onAction(base: { readonly node: string; readonly options: readonly string[] }): Action {
+function onAction(base: { readonly node: string; readonly options: readonly string[] }, isNewRole: boolean): Action {
   const settingsOf = (values: Values): { release: string | undefined; installsEmpty: boolean } => ({
     release: values['release']?.trim() || undefined,
     installsEmpty: values['empty'] === 'install',
@@ -57,7 +57,9 @@ function onAction(base: { readonly node: string; readonly options: readonly stri
     ],
     preview: (values) => {
       const { release = 'the address of your updates', installsEmpty } = settingsOf(values);
-      return Promise.resolve({ steps: netbootSteps({ release, installsEmpty }).map((step) => `This will ${step}.`) });
+      const steps = [...netbootSteps({ release, installsEmpty })];
+      if (isNewRole) steps.push('look for other machines on the network, and only report them');
+      return Promise.resolve({ steps: steps.map((step) => `This will ${step}.`) });
     },
     async run({ callApproved, values }) {
       await callApproved('onboarding.set-role', { role: { ...base, netboot: settingsOf(values) } });

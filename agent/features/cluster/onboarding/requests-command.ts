@@ -9,7 +9,7 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
-import { describeDisk } from './public/pc-disks.ts';
+import { describeChoice } from './public/pc-disks.ts';
 import { describeState, pcTitle, type PcView } from './public/pcs.ts';
 import { readRole } from './role-command.ts';
 
@@ -67,7 +67,8 @@ function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, m
 
 function pcLines(pc: PcView): readonly string[] {
   const known = pc.member === null ? '' : `, known as ${pc.member}`;
-  return [`  ${pcTitle(pc)}${known}: ${describeState(pc)}`, ...pc.disks.map((disk) => `    ${describeDisk(disk)}`)].map(
-    printable,
-  );
+  return [
+    `  ${pcTitle(pc)}${known}: ${describeState(pc)}`,
+    ...pc.disks.map((disk) => `    ${describeChoice(disk)}`),
+  ].map(printable);
 }

@@ -91,7 +91,8 @@ export class MeshRole {
     const holder = holderOf(role, members.list());
     const activity = holder && (await rpc.call(holder.aid, 'onboarding.activity', {}).catch(ignoreFault));
     const standbys = candidatesOf(role, members.list()).filter(
-      ({ aid, capabilities }) => aid !== holder?.aid && capabilities?.skills.includes(READY_SKILL) === true,
+      ({ aid, self, liveness, capabilities }) =>
+        aid !== holder?.aid && (self || liveness === 'up') && capabilities?.skills.includes(READY_SKILL) === true,
     );
     const { netbootObstacle = 'no node with release 0.5 or later has taken the role', pcs = [] } = activity ?? {};
     return {

@@ -79,3 +79,11 @@ test('a file system that has left the marker in place counts', () => {
   run('mkfs.ext4 -q ./sda; marker | write_at ./sda 0');
   expect(disk()).toMatchObject({ state: 'used', contents: 'ext4' });
 });
+
+test.each([
+  ['Fotos Müller', '"Fotos Müller" ext2'],
+  ['a\tb\nsdb\t1', '"a b" ext2'],
+])('the label %j is shown as text', (label, contents) => {
+  spawnSync('/usr/sbin/mkfs.ext2', ['-qL', label, at('sda')]);
+  expect(parseDisks(run('list_disks').stdout.split('\n'))).toMatchObject([{ state: 'used', contents }]);
+});

@@ -18,10 +18,12 @@ interface Serving {
   readonly copy: ReleaseCopy;
   readonly mesh: () => Pick<Seed, 'mesh' | 'peers'>;
   readonly onChange: () => void;
+  /** An installation has failed, perhaps because the copy has decayed. */
+  readonly onFailure: () => void;
 }
 
 /** Paths are `/MAC/NAME`. */
-export function netbootHandler({ pcs, copy, mesh, onChange }: Serving): RawHandler {
+export function netbootHandler({ pcs, copy, mesh, onChange, onFailure }: Serving): RawHandler {
   return async (request, response) => {
     const reply = (status: number, body: string): void => {
       response.writeHead(status, { 'content-type': 'text/plain', 'content-length': Buffer.byteLength(body) }).end(body);
@@ -36,6 +38,7 @@ export function netbootHandler({ pcs, copy, mesh, onChange }: Serving): RawHandl
         .then(parseReport)
         .catch(() => undefined);
       if (report === undefined) return reply(400, 'the report is malformed or too long');
+      if (report.phase === 'failed' && pcs.isInstalling(mac)) onFailure();
       const order = pcs.onReport(mac, report);
       onChange();
       return reply(

@@ -129,6 +129,8 @@ test('only signed files are kept, a download resumes, and a complete copy needs 
   await expect(copy()).rejects.toThrow('does not match');
   writeFileSync(join(folder, image), image);
   truncateSync((await copy())('image').path, 5);
+  writeFileSync((await copy())('image').path, image.toUpperCase());
+  await expect(copy()).rejects.toThrow('was damaged');
   await copy();
   serve.mockClear();
   expect(readFileSync((await copy())('image').path, 'utf8')).toBe(image);

@@ -41,6 +41,10 @@ export class PcRegistry {
     return pc.step === 'waiting' ? 'wait' : 'leave';
   }
 
+  isInstalling(mac: string): boolean {
+    return this.#pcs.get(mac)?.step === 'installing';
+  }
+
   /** The MAC addresses whose network boots get no answer. */
   ignored(): readonly string[] {
     const { members, clock } = this.#platform;

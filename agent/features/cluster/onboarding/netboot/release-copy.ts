@@ -59,6 +59,7 @@ export async function copyRelease(
     }
     if ((await sha256Of(file.path)) === file.sha256) continue;
     rmSync(file.path);
+    if (isComplete) throw new Error(`its copy of ${file.file} was damaged, and is downloaded again`);
     throw new Error(`${file.file} from ${url} does not match the signed manifest`);
   }
   platform.state.file(INDEX).writeJson({ stamp, files });

@@ -125,6 +125,7 @@ export class NetbootServer {
         peers: members.online().flatMap((member) => (member.voter ? (member.address ?? []) : [])),
       }),
       onChange: () => this.#proxy?.ignore(this.pcs.ignored()),
+      onFailure: this.#loops.preparing.wake,
     });
     this.#http = await serveHttp({
       handler,

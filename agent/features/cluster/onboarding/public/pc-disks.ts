@@ -75,3 +75,9 @@ export function diskContents({ state, contents }: PcDisk): string {
 }
 
 export const describeDisk = (disk: PcDisk): string => `${diskTitle(disk)}: ${diskContents(disk)}`;
+
+/** For a list from which the owner chooses. */
+export function describeChoice(disk: PcDisk): string {
+  const unfit = unfitness(disk);
+  return unfit === undefined ? describeDisk(disk) : `${describeDisk(disk)} (not usable: ${unfit})`;
+}

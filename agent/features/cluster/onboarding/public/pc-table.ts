@@ -1,6 +1,6 @@
 /** The PCs that have started from the network, on the web page. */
 import type { Action, Table } from '#agent/platform/contract/panel.ts';
-import { describeDisk, fitDisks, isEmpty, type PcDisk } from './pc-disks.ts';
+import { describeChoice, fitDisks, isEmpty, type PcDisk } from './pc-disks.ts';
 import { describeState, installationSteps, pcTitle, type PcView } from './pcs.ts';
 
 export function pcTable(pcs: readonly PcView[]): Table {
@@ -9,7 +9,7 @@ export function pcTable(pcs: readonly PcView[]): Table {
     title: 'PCs that have started from the network',
     columns: ['PC', 'State', 'Known as', 'Disks'],
     rows: pcs.map((pc) => ({
-      cells: [pcTitle(pc), describeState(pc), pc.member, pc.disks.map(describeDisk).join('; ') || 'none found'],
+      cells: [pcTitle(pc), describeState(pc), pc.member, pc.disks.map(describeChoice).join('; ') || 'none found'],
       actions: actionsOf(pc),
     })),
     empty: 'Connect a PC by cable, switch it on, and choose the network (PXE, IPv4) in its boot menu.',

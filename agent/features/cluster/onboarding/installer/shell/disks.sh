@@ -57,9 +57,9 @@ samples() {
 # signatures DEVICE: KEY=VALUE lines for the disk and each partition.
 signatures() {
   local start sectors
-  { blkid -p -o export "$1" || true; } | sed /^DEVNAME=/d
+  { blkid -p --no-encoding -o export "$1" || true; } | sed /^DEVNAME=/d
   { partx -g -o START,SECTORS "$1" || true; } | while read -r start sectors; do
-    { blkid -p -o export -O $((start * 512)) -S $((sectors * 512)) "$1" || echo TYPE=unknown; } | sed /^DEVNAME=/d
+    { blkid -p --no-encoding -o export -O $((start * 512)) -S $((sectors * 512)) "$1" || echo TYPE=unknown; } | sed /^DEVNAME=/d
   done
 }
 
