@@ -90,7 +90,7 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
     if (running.current.has(id)) return;
     running.current.add(id);
     const place = label + hrefOf(from);
-    const isDone = await track(`${label}: working…`, (progress) =>
+    const isDone = await track(`${label}: working… Keep this page open.`, (progress) =>
       runJob('action', { route: from, id, values, plan }, progress),
     );
     if (!isDone) drafts.current.set(place, values);
