@@ -1,14 +1,18 @@
 /** Updates the nodes one after another. Each node remembers its part of a run, so any node can repeat this. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { isCovered, isLeftOut, mayBeOffline, NODES_WORKFLOW, type Records } from './records.ts';
 
-/** A remote device is the hardest to repair, so it comes last. */
-const turnOf = (node: NodeView): number => (isRemote(node) ? 2 : Number(node.voter));
+/** A node that an update has left drained comes first. A remote device is the hardest to repair, so it comes last. */
+function turnOf(node: NodeView): number {
+  if (node.capabilities?.skills.includes(MAINTENANCE_SKILL) === true) return -1;
+  return isRemote(node) ? 2 : Number(node.voter);
+}
 
 /** Returns a summary. Throws at the first node that fails. */
 export async function updateNodes(

@@ -20,6 +20,8 @@ export const savedState = nodeProgress.extend({
   /** What must work afterwards on this node. */
   before: baseline.optional(),
   isDrained: z.boolean(),
+  /** An update has broken Podman, so the node stays drained, also after the update has ended. */
+  isCordoned: z.boolean().optional(),
   /** The boot in which the packages were downloaded. */
   boot: z.string().optional(),
   /** How often a boot has interrupted the installation or the checks. */

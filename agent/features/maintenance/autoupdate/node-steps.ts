@@ -32,7 +32,9 @@ export class NodeSteps {
     const { phase, preparation } = state;
     const boot = this.#platform.machine.use(POWER).bootId();
     const hasRebooted = state.boot !== boot;
-    this.announce(state, state.isDrained && phase !== 'checking');
+    // A card's checks include its apps, which must be able to return first.
+    const needsApps = phase === 'checking' && this.#trial.isPossible;
+    this.announce(state, state.isDrained && !needsApps);
     if (phase === 'checking') return this.#check(state, signal);
     if (phase === 'rebooting') return this.#reboot(state, hasRebooted);
     if (preparation === 'downloading') return { ...(await this.#download(state, signal)), boot };
@@ -45,7 +47,8 @@ export class NodeSteps {
   announce(state: State, isDrained = false): void {
     const update = { state: hasEnded(state) ? state.phase : 'running', startedAt: state.at };
     const skills = systemSkills({ update, needsReboot: hasEnded(state) && this.#packages.needsReboot() });
-    this.#platform.announce({ skills: isDrained ? [MAINTENANCE_SKILL, ...skills] : skills });
+    const takesNoWork = isDrained || state.isCordoned === true;
+    this.#platform.announce({ skills: takesNoWork ? [MAINTENANCE_SKILL, ...skills] : skills });
   }
 
   async #download(state: State, signal: AbortSignal): Change {
@@ -108,9 +111,19 @@ export class NodeSteps {
     if (rejection?.wasInterrupted === true && failure === undefined) return this.#beginAgain(state, signal);
     const cause = rejection?.text ?? failure;
     if (cause !== undefined) throw stopped(cause);
-    if (!this.#trial.isPossible && before !== undefined) await this.#awaitBaseline(before, signal);
+    const damage = this.#trial.isPossible ? undefined : await this.#lastingDamage(before, signal);
+    if (damage !== undefined) {
+      const isCordoned = state.isDrained || state.isCordoned === true;
+      const effect = isCordoned ? '; it gets no apps until that works again' : '';
+      return {
+        phase: 'failed',
+        isCordoned,
+        text: `${damage} afterwards, and this system cannot undo an update${effect}`,
+      };
+    }
+    this.announce({ ...state, isCordoned: false });
     if (healthy.length > 0) await this.#awaitHealthy(healthy, signal);
-    return { phase: 'done' };
+    return { phase: 'done', isCordoned: false };
   }
 
   /** Returns false if the workloads stay, because they have nowhere to go or one would leave its data behind. */
@@ -136,14 +149,12 @@ export class NodeSteps {
     return true;
   }
 
-  async #awaitBaseline(before: Baseline, signal: AbortSignal): Promise<void> {
+  async #lastingDamage(before: Baseline | undefined, signal: AbortSignal): Promise<string | undefined> {
     const { clock } = this.#platform;
     const beganAt = clock.mono();
     for (;;) {
-      const regression = await firstRegression(this.#platform, before);
-      if (regression === undefined) return;
-      if (clock.mono() - beganAt > regression.graceMs)
-        throw stopped(`${regression.text} afterwards, and this system cannot undo an update`);
+      const regression = before && (await firstRegression(this.#platform, before));
+      if (regression === undefined || clock.mono() - beganAt > regression.graceMs) return regression?.text;
       await clock.sleep(LIMITS.checkMs, { signal });
     }
   }

@@ -4,6 +4,7 @@ import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { PACKAGES } from '#agent/platform/system/packages.ts';
+import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
@@ -137,6 +138,13 @@ export class NodeUpdate {
     });
   }
 
+  async uncordonIfRepaired(): Promise<void> {
+    const state = this.#state;
+    if (state?.isCordoned !== true || !hasEnded(state)) return;
+    const works = await this.#platform.machine.use(SYSTEM_UNDO).works('containers');
+    if (works && this.#state === state) this.#save({ ...state, isCordoned: false });
+  }
+
   fail(text: string): void {
     if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
   }
@@ -151,6 +159,7 @@ export class NodeUpdate {
       preparation: 'downloading',
       text: '',
       isDrained: false,
+      isCordoned: given.before && this.#state?.isCordoned,
       interruptions: 0,
       hasUpdates: true,
     };

@@ -17,6 +17,7 @@ export function start(platform: Platform): Service<'autoupdate'> {
   );
   const judging = { every: LIMITS.reviewMs, roundMsMax: SYSTEM_LIMITS.verdictMsMax };
   platform.loop('checking the updated system', judging, () => own.review());
+  platform.loop('checking Podman', { ...judging, every: LIMITS.systemMs }, () => own.uncordonIfRepaired());
   return {
     wire: wireHandlers(['turn.package-update', 'turn.package-update.after'], (_, args) =>
       takeTurn(platform, own, args),

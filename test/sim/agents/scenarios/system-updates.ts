@@ -114,6 +114,10 @@ export const scenarios: Record<string, Scenario> = {
     await setUp(world, 2, 0, { name: 'crun', breaks: 'containers' });
     for (const { system } of world.machines) system.protection = 'none';
     const list = async () => (await world.robonet('auto-update list')).out;
+    const drainedCount = async () =>
+      (await world.machines[0].api('status')).nodes.filter((node) =>
+        node.capabilities.skills.includes('in-maintenance'),
+      ).length;
     const runUntil = async (end) => {
       void world.robonet(SCHEDULED);
       await sleep(MINUTE);
@@ -127,6 +131,8 @@ export const scenarios: Record<string, Scenario> = {
       [0, 1],
     );
     for (const { system } of world.machines) Object.assign(system, { installed: [], repository: [{ name: 'crun' }] });
+    assert.equal(await drainedCount(), 1);
+    assert(await world.until(async () => (await drainedCount()) === 0, 6 * MINUTE, 20_000));
     await runUntil(/a: done.*b: done/s);
   },
 
