@@ -115,7 +115,9 @@ class CardMesh {
     const source = `echo 'deb [trusted=yes] http://${server} ./' >etc/apt/sources.list`;
     await onDisk(disk, repository, prepareCard(kind, `${source}\n${alteration}`));
     const mac = `3c:d9:2b:00:00:0${this.#number}`;
-    const hardware = { mac, cardSize: '6G', processors: 1, memoryMebibytes: 2_048 };
+    // An emulated ARM processor is about half as fast.
+    const processors = kind === 'arm64' ? 2 : 1;
+    const hardware = { mac, cardSize: '6G', processors, memoryMebibytes: 2_048 };
     const options = { name, kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
     this.machine = await Machine.make(options, join(folder, 'machine'));
     this.machine.powerOn();
@@ -180,7 +182,7 @@ class CardMesh {
 
 type DescribeCard = (title: string, options: CardOptions, tests: (mesh: CardMesh) => void) => void;
 
-/** Cards run at once, and the tests of each in order. Each test must end with the node in its mesh, and the app's record intact. */
+/** PCs run at once, and the tests of each in order. Each test must end with the node in its mesh, and the app's record intact. */
 export function useCards(): DescribeCard {
   let folder, router;
   let count = 0;
@@ -197,7 +199,7 @@ export function useCards(): DescribeCard {
   });
   return (title, options, tests) => {
     const mesh = new CardMesh(options, ++count);
-    describe(title, { concurrent: true, timeout: 2 * STEP_MS }, () => {
+    describe(title, { concurrent: options.kind !== 'arm64', timeout: 2 * STEP_MS }, () => {
       beforeAll(async () => {
         await mesh.start(lan.lab, folder);
         await mesh.deploy();
