@@ -24,6 +24,7 @@ export const RELEASED_STATE = join(ROOT, 'test/fixtures/state-b7fa499');
 export const RELEASED_FEATURE_STATE = join(ROOT, 'test/fixtures/state-b4890c2d');
 export const RELEASED_APP_STATE = join(ROOT, 'test/fixtures/state-eaa91080');
 export const RELEASED_HOME_STATE = join(ROOT, 'test/fixtures/state-a0c9b775');
+export const RELEASED_CARD_STATE = join(ROOT, 'test/fixtures/state-7c9d13a4');
 /** Lets a state folder open on another machine. */
 export const PORTABLE_CONFIG = 'hardware_binding: none\n';
 
