@@ -1,5 +1,4 @@
-/** How the agent and the provisioner install Podman, btrfs-progs for volumes, restic for backups, and arping for floating addresses. */
-import { APT_FUNCTIONS } from './shell/scripts.ts';
+/** What the agent and the provisioner install: Podman, btrfs-progs for volumes, restic for backups, and arping for floating addresses. */
 
 export const PODMAN_PACKAGES = [
   'podman',
@@ -13,8 +12,3 @@ export const PODMAN_PACKAGES = [
   'restic',
   'iputils-arping',
 ];
-
-/** The provisioner's script for root, on a machine that has no agent yet. */
-export const INSTALL_PODMAN = `${APT_FUNCTIONS}set -eu
-command -v apt-get >/dev/null || { echo 'this system has no apt; install Podman 4.3 or later with its own tools' >&2; exit 1; }
-in_turn install_packages --no-install-recommends ${PODMAN_PACKAGES.join(' ')} >/dev/null`;

@@ -1,5 +1,6 @@
 /** Verifies the upload, writes the manifest, and installs the executable and the service. */
-import { INSTALL_PODMAN } from '#core/node/install-podman.ts';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
+import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { serviceTimeoutMs, verifyTimeoutMs } from '#provisioner/execute/limits.ts';
@@ -8,6 +9,11 @@ import { installScript, manifestScript, serviceScript, verifyScript } from '#pro
 import { executablePath, manifestPath, stateDir } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import { HOST_SETTINGS } from '#provisioner/plan/host-settings.ts';
+
+/** For root, on a machine that has no agent yet. */
+const INSTALL_PODMAN = `${APT_FUNCTIONS}set -eu
+command -v apt-get >/dev/null || { echo 'this system has no apt; install Podman 4.3 or later with its own tools' >&2; exit 1; }
+in_turn install_packages --no-install-recommends ${PODMAN_PACKAGES.join(' ')} >/dev/null`;
 
 /** Verifies the upload's checksum before anything is executed. */
 export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): Promise<void> {
