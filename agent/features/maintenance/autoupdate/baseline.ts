@@ -48,11 +48,31 @@ export async function takePodmanBaseline({ machine }: Platform): Promise<Baselin
   return { parts: (await machine.use(SYSTEM_UNDO).works('containers')) ? ['containers'] : [], peers: [], apps: [] };
 }
 
-/** Causes come before their effects. */
-export async function firstRegression(platform: Platform, before: Baseline): Promise<Regression | undefined> {
-  const { machine, members } = platform;
-  for (const part of before.parts)
-    if (!(await machine.use(SYSTEM_UNDO).works(part))) return { text: FAILURES[part], graceMs: LIMITS.systemMs };
+/** Compares this node with a baseline. */
+export class Checks {
+  /** What the latest check found wrong with the system. Peers and apps have problems of their own in `status`. */
+  failure: string | undefined;
+  readonly #platform: Platform;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Causes come before their effects. */
+  async firstRegression(before: Baseline): Promise<Regression | undefined> {
+    this.failure = await this.#failureOf(before.parts);
+    if (this.failure !== undefined) return { text: this.failure, graceMs: LIMITS.systemMs };
+    return regressionInMesh(this.#platform, before);
+  }
+
+  async #failureOf(parts: readonly SystemPart[]): Promise<string | undefined> {
+    for (const part of parts) if (!(await this.#platform.machine.use(SYSTEM_UNDO).works(part))) return FAILURES[part];
+    return undefined;
+  }
+}
+
+async function regressionInMesh(platform: Platform, before: Baseline): Promise<Regression | undefined> {
+  const { members } = platform;
   const hadPeers = members.list().some(({ aid, liveness }) => before.peers.includes(aid) && liveness !== 'left');
   if (hadPeers && members.online().every(({ self }) => self))
     return { text: 'the node could reach no other member', graceMs: LIMITS.systemMs };

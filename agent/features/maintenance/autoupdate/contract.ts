@@ -161,6 +161,7 @@ export const contract = {
   },
   errors,
   events: {
+    UPDATE_CHECK_FAILING: 'a part of the system has stopped working since an update, whose checks have not ended',
     PACKAGE_UPDATE_FAILED: 'an update of packages failed or was undone on this node, possibly at a later boot',
     AUTOUPDATE_FAILED: 'an unattended update of packages failed on this node, and no further node was updated',
   },

@@ -34,6 +34,15 @@ export type State = z.infer<typeof savedState>;
 
 export const hasEnded = ({ phase }: NodeProgress): boolean => phase === 'done' || phase === 'failed';
 
+export function problemOfCheck(failure: string, canUndo: boolean): Problem {
+  return {
+    code: 'UPDATE_CHECK_FAILING',
+    severity: 'warning',
+    text: `after an update of packages, ${failure}`,
+    next: `Wait five minutes. If it lasts, the update ${canUndo ? 'is undone' : 'fails'}, and no further node gets it.`,
+  };
+}
+
 export function problemOf(state: State, policy: NodePolicy | undefined, node: string): Problem | undefined {
   if (state.phase !== 'failed') return undefined;
   const { packages, text, slot, preparation } = state;

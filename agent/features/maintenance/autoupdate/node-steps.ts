@@ -6,7 +6,7 @@ import { POWER } from '#agent/platform/system/power.ts';
 import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type Baseline, firstRegression, takeBaseline, takePodmanBaseline } from './baseline.ts';
+import { type Baseline, takeBaseline, takePodmanBaseline } from './baseline.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { hasEnded, type State } from './node-state.ts';
@@ -110,17 +110,14 @@ export class NodeSteps {
     const rejection = await this.#trial.judge(signal, failure);
     if (rejection?.wasInterrupted === true && failure === undefined) return this.#beginAgain(state, signal);
     const cause = rejection?.text ?? failure;
-    if (cause !== undefined) throw stopped(cause);
     const damage = this.#trial.isPossible ? undefined : await this.#lastingDamage(before, signal);
     if (damage !== undefined) {
       const isCordoned = state.isDrained || state.isCordoned === true;
       const effect = isCordoned ? '; it gets no apps until that works again' : '';
-      return {
-        phase: 'failed',
-        isCordoned,
-        text: `${damage} afterwards, and this system cannot undo an update${effect}`,
-      };
+      const text = `${damage} afterwards, and this system cannot undo an update${effect}`;
+      return { phase: 'failed', isCordoned, text: cause === undefined ? text : `${cause}; ${text}` };
     }
+    if (cause !== undefined) throw stopped(cause);
     this.announce({ ...state, isCordoned: false });
     if (healthy.length > 0) await this.#awaitHealthy(healthy, signal);
     return { phase: 'done', isCordoned: false };
@@ -153,7 +150,7 @@ export class NodeSteps {
     const { clock } = this.#platform;
     const beganAt = clock.mono();
     for (;;) {
-      const regression = before && (await firstRegression(this.#platform, before));
+      const regression = before && (await this.#trial.checks.firstRegression(before));
       if (regression === undefined || clock.mono() - beganAt > regression.graceMs) return regression?.text;
       await clock.sleep(LIMITS.checkMs, { signal });
     }

@@ -5,11 +5,12 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { PACKAGES } from '#agent/platform/system/packages.ts';
 import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress } from './contract.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
-import { hasEnded, problemOf, savedState, type State } from './node-state.ts';
+import { hasEnded, problemOf, problemOfCheck, savedState, type State } from './node-state.ts';
 import { NodeSteps } from './node-steps.ts';
 import { nodeUpdate } from './operations.ts';
 import { isCovered, mustBeOnline, type NodePolicy, type Records } from './records.ts';
@@ -90,10 +91,7 @@ export class NodeUpdate {
       throw stopped('its clock is behind the one that set the schedule; correct the time, and set the schedule again');
     if (slot === undefined)
       throw stopped('its schedule allows no update now; `robonet auto-update nodes --now` starts one');
-    // Otherwise each further run would find nothing to update here, and break the next node.
-    const mayBeBroken = this.#state?.phase === 'failed' && !this.#trial.isPossible;
-    const before = mayBeBroken ? this.#state?.before : undefined;
-    return this.#begin({ run, slot, mayReboot: policy.mayReboot, healthy, before });
+    return this.#begin({ run, slot, mayReboot: policy.mayReboot, healthy, before: this.#unmetBaseline() });
   }
 
   /** The same for an approved `update-packages`, which reboots only to undo itself. */
@@ -101,10 +99,15 @@ export class NodeUpdate {
     const state = this.#state;
     if (state?.run === run && state.packages !== undefined) return state;
     if (state !== undefined && !hasEnded(state)) throw stopped('another update of its packages is under way');
-    return this.#begin({ run, slot: state?.slot ?? 0, mayReboot: false, healthy: [], packages: [...packages] });
+    // An owner who has removed Podman ends the wait for it in this way.
+    const hasPodman = this.#platform.members.self().capabilities?.skills.includes(CONTAINERS_SKILL) === true;
+    const before = hasPodman ? this.#unmetBaseline() : undefined;
+    return this.#begin({ run, slot: state?.slot ?? 0, mayReboot: false, healthy: [], packages: [...packages], before });
   }
 
   problems(): readonly Problem[] {
+    const { failure } = this.#trial.checks;
+    if (failure !== undefined) return [problemOfCheck(failure, this.#trial.isPossible)];
     const policy = this.#records.nodePolicy.local.get('nodes')?.value;
     const problem = this.#state && problemOf(this.#state, policy, this.#platform.members.self().name);
     return problem === undefined ? [] : [problem];
@@ -149,6 +152,12 @@ export class NodeUpdate {
     if (this.#state !== undefined && !hasEnded(this.#state)) this.#save({ ...this.#state, phase: 'failed', text });
   }
 
+  /** Without it, each further run would find nothing to update here, succeed, and break the next node. */
+  #unmetBaseline(): State['before'] {
+    const mayBeBroken = this.#state?.phase === 'failed' && !this.#trial.isPossible;
+    return mayBeBroken ? this.#state?.before : undefined;
+  }
+
   async #begin(
     given: Pick<State, 'before' | 'healthy' | 'mayReboot' | 'packages' | 'run' | 'slot'>,
   ): Promise<NodeProgress> {
@@ -191,6 +200,7 @@ export class NodeUpdate {
   #save(state: State): void {
     this.#file.writeJson(state);
     this.#state = state;
+    this.#trial.checks.failure = undefined;
     if (hasEnded(state)) this.#steps.announce(state);
   }
 }

@@ -7,7 +7,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { POWER, type Power } from '#agent/platform/system/power.ts';
 import { type Protection, SYSTEM_UNDO, type SystemUndo } from '#agent/platform/system/undo.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { type Baseline, baseline, firstRegression, peersAndApps } from './baseline.ts';
+import { type Baseline, baseline, Checks, peersAndApps } from './baseline.ts';
 import { stopped } from './errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 
@@ -28,6 +28,7 @@ export interface Rejection {
 }
 
 export class SystemTrial {
+  readonly checks: Checks;
   readonly #platform: Platform;
   readonly #system: SystemUndo;
   readonly #power: Power;
@@ -36,6 +37,7 @@ export class SystemTrial {
   #isRejected = false;
 
   constructor(platform: Platform) {
+    this.checks = new Checks(platform);
     this.#platform = platform;
     this.#system = platform.machine.use(SYSTEM_UNDO);
     this.#power = platform.machine.use(POWER);
@@ -115,7 +117,7 @@ export class SystemTrial {
     const beganAt = clock.mono();
     for (let passes = 0; passes < 2;) {
       await clock.sleep(LIMITS.checkMs, { signal });
-      const regression = await firstRegression(this.#platform, before).catch((error: unknown) => ({
+      const regression = await this.checks.firstRegression(before).catch((error: unknown) => ({
         text: `the node could not be checked: ${messageOf(error)}`,
         graceMs: LIMITS.recoveryMs,
       }));

@@ -126,6 +126,11 @@ export const scenarios: Record<string, Scenario> = {
     };
     await runUntil(/: failed .*Podman could not start a container/);
     await runUntil(/: failed .*Podman could not start a container/);
+    const broken = world.machines.find(({ system }) => system.isBroken('containers'));
+    void world.robonet(`update-packages --on ${broken.name}`);
+    await expectStatus(world, /after an update of packages, Podman could not start a container/);
+    await sleep(4 * MINUTE);
+    await expectStatus(world, /the update of packages failed: Podman could not/);
     assert.deepEqual(
       installedCounts(world).toSorted((a, b) => a - b),
       [0, 1],
@@ -134,6 +139,17 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(await drainedCount(), 1);
     assert(await world.until(async () => (await drainedCount()) === 0, 6 * MINUTE, 20_000));
     await runUntil(/a: done.*b: done/s);
+  },
+
+  async 'without an undo, a failed installation that broke Podman keeps apps away'(world) {
+    await setUp(world, 2, 0, { name: 'crun', breaks: 'containers' });
+    for (const { system } of world.machines) {
+      system.protection = 'none';
+      system.repository.push({ name: 'sample', breaks: 'dpkg' });
+    }
+    void world.robonet(SCHEDULED);
+    await sleep(5 * MINUTE);
+    await expectStatus(world, /apt exited.*Podman could not start a container.*it gets no apps/);
   },
 
   async 'a good update stays, with its apps (long)'(world) {

@@ -3,6 +3,7 @@ import { CANNOT_SAVE, MAY_BE_DAMAGED, MAY_BE_EXPOSED, RESTART, UNAFFECTED, UNKNO
 
 const OUT_OF_REACH = 'Any data that only {nodes} {has|have} is out of reach.';
 const MAY_DIVERGE = 'Changes made on one side may be missing on the other.';
+const DATA_IS_KEPT = "Updating the system, or undoing that, leaves your apps' data as it is.";
 const CHECK_NETWORK = 'Check the cable or Wi-Fi of {nodes}.';
 const REPLACE_CARD = 'Restart {nodes}. If this returns, replace {its|their} card or disk.';
 const FREE_SPACE = 'Delete files or remove an app there, or plug in a larger disk.';
@@ -193,6 +194,7 @@ export const NODE_WORDINGS: Wordings = {
   UPDATE_STOPPED: ['{text}', UNKNOWN],
   UPDATE_DELAYED: ['{text}', UNKNOWN],
   UPDATE_SKIPPED: ['{text}', UNAFFECTED],
-  AUTOUPDATE_FAILED: ['The automatic system update of {nodes} failed', UNKNOWN],
-  PACKAGE_UPDATE_FAILED: ['The system update of {nodes} failed', UNKNOWN],
+  AUTOUPDATE_FAILED: ['The automatic system update of {nodes} failed', DATA_IS_KEPT],
+  PACKAGE_UPDATE_FAILED: ['The system update of {nodes} failed', DATA_IS_KEPT],
+  UPDATE_CHECK_FAILING: ['A system update may have broken {nodes}', DATA_IS_KEPT, 'Wait five minutes for its result.'],
 };
