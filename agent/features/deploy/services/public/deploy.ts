@@ -75,8 +75,9 @@ export async function applyPlan(
   await importFolders(client, request, plan, context);
   const call = callOf({ ...request, ifRevision: plan.revision }, context.signal);
   const approve = (id: string): Promise<null> => approved(client, { request: id, value: null }, context);
-  await followDeployment(client, await client.call('services.deploy', ...call), context, { approve, isDetached });
-  return viewOf(client, request.name, context);
+  const deployment = await client.call('services.deploy', ...call);
+  const waiting = await followDeployment(client, deployment, context, { approve, isDetached });
+  return waiting ?? viewOf(client, request.name, context);
 }
 
 export async function confirmPlan(plan: DeploymentPlan, invocation: Invocation, context: VerbContext): Promise<void> {

@@ -27,14 +27,15 @@ interface FollowOptions {
 
 /**
  * Has the deployment's requests approved and reports its progress. Returns when it is done or waits for a node; if
- * `isDetached`, when it is committed. Aborting cancels it until then.
+ * `isDetached`, when it is committed. Aborting cancels it until then. If it waits for a node, the result is the view that
+ * shows this; a later one may show a replica that has not started yet.
  */
 export async function followDeployment(
   client: Client,
   { name, id }: DeploymentView,
   context: WorkContext,
   { approve, isDetached }: FollowOptions,
-): Promise<void> {
+): Promise<ServiceView | undefined> {
   const { output, signal } = context;
   const shown = new Set<string>();
   let signed: string | null = null;
@@ -48,7 +49,7 @@ export async function followDeployment(
       const { phase, request, error, progress } = deployment;
       const isPreparing = phase === 'preparing' || phase === 'approval';
       const isRefused = error !== null && error.code !== 'RN-SERVICE-003';
-      if (isDetached && !isPreparing && !isRefused) return;
+      if (isDetached && !isPreparing && !isRefused) return undefined;
       const news = progress.filter((line) => !shown.has(line));
       for (const line of news) {
         shown.add(line);
@@ -61,10 +62,11 @@ export async function followDeployment(
       if (request !== null && request !== signed) await approve(request);
       signed = request;
       if (isPreparing || news.length > 0) progressAt = systemClock.mono();
-      if (phase === 'done') return;
+      if (phase === 'done') return undefined;
       // A view of the service asks every node, also over a link that a download needs.
       if (deployment.unplaced === undefined && systemClock.mono() - viewedAt < LIMITS.startupGraceMs) continue;
-      if (await hasSettled(client, deployment, systemClock.mono() - progressAt, context)) return;
+      const settled = await viewIfSettled(client, deployment, systemClock.mono() - progressAt, context);
+      if (settled !== undefined) return settled;
       viewedAt = systemClock.mono();
     }
   } catch (error) {
@@ -73,19 +75,21 @@ export async function followDeployment(
   }
 }
 
-/** Whether the rest of the rollout waits for a node. Throws if it is stuck otherwise. */
-async function hasSettled(
+/** Undefined unless the rest of the rollout waits for a node. Throws if it is stuck otherwise. */
+async function viewIfSettled(
   client: Client,
   { name, version, unplaced }: DeploymentView,
   idleMs: number,
   context: WorkContext,
-): Promise<boolean> {
+): Promise<ServiceView | undefined> {
   const isSlow = idleMs > LIMITS.startupGraceMs;
-  if (unplaced === undefined && !isSlow) return false;
+  if (unplaced === undefined && !isSlow) return undefined;
   const view = await viewOf(client, name, context);
-  if (unplaced !== undefined)
-    return isSlow || view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
-  if (idleMs <= patienceFor(view)) return false;
+  if (unplaced !== undefined) {
+    const isCurrent = view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
+    return view.unplaced !== null && (isSlow || isCurrent) ? view : undefined;
+  }
+  if (idleMs <= patienceFor(view)) return undefined;
   throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, {
     next: `Run \`robonet service list ${name}\` and \`robonet status\`.`,
   });
