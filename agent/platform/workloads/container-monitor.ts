@@ -26,6 +26,8 @@ const UPTIME_MS_MIN = 2 * SECOND;
 /** How long systemd's last response stands while nothing shows a change, and the same while the starter runs. */
 const SETTLED_MS = 5 * MINUTE;
 const STARTING_MS = 3 * SECOND;
+/** The same while it waits for nothing but Podman. When many apps start at once, each question delays them all. */
+const LAUNCHING_MS = 30 * SECOND;
 /** A new connection can hide a closed listener from the counts for this long. */
 const LISTENING_MS = 30 * SECOND;
 
@@ -147,7 +149,9 @@ export class ContainerMonitor {
     const service = this.#service;
     const folder = this.#folder;
     const parent = invocationOf(unitOf(service));
-    const starter = folder.read('waiting') === undefined ? undefined : invocationOf(starterUnit(service));
+    const waiting = folder.read('waiting');
+    const isLaunching = waiting?.startsWith('waiting for') === false;
+    const starter = waiting === undefined ? undefined : invocationOf(starterUnit(service));
     const isStarting = starter !== undefined && starter !== '';
     const alive = containers.map(({ name }) => this.isAlive(name));
     const ofContainers = containers.map(({ name }, index) => {
@@ -156,7 +160,7 @@ export class ContainerMonitor {
         ? name
         : [name, exit, alive[index], invocationOf(containerUnit(service, name))];
     });
-    const signs = JSON.stringify([parent, starter, ofContainers]);
+    const signs = JSON.stringify([parent, starter, isLaunching, ofContainers]);
     const now = systemClock.mono();
     if (parent !== '' && this.#shown?.signs === signs && now < this.#shown.until) return this.#shown.units;
     const units = await showUnits([
@@ -167,7 +171,8 @@ export class ContainerMonitor {
     const isAtRest = (unit: Unit, index: number): boolean =>
       hasEnded(unit) || (unit['SubState'] === 'running' && alive[index] === true);
     const isSettled = starter === undefined && !isStopping(units[0] ?? {}) && units.slice(2).every(isAtRest);
-    this.#shown = { signs, units, until: now + (isSettled ? SETTLED_MS : Number(isStarting) * STARTING_MS) };
+    const startingMs = isLaunching ? LAUNCHING_MS : STARTING_MS;
+    this.#shown = { signs, units, until: now + (isSettled ? SETTLED_MS : Number(isStarting) * startingMs) };
     return units;
   }
 
@@ -185,6 +190,7 @@ export class ContainerMonitor {
     const upMs =
       Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
     if (unit['SubState'] !== 'running' || !this.isAlive(name)) return 'starting';
+    const state = check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
     if (upMs < UPTIME_MS_MIN) {
       clearTimeout(this.#uptimeTimer);
       this.#uptimeTimer = systemClock
@@ -192,7 +198,7 @@ export class ContainerMonitor {
         .unref();
       return 'starting';
     }
-    return check === undefined ? 'running' : this.#checks.health(name, unit['MainPID'] ?? '', check);
+    return state;
   }
 
   /** Podman accepts a published port whether or not the container uses it. */

@@ -31,3 +31,26 @@ test('a new volume gets its owner once, also if the first start is killed after 
     start; start; ls -A volume`;
   expect(spawnSync('sh', ['-ec', script], { cwd: top, encoding: 'utf8' }).stdout).toBe('given to 1234\nseed\n');
 });
+
+test('Podman is asked only once that an image lacks a folder and runs as root', () => {
+  const top = realpathSync(mkdtempSync(join(tmpdir(), 'facts-')));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  const script = `${MOUNT_FUNCTIONS}
+    IMAGE_FACTS=facts; mkdir -p a/dat b/data v1 v2; touch a/dat/first b/data/second
+    podman() { echo "$2" >>calls; [ "$2" != mount ] || echo "\${3#*:}"; }; stat() { echo 0; }
+    for _ in 1 2; do fill v1 image:a /data; give v1 image:a ''; done; cat calls
+    fill v1 image:a /dat; fill v2 image:b /data; ls v1; ls v2
+    give v2 image:b root; is_known image:b 'runs as root' || echo unknown`;
+  const { stdout } = spawnSync('sh', ['-ec', script], { cwd: top, encoding: 'utf8' });
+  expect(stdout).toBe('mount\nunmount\ninspect\nfirst\nsecond\nunknown\n');
+});
+
+test("each new volume gets the mode of the image's empty folder, and keeps it without Podman", () => {
+  const top = realpathSync(mkdtempSync(join(tmpdir(), 'facts-')));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  const script = `${MOUNT_FUNCTIONS}
+    IMAGE_FACTS=facts; mkdir -p -m 710 image/data; mkdir -m 755 v1 v2
+    podman() { echo "$2" >>calls; echo image; }
+    for volume in v1 v2 v1 v2; do fill $volume image:a /data; done; stat -c %a v1 v2; grep -cx mount calls`;
+  expect(spawnSync('sh', ['-ec', script], { cwd: top, encoding: 'utf8' }).stdout).toBe('710\n710\n2\n');
+});

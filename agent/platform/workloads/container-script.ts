@@ -29,7 +29,7 @@ import {
 import type { ContainerSpec } from './container-spec.ts';
 import { portZoneVariables } from './container-udp.ts';
 import { bindTo, containerUnit } from './container-units.ts';
-import type { BundledFile, ContainerGroup } from './containers.ts';
+import { type BundledFile, type ContainerGroup, IMAGE_FACTS } from './containers.ts';
 import { unitOf } from './systemd-driver.ts';
 import type { ServiceWorkload } from './workloads.ts';
 import {
@@ -100,6 +100,7 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
       PODMAN_NAME: container,
       HOST_NUMBER: hostNumber,
       IMAGE: imageName,
+      IMAGE_FACTS,
       LABEL: label,
       HAS_TTY: spec.tty === true,
       WORKDIR: spec.workdir,

@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { MINUTE, SECOND } from '#core/time/time.ts';
-import { type ExecOptions, IMAGE_REPOSITORY, localImage } from './containers.ts';
+import { type ExecOptions, IMAGE_FACTS, IMAGE_REPOSITORY, localImage } from './containers.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { SANDBOX_LIMITS } from '../sandbox/limits.ts';
 import { carryOut, type Confined, memoryOf, type SandboxCommand, wordsOf } from '../sandbox/sandbox.ts';
@@ -79,7 +79,8 @@ export async function loadImage(layout: string, digest: string): Promise<void> {
 }
 
 export async function unloadImage(digest: string): Promise<void> {
-  await runAsRoot('removal of an image', ['/bin/sh', '-c', IMAGES_SCRIPT, 'sh', 'unload', localImage(digest)]);
+  const call = ['unload', localImage(digest), IMAGE_FACTS];
+  await runAsRoot('removal of an image', ['/bin/sh', '-c', IMAGES_SCRIPT, 'sh', ...call]);
   imageList = undefined;
 }
 

@@ -8,6 +8,8 @@ import { Semaphore } from '../control/concurrency.ts';
 
 /** Longer than the time between two snapshots of a busy volume. */
 const IDLE_MS = 5 * SECOND;
+/** The longest that a command waits for a busy shell, once it is the next to get one. */
+const WAIT_MS_MAX = SECOND;
 
 /**
  * Prints `MARK output MARK code stderr MARK`. The mark is random, so no output can contain it.
@@ -68,6 +70,9 @@ export class RootShells {
   readonly #idle: RootShell[] = [];
   /** One shell starts at a time, so that most commands of a burst find one that has become idle. */
   readonly #beginning = new Semaphore(1);
+  #busyCount = 0;
+  #lastStartMs = 0;
+  #onRelease: (() => void) | undefined;
   readonly #lastIdleMs: number;
   readonly #limits: readonly string[];
 
@@ -85,9 +90,12 @@ export class RootShells {
     for (;;) {
       const reused = this.#idle.pop();
       clearTimeout(reused?.timer);
+      const beganAt = systemClock.mono();
       const shell = reused ?? new RootShell(await startRootUnit(['/bin/sh', '-s'], undefined, this.#limits));
       try {
         await shell.begin(command, mark);
+        if (reused === undefined) this.#lastStartMs = systemClock.mono() - beganAt;
+        this.#busyCount += 1;
         return shell;
       } catch (error) {
         await shell.close(true);
@@ -97,8 +105,19 @@ export class RootShells {
     }
   }
 
+  /** Waits as long as a new shell would take. On a busy node most commands end sooner, and each new shell slows it further. */
+  async #awaitIdle(): Promise<void> {
+    if (this.#idle.length > 0 || this.#busyCount === 0) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#onRelease = resolve;
+    const timer = systemClock.after(Math.ceil(Math.min(this.#lastStartMs, WAIT_MS_MAX)), resolve);
+    await promise;
+    clearTimeout(timer);
+  }
+
   #release(shell: RootShell): void {
     this.#idle.push(shell);
+    this.#onRelease?.();
     const close = (): void => {
       this.#idle.splice(this.#idle.indexOf(shell), 1);
       void shell.close(false);
@@ -117,12 +136,13 @@ export class RootShells {
       throw new Error('an argument of a script contains a NUL character');
     const mark = randomBytes(16).toString('hex');
     const begin = (): Promise<RootShell> => this.#begin(command, mark);
-    const shell = await (this.#idle.length > 0 ? begin() : this.#beginning.run(begin));
+    const shell = await (this.#idle.length > 0 ? begin() : this.#beginning.run(() => this.#awaitIdle().then(begin)));
     let result: string | undefined;
     try {
       yield* shell.readUntil(mark);
       result = Buffer.concat(await Array.fromAsync(shell.readUntil(mark))).toString();
     } finally {
+      this.#busyCount -= 1;
       if (result === undefined) await shell.close(true);
       else this.#release(shell);
     }

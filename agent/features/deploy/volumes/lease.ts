@@ -80,13 +80,13 @@ export class Lease {
     return this.#isPinned ? Infinity : this.#until;
   }
 
-  /** Call with each record that this node sees, before acting on it. */
-  observe({ value: set, revision }: Versioned, now: number): void {
+  /** Call with each record that this node sees, before acting on it. Only a new one costs a reading of the clock. */
+  observe({ value: set, revision }: Versioned, now: () => number): void {
     if (set.holder !== this.#self) {
       this.#release();
-      if (this.#contact?.revision !== revision) this.#contact = { revision, at: now };
+      if (this.#contact?.revision !== revision) this.#contact = { revision, at: now() };
     } else if (this.#seen?.epoch !== set.epoch)
-      this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now) : now };
+      this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now()) : now() };
   }
 
   /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */

@@ -47,7 +47,7 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
     ],
   ]);
   applyAt(24_000, renew);
-  applyAt(25_000, () => set.lease.observe({ value: { ...value, holder: 'b' }, revision: 2 }, clock.now));
+  applyAt(25_000, () => set.lease.observe({ value: { ...value, holder: 'b' }, revision: 2 }, () => clock.now));
   applyAt(60_000);
   expect(record).toHaveBeenCalledOnce();
 });

@@ -104,7 +104,7 @@ export class LocalSet {
   /** From the local copy of the store, with this node's edits. */
   get entry(): Versioned {
     const entry = this.#edits.applyTo(this.#stored);
-    this.lease.observe(entry, sinceBoot());
+    this.lease.observe(entry, sinceBoot);
     return entry;
   }
 

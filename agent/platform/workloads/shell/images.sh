@@ -10,7 +10,11 @@ load() {
   podman untag "$id" "localhost/$name" 2>/dev/null || true
 }
 
-# Podman exits with 2 if a container uses the image.
-unload() { podman rmi --ignore "$1" || [ $? = 2 ]; }
+# unload TAG FACTS_FOLDER
+unload() {
+  rm -f "$2/${1##*:}"
+  # Podman exits with 2 if a container uses the image.
+  podman rmi --ignore "$1" || [ $? = 2 ]
+}
 
 "$@"

@@ -7,6 +7,8 @@ UNOWNED=.robonet-unowned
 
 is_empty() { [ -z "$(ls -A -I "$FILLING" -I "$UNOWNED" "$1")" ]; }
 
+owner_and_mode() { stat -Lc '%u:%g %a' "$1"; }
+
 mark_if_new() {
   if is_empty "$1" && [ "$(stat -c %u "$1")" = 0 ]; then mkdir -p "$1/$UNOWNED"; fi
 }
@@ -30,14 +32,40 @@ copy_whole() (
   rmdir "$volume/$FILLING"
 )
 
+# A volume that stays empty would cost three runs of Podman at each start. An image is named by its digest, so what
+# they found stays true. A line that a power cut has left unfinished matches nothing.
+# is_known IMAGE FACT
+is_known() {
+  [ -e "$IMAGE_FACTS/${1##*:}" ] || return
+  while read -r fact; do
+    [ "$fact" != "<$2>" ] || return 0
+  done <"$IMAGE_FACTS/${1##*:}"
+  return 1
+}
+
+# remember IMAGE FACT
+remember() {
+  if mkdir -p "$IMAGE_FACTS"; then printf '<%s>\n' "$2" >>"$IMAGE_FACTS/${1##*:}" || true; fi
+} 2>/dev/null
+
 # fill VOLUME IMAGE FOLDER: fills an empty volume with the image's folder, as Docker does.
 # An image's links lead nowhere outside it.
 fill() {
   is_empty "$1" || return 0
+  if is_known "$2" "lacks $3" || is_known "$2" "has an empty $3 of $(owner_and_mode "$1")"; then
+    rm -rf "${1:?}/$FILLING"
+    return 0
+  fi
   root=$(realpath "$(podman image mount "$2")")
-  source=$(realpath -e "$root$3" 2>/dev/null) || source=
+  source=$(LC_ALL=C realpath -e "$root$3" 2>&1) || true
   case $source in
-    "$root"/*) if [ -d "$source" ]; then copy_whole "$source" "$1"; fi ;;
+    realpath:*': No such file or directory') is_empty "$root" || remember "$2" "lacks $3" ;;
+    "$root"/*)
+      if [ -d "$source" ]; then
+        copy_whole "$source" "$1"
+        if is_empty "$source"; then remember "$2" "has an empty $3 of $(owner_and_mode "$source")"; fi
+      fi
+      ;;
   esac
   podman image unmount "$2" >/dev/null
 }
@@ -46,9 +74,13 @@ fill() {
 # with mkdir and chown.
 give() {
   if [ -z "$3" ] && [ "$(stat -c %u "$1")" != 0 ]; then return 0; fi
+  if [ -z "$3" ] && is_known "$2" 'runs as root'; then return 0; fi
   user=${3:-$(podman image inspect --format='{{.Config.User}}' "$2")}
   case $user in
-    '' | 0 | 0:* | root | root:*) return 0 ;;
+    '' | 0 | 0:* | root | root:*)
+      [ -n "$3" ] || remember "$2" 'runs as root'
+      return 0
+      ;;
     *[!0-9:]*) user=$(numeric_user "$2" "${user%%:*}") ;;
   esac
   [ -z "$user" ] || chown -hR -- "$user" "$1"

@@ -75,7 +75,7 @@ allow_forwarding() {
 # admit HOOK RULE: a drop in one table overrules an accept in another, so the rule goes into each chain of the node's
 # own firewall that drops by default. The chains of iptables must get their rules from iptables.
 admit() {
-  nft --terse --stateless list ruleset | awk -v hook="hook $1 " -v rule="$2" '
+  printf '%s\n' "$ruleset" | awk -v hook="hook $1 " -v rule="$2" '
     $1 == "table" { table = $2 " " $3 }
     $1 == "chain" { chain = $2; isHooked = 0; drops = 0 }
     index($0, hook) { isHooked = table ~ /^(ip|inet) / && table chain !~ /^ip filter[A-Z]+$/ }
@@ -89,6 +89,7 @@ dns_rule() { iptables -w "$1" INPUT -i "$bridge" -p udp -m multiport --dports 53
 
 # Docker's DNS server is inside each container, where no firewall of the node applies.
 allow_own_network() {
+  ruleset=$(nft --terse --stateless list ruleset)
   admit input "iifname \"$bridge\" udp dport { 53, 10053 } accept"
   admit forward "iifname \"$bridge\" oifname \"$bridge\" accept"
   if iptables -w -S INPUT | grep -E 'INPUT (-j )?(DROP|REJECT)'; then dns_rule -C || dns_rule -I; fi

@@ -38,19 +38,34 @@ import { isPrivileged, portsOf } from '../public/versions.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const STARTING_POLL_MS = 500;
+/** When many replicas start at once, frequent questions would take the processor from them. */
+const POLL_MS_PER_STARTING = 100;
 const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));
+
+type Reported = Pick<
+  NodeReport['replicas'][number],
+  'name' | 'version' | 'runningVersion' | 'state' | 'detail' | 'page' | 'isServing' | 'isUpdating'
+>;
+
+/** Counters differ in every report, and change no publication. */
+function withoutCounters(replica: Reported): Reported {
+  const { name, version, runningVersion, state, detail, page, isServing, isUpdating } = replica;
+  return { name, version, runningVersion, state, detail, page, isServing, isUpdating };
+}
 
 export class Publisher {
   readonly #platform: Platform;
   readonly #records: Records;
   readonly #nodes: Nodes;
   readonly #secrets: Secrets;
-  readonly #reports = new Map<string, NodeReport['replicas']>();
+  readonly #reports = new Map<string, readonly Reported[]>();
   /** By service, the last one that was reported. A name keeps its link while its app starts again. */
   readonly #pages = new Map<string, ReplicaStatus['page']>();
   /** By node, when its agent stopped in order. Its replicas keep running meanwhile. */
   readonly #stoppedAt = new Map<string, number>();
   readonly #asked = new Set<string>();
+  /** When all nodes are asked next. Until then, only those are asked that have a replica that is not healthy. */
+  #dueAt = -Infinity;
   readonly #loop: ControlLoop;
   #ingress: Ingress | undefined;
 
@@ -169,19 +184,26 @@ export class Publisher {
     if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0)
       return LIMITS.checkMs;
     if (this.#ingress === undefined) await this.#load();
-    const backends = publications.flatMap((each) => each.backends);
+    else this.#push(publications);
+    const now = systemClock.mono();
+    const isDue = now >= this.#dueAt;
+    if (isDue) this.#dueAt = now + LIMITS.scheduleMs;
+    const backends = publications.flatMap((each) => each.backends).filter(({ state }) => isDue || state !== 'healthy');
     const reports = this.#nodes.reports();
     for (const node of new Set(backends.map((each) => each.node))) {
       if (this.#asked.has(node)) continue;
       this.#asked.add(node);
       void this.#platform.health.loop('asking for the health of published services').run(async () => {
         const report = await reports(node).finally(() => this.#asked.delete(node));
+        const before = JSON.stringify(this.#reports.get(node));
         if (report !== undefined) this.#onReport(node, report);
         else if (!this.#nodes.isOnline(node) && !this.#isRestarting(node)) this.#reports.delete(node);
-        this.#push();
+        if (JSON.stringify(this.#reports.get(node)) !== before) this.#push();
       });
     }
-    return backends.some(({ state }) => state === 'pending') ? STARTING_POLL_MS : LIMITS.scheduleMs;
+    const starting = backends.filter(({ state }) => state === 'pending').length;
+    const startingMs = starting === 0 ? Infinity : Math.max(STARTING_POLL_MS, starting * POLL_MS_PER_STARTING);
+    return Math.min(startingMs, Math.ceil(this.#dueAt - now) + 1);
   }
 
   /** A new agent reports its replicas as starting, or not at all, until it has checked them. */
@@ -193,7 +215,7 @@ export class Publisher {
       return state === 'healthy' && (now === undefined || isStarting);
     });
     if (unchecked.length === 0) this.#stoppedAt.delete(node);
-    this.#reports.set(node, [...unchecked, ...replicas]);
+    this.#reports.set(node, [...unchecked, ...replicas.map(withoutCounters)]);
     for (const { name, page } of replicas) if (page !== undefined) this.#pages.set(name, page);
   }
 
@@ -204,11 +226,11 @@ export class Publisher {
     return isRecent && this.#ingress?.isProxy(node) === true;
   }
 
-  #push(): void {
+  #push(publications?: readonly Publication[]): void {
     if (this.#ingress === undefined) return;
     const assignments = this.#nodes.assignedTo(this.#platform.members.self().aid);
     this.#ingress.setServices(
-      this.#publications(),
+      publications ?? this.#publications(),
       assignments.flatMap(({ name, spec }) => occupiedBy(name, spec)),
       (name) =>
         this.#records.all().flatMap(({ key, value }) => (key === name ? addressSettingsOf(name, value.spec) : [])),

@@ -2,9 +2,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { lansOf } from '#agent/features/deploy/ingress/public/lans.ts';
 import type { Peer } from '#agent/platform/workloads/containers.ts';
+import { SECOND } from '#core/time/time.ts';
 import type { Parts } from '../cluster/parts.ts';
-import { peersOf, type PlacedService } from './peers.ts';
+import { addsOnlyPublishedNames, peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from '../records/records.ts';
+
+/** A new app's name changes every container, so after a pass the next names wait this many times its length. */
+const PAUSE_PER_PASS = 30;
+const PAUSE_MS_MAX = 30 * SECOND;
+
+interface Running {
+  readonly version: string;
+  /** What its containers have. Undefined while that is unknown. */
+  applied?: { readonly directory: Directory; readonly peers: readonly Peer[] } | undefined;
+}
 
 interface Directory {
   readonly published: Parameters<typeof peersOf>[1];
@@ -14,8 +25,9 @@ interface Directory {
 
 export class PeerUpdates {
   readonly #parts: Parts;
-  /** By service. `applied` is the directory that its containers have. */
-  readonly #running = new Map<string, { readonly version: string; applied?: Directory }>();
+  /** By service. */
+  readonly #running = new Map<string, Running>();
+  #pausedUntil = -Infinity;
   /** Replaced only when its content changes. */
   #directory: Directory | undefined;
 
@@ -40,18 +52,25 @@ export class PeerUpdates {
     const { platform, records } = this.#parts;
     const failures: unknown[] = [];
     let directory: Directory | undefined;
+    const beganAt = platform.clock.mono();
+    const isPaused = beganAt < this.#pausedUntil;
     for (const [name, running] of this.#running) {
       const spec = records.placementOf(name).versions[running.version];
+      const { applied } = running;
       directory ??= this.#currentDirectory();
-      if (spec === undefined || running.applied === directory) continue;
+      if (spec === undefined || applied?.directory === directory) continue;
       try {
-        const { published, others, lanAddress } = directory;
-        await platform.workloads.containers.setPeers(name, peersOf({ name, spec }, published, others, lanAddress));
-        running.applied = directory;
+        const peers = peersOf({ name, spec }, directory.published, directory.others, directory.lanAddress);
+        if (isPaused && applied !== undefined && addsOnlyPublishedNames(applied.peers, peers)) continue;
+        running.applied = undefined;
+        await platform.workloads.containers.setPeers(name, peers);
+        running.applied = { directory, peers };
       } catch (error) {
         failures.push(error);
       }
     }
+    const passMs = platform.clock.mono() - beganAt;
+    if (!isPaused) this.#pausedUntil = beganAt + Math.min(PAUSE_MS_MAX, PAUSE_PER_PASS * passMs);
     if (this.#running.size > 0) await platform.workloads.containers.followNameServers();
     if (failures.length > 0) throw failures[0];
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { peerFiles } from '#agent/platform/workloads/container-peers.ts';
-import { peersOf } from './peers.ts';
+import { addsOnlyPublishedNames, peersOf } from './peers.ts';
 
 const ports = [{ host: 15_432, container: 5_432 }];
 const app = (name, containers) => ({ name, address: '192.0.2.1', spec: { env: {}, secrets: {}, containers } });
@@ -37,3 +37,13 @@ test.each([
     expect(atob(files.find(({ path }) => path === name).content)).toContain(address);
   },
 );
+
+test('only a further published name may wait for a later pass', () => {
+  const known = { names: ['a.local'], address: '192.0.2.1' };
+  const added = { names: ['b.local'], address: '192.0.2.1' };
+  const mayWait = (...after) => addsOnlyPublishedNames([known], after);
+  expect(mayWait(known, added)).toBe(true);
+  expect(mayWait(added)).toBe(false);
+  expect(mayWait({ ...known, address: '192.0.2.2' }, added)).toBe(false);
+  expect(mayWait(known, { ...added, ports })).toBe(false);
+});

@@ -62,3 +62,11 @@ export function peersOf(
     return names.length === 0 ? [] : { ...peer, names, address: peer.address ?? lanAddress };
   });
 }
+
+/** False if a peer has moved or gone, or has joined a shared network. */
+export function addsOnlyPublishedNames(before: readonly Peer[], after: readonly Peer[]): boolean {
+  const known = new Set(before.map((peer) => JSON.stringify(peer)));
+  const added = after.filter((peer) => !known.has(JSON.stringify(peer)));
+  const keepsAll = after.length - added.length === before.length;
+  return keepsAll && added.every(({ ports }) => ports === undefined);
+}

@@ -40,7 +40,9 @@ export class PageFinder {
     if (signs !== this.#search.signs) this.#search = { signs, since: now, nextAt: now };
     if (now < this.#search.nextAt) return;
     const targets = await this.targetsOf(spec);
-    const found = await this.find(spec, targets);
+    const hasStarted = ({ container }: HttpTarget): boolean =>
+      !containers.some(({ name, state }) => name === container && state === 'waiting');
+    const found = await this.find(spec, targets.filter(hasStarted));
     this.page = found ?? (targets.some(({ port }) => port === this.page?.port) ? this.page : undefined);
     const isFinal = found !== undefined && isPage(found) && found.port === httpPortsOf(spec)[0];
     this.#search.nextAt = isFinal ? Infinity : now + (now - this.#search.since) / 2 + LIMITS.restartMs;
