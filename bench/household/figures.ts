@@ -1,18 +1,29 @@
 import { renderTable } from '#core/terminal/table.ts';
 
-export const PARTS = ['docker', 'one-node', 'three-nodes', 'faults', 'sqlite', 'cards', 'scale'] as const;
+export const PARTS = ['docker', 'one-node', 'three-nodes', 'times', 'usage', 'sqlite', 'cards', 'scale'] as const;
 
-export interface Settings {
+export type System = 'Docker' | 'one node' | 'three nodes' | 'three cards';
+
+/** What one lab measures. */
+export interface Job {
+  readonly measure: 'times' | 'usage' | 'scale';
+  readonly system: System;
+  /** The executables of another version. */
+  readonly dist?: string;
+}
+
+export interface Settings extends Job {
   readonly parts: readonly string[];
   readonly apps: number;
   /** The length of each measurement of running apps. */
   readonly seconds: number;
+  /** The labs that run at once each put a file into this folder when their apps run, and wait for the others. */
+  readonly barrier: { readonly folder: string; readonly count: number };
 }
 
-export type System = 'Docker' | 'one node' | 'three nodes' | 'three cards';
-
 export interface Figure {
-  readonly system: System;
+  /** The heading of its column. */
+  readonly system: string;
   /** With its unit. */
   readonly what: string;
   readonly value: number;
@@ -22,7 +33,7 @@ export function figureTable(figures: readonly Figure[]): string {
   const systems = [...new Set(figures.map(({ system }) => system))];
   const rows = [...Map.groupBy(figures, ({ what }) => what)].map(([what, row]) => {
     const baseline = row.find(({ system }) => system === 'Docker')?.value ?? 0;
-    const cellOf = (system: System): string => {
+    const cellOf = (system: string): string => {
       const value = row.find((each) => each.system === system)?.value;
       if (value === undefined) return '';
       const shown = value.toFixed(value < 10 ? 2 : 0);

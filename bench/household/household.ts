@@ -28,18 +28,21 @@ export class Household {
   readonly hosts: readonly Host[];
   /** Takes the commands. */
   readonly client: Host;
+  readonly #suffix: string;
   #apps = 0;
 
-  constructor(system: System, hosts: readonly Host[], client: Host) {
+  constructor(system: System, hosts: readonly Host[], client: Host, isOtherVersion = false) {
+    this.#suffix = isOtherVersion ? ', other version' : '';
     this.system = system;
     this.hosts = hosts;
     this.client = client;
   }
 
   report(what: string, value: number): void {
-    figures.push({ system: this.system, what, value });
+    const system = this.system + this.#suffix;
+    figures.push({ system, what, value });
     process.stderr.write(
-      `after ${(performance.now() / SECOND).toFixed(0)} s, ${this.system}: ${what}: ${value.toFixed(2)}\n`,
+      `after ${(performance.now() / SECOND).toFixed(0)} s, ${system}: ${what}: ${value.toFixed(2)}\n`,
     );
   }
 
