@@ -155,9 +155,9 @@ class CardMesh {
   }
 
   /** Runs a script on the laptop. */
-  async sh(script: string, stdin: string | Uint8Array = ''): Promise<string> {
+  async sh(script: string, stdin: string | Uint8Array = '', timeoutMs = STEP_MS): Promise<string> {
     const argv = ['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script];
-    const output = (await this.laptop.check(argv, { timeoutMs: STEP_MS, stdin })).trim();
+    const output = (await this.laptop.check(argv, { timeoutMs, stdin })).trim();
     process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${this.name}: ${script}\n${output}\n`);
     return output;
   }
