@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -14,6 +14,8 @@ import { type Tally, failuresOfReport, sumOf, tallyLine, tallyOfReport } from '#
 import { writeNetbootFiles } from '#scripts/release/netboot.ts';
 import { dnsmasqPackages } from '#test/lan/stage/podman-packages.ts';
 import { CONTAINER_ARCHITECTURES, containerBase } from '#test/images/container-base.ts';
+import { RELEASE_URL } from '#test/images/boards.ts';
+import { maintainerIn } from '#test/kit/release-folder.ts';
 import { machineTree } from '#test/lan/lab/base-tree.ts';
 import { prepareAppMesh } from '#test/images/app-mesh.ts';
 
@@ -24,6 +26,7 @@ const kinds = [
   'bios',
   'uefi',
   'phone',
+  'release',
   'netboot',
   'stick',
   'undo',
@@ -123,6 +126,13 @@ async function buildImage(recipe: string): Promise<void> {
   if (!isBuilt) await rm(join(output, `robonet-${recipe}.img`), { force: true });
 }
 
+async function makeRelease(): Promise<void> {
+  await mkdir(output, { recursive: true });
+  const { key, folder } = maintainerIn(output);
+  await rm(folder, { recursive: true, force: true });
+  await run(process.execPath, ['scripts/release.ts', '--key', key('release'), '--url', RELEASE_URL, '--out', folder]);
+}
+
 async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
   const withImages = async (): Promise<void> => {
@@ -142,12 +152,14 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
   };
 
   if (process.arch === 'x64') await step('emulators', tellKernelOfEmulators);
+  // Packing for npm leaves executables with the release's key in dist/, which the next step replaces.
+  if (wants('release')) await step('release folder', makeRelease);
   if (!(await step('executables', () => run(process.execPath, ['scripts/build.ts'])))) return;
   for (const stage of ['debian-12', 'npm'] as const)
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
   await Promise.all([withImages(), withoutImages()]);
   const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'undo-boot', 'arm-undo', ...APP_KINDS))
+  if (wants(...BOARD_KINDS, 'phone', 'release', 'netboot', 'stick', 'undo', 'undo-boot', 'arm-undo', ...APP_KINDS))
     await step('machines', () => runTests(chosen, others));
 }
 

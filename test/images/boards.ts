@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { type RunningCommand, runChecked, startCommand } from '../lan/lab/command.ts';
 
 /** Where `npm run test:images` has put the images. */
-const IMAGES = process.env['ROBONET_IMAGES'] ?? join(import.meta.dirname, '../../dist/images');
+export const IMAGES = process.env['ROBONET_IMAGES'] ?? join(import.meta.dirname, '../../dist/images');
+
+/** The router serves the release folder of the tests. */
+export const RELEASE_URL = 'http://10.77.0.1:8080/served/';
 
 /** The image of a recipe, as it was built. */
 export function imageOf(name: 'robonet-raspberry-pi' | 'robonet-mini-pc'): string {
