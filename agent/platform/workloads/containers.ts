@@ -20,10 +20,10 @@ export interface HealthCheck {
   readonly retries: number;
 }
 
-/** An image that this node's Podman has. */
 /** A cache with a file for each image, which shell/mounts.sh writes. */
 export const IMAGE_FACTS = '/var/lib/robonet-containers/.images';
 
+/** An image that this node's Podman has. */
 export interface LoadedImage {
   readonly digest: string;
   /** The folders in which it expects data to last. */
