@@ -77,6 +77,21 @@ test.each([
   await expect(takeOverFrom({ platform }, [], { node: 'a' })).rejects.toThrow(message);
 });
 
+test.each([
+  { dryRun: true, hasFailed: false, needs: [] },
+  { dryRun: true, hasFailed: true, needs: ['admin'] },
+  { dryRun: false, hasFailed: false, needs: ['admin'] },
+])('a takeover that is planned too early asks for no key: %o', ({ dryRun, hasFailed, needs }) => {
+  const entries = [{ key: 'db', value: { holder: 'a', volumes: { data: 'replicated' } } }];
+  const holder = { aid: 'a', voter: true, liveness: 'suspect' };
+  const platform = {
+    members: { find: () => holder, list: () => [holder], hasFailed: () => hasFailed },
+    node: { status: () => ({ mesh: { quorum: 1 }, nodes: [holder] }) },
+  };
+  const touches = touchesOf({ platform, sets: { local: { list: () => ({ entries }) } } });
+  expect(touches['volumes.take-over-from']({ node: 'a', dryRun }).map(({ kind }) => kind)).toEqual(needs);
+});
+
 test('a takeover of volumes needs an admin, where it is asked for and where it happens', async () => {
   const entries = [{ key: 'db', value: { holder: 'a', volumes: { data: 'replicated' } } }];
   const platform = { members: { find: (aid) => ({ aid }) } };

@@ -5,7 +5,7 @@ import type { Principal } from '#agent/platform/contract/principal.ts';
 import { protect } from '#agent/platform/definitions/protected-services.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
-import { isOnline, nameOf, type Parts } from './parts.ts';
+import { isAbsent, isOnline, nameOf, type Parts } from './parts.ts';
 import { isNodeSet } from './public/node-sets.ts';
 import { isEmpty, serviceName } from './records.ts';
 import { lookUp } from './views.ts';
@@ -51,6 +51,8 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
       // Without a quorum, a repair comes between the dry run and the takeover, and makes this node the only voter.
       if (dryRun && (quorumMargin(platform.node.status()) ?? 0) < 0) return [];
       const { aid } = platform.members.find(node);
+      // The dry run then refuses by itself. Asking for a key would mislead the survivor of a node that has just died.
+      if (dryRun && !isAbsent(parts, aid)) return [];
       const { entries } = sets.local.list('');
       return entries.some(({ key, value }) => value.holder === aid && !isEmpty(value) && !isNodeSet(key))
         ? [TAKEOVER]
