@@ -60,9 +60,12 @@ async function serveUntilMember(platform: Platform, claims: Claims, neighbours: 
   const listener = (await machine.use(listenersPort).open({ protocol: 'tcp', port: HTTP_PORT })) as Server;
   listener.maxConnections = HTTP_LIMITS.connectionsMax;
   listener.on('connection', (socket) => http.emit('connection', socket)).on('error', () => undefined);
+  const isMember = (): boolean => node.ownStatus().mesh !== null && !claims.isBusy;
+  // It closes at once, because a later form could be submitted while the port passes to the proxy.
+  http.on('request', (_request, response) => response.once('close', () => isMember() && listener.close()));
   const answering = health.loop(`answering for ${SETUP_HOST}`);
   try {
-    while (node.ownStatus().mesh === null || claims.isBusy) {
+    while (!isMember()) {
       await answering.run(() => neighbours.answerForSetup(node.ownStatus().state !== 'lobby'));
       await systemClock.sleep(SECOND, { signal });
     }
