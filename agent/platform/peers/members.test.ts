@@ -28,3 +28,19 @@ test('a member that this incarnation has not heard of has failed only after ten 
   self.incarnation = 2;
   expect([failedAfter(1_000), failedAfter(10_000)]).toEqual([[], ['unheard', 'lost']]);
 });
+
+test.each(['VOTERS_CHANGED', 'QUORUM_REPAIRED', 'LEDGER_FOLLOWED'])('%s renews the voters at once', (code) => {
+  vi.useFakeTimers();
+  onTestFinished(() => vi.useRealTimers());
+  let self = { aid: 'self', self: true, liveness: 'up', voter: true };
+  const onEvent = vi.fn();
+  const members = new Members({
+    ...statusReaders(() => ({ state: 'member', mesh: {}, self, nodes: [self] })),
+    onEvent,
+  });
+  expect(members.list()).toMatchObject([{ voter: true }]);
+  self = { ...self, voter: false };
+  const [listener] = onEvent.mock.lastCall;
+  listener({ code });
+  expect(members.list()).toMatchObject([{ voter: false }]);
+});

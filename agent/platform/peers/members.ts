@@ -11,7 +11,9 @@ const CACHE_MS = 250;
 const OTHER_DEVICES_CACHE_MS = 10_000;
 /** A node that has started hears of every running member within this time. */
 const DISCOVERY_MS = 10_000;
-const MEMBERSHIP_EVENT = /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$)/;
+/** The last two replace the log, and the voters with it. Rights depend on who is the only voter. */
+const MEMBERSHIP_EVENT =
+  /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$|QUORUM_REPAIRED$|LEDGER_FOLLOWED$)/;
 
 interface Snapshot {
   readonly at: number;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { departure } from '#agent/features/cluster/members/public/departure.ts';
 import { removal } from '#agent/features/cluster/members/public/removal.ts';
 import { takeover } from '#agent/features/deploy/volumes/public/takeover.ts';
+import { planTakeover } from '#agent/features/deploy/volumes/public/takeover-plan.ts';
 import { forgetAction } from '#agent/features/interfaces/ui/panels/node-actions.ts';
 import { actionsFor } from '#agent/features/interfaces/ui/panels/problem-actions.ts';
 import { GlobalApp } from '../global-app.ts';
@@ -195,6 +196,14 @@ export const scenarios: Record<string, Scenario> = {
     quick: 2,
     alone: ['node take-over a --yes', /not known to be offline/],
   }),
+
+  async 'a survivor takes over without a key'(world) {
+    const { b } = await withDeadVoter(world);
+    const { input } = await planTakeover({ call: (method, given) => b.apiWithoutKey(method, given) }, 'a');
+    await b.apiWithoutKey('operations.start', { kind: takeover.name, input, acceptLosses: [] });
+    const [app] = world.apps;
+    assert(await world.until(() => world.serves(app) && app.holder === b, 90_000), 'the app stays down');
+  },
 
   async 'a replacement finishes on another node (long)'(world) {
     await Owner.setUp(world, 4, 0);
