@@ -1,6 +1,7 @@
 /** `npm run sim -- --world agents`: whole agents with apps, on simulated machines. */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
+import { quoteWord } from '#provisioner/ssh/quoting.ts';
 import { count, isWrong, readFlags } from '#scripts/words.ts';
 import type { Job, Outcome, Sizes } from '#test/sim/agents/job.ts';
 import { Simulator } from '#test/sim/agents/launch.ts';
@@ -114,7 +115,7 @@ function sizesText(sizes: readonly Sizes[]): string {
 
 function optionsOf({ days, scenario, steps }: Job): string {
   if (days !== undefined) return `--days ${days}`;
-  return scenario === undefined ? `--steps ${steps?.join(',')}` : `--scenario '${scenario}'`;
+  return scenario === undefined ? `--steps ${steps?.join(',')}` : `--scenario ${quoteWord(scenario)}`;
 }
 
 function explain({ job, history }: Outcome): void {
