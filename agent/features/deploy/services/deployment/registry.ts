@@ -245,7 +245,8 @@ export class Registry {
 
   async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
     const { records, nodes } = this.#parts;
-    const timeouts = records.historyOf(name).map(({ spec }) => (spec === null ? 0 : stopPeriodOf(spec)));
+    const specs = records.historyOf(name).flatMap(({ spec }) => spec ?? []);
+    const timeouts = specs.map((spec) => stopPeriodOf(spec) + (spec.containers ? LIMITS.containerRemovalMs : 0));
     const deadline = systemClock.mono() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
     const unconfirmed = hosts.map(async (node) => {
       for (; nodes.isOnline(node) && systemClock.mono() < deadline; await systemClock.sleep(100, { signal }))

@@ -24,6 +24,8 @@ export const SERVICE_LIMITS = {
   stopGraceMs: 10 * SECOND,
   /** The longest that a definition may ask for. */
   stopTimeoutMsMax: 10 * MINUTE,
+  /** A stop waits this much longer for Podman to remove an app's containers and network. */
+  containerRemovalMs: MINUTE,
   /** Delay before a replica that exited starts again. */
   restartMs: 2 * SECOND,
   /** A process must stay up this long to count as healthy. */
