@@ -1,5 +1,5 @@
 /** The simulator runs as one file: an `import()` that read the disk would end at a time that no seed decides. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
@@ -41,6 +41,8 @@ export async function bundleSimulator(
   changes: readonly SourceChange[],
   scenarioFiles: readonly string[] = readdirSync(SCENARIOS).map((file) => join(SCENARIOS, file)),
 ): Promise<void> {
+  const moved = changes.find(({ file }) => !existsSync(join(ROOT, file)));
+  if (moved !== undefined) throw new Error(`${moved.file} cannot be changed, because it does not exist`);
   const load = ({ path }: { readonly path: string }): { contents: string; loader: 'ts' } => ({
     loader: 'ts',
     contents: withMeshTime(path, changedSource(path, changes))

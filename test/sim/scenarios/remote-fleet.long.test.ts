@@ -32,7 +32,7 @@ function idleTraffic(devices: number): number {
   return megabytes;
 }
 
-test("RL-12 a device's idle traffic does not grow from a fleet of 10 to one of 100", { timeout: 10 * MINUTE }, () => {
+test("RL-12 a device's idle traffic does not grow from a fleet of 10 to one of 100", () => {
   const [few, many] = [10, 100].map(idleTraffic);
   console.info(`MB a day: ${few.toFixed(2)} among 10 devices, ${many.toFixed(2)} among 100`);
   expect(few).toBeLessThan(5);

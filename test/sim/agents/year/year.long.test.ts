@@ -1,6 +1,5 @@
 /** A whole year, and faults of the product that its checks must notice. */
 import { expect, onTestFinished, test } from 'vitest';
-import { HOUR } from '#core/time/time.ts';
 import type { SourceChange } from '../../broken-source.ts';
 import type { Job, Outcome } from '../job.ts';
 import { Simulator } from '../launch.ts';
@@ -14,7 +13,7 @@ async function run(job: Job, changes: readonly SourceChange[] = []): Promise<Out
   return simulator.run(job);
 }
 
-test('a household keeps every promised generation for 400 days, and levels off', { timeout: HOUR }, async () => {
+test('a household keeps every promised generation for 400 days, and levels off', async () => {
   const { violation, history } = await run({ seed: 1, days: 400 });
   expect(violation, history.join('\n')).toBeUndefined();
 });
@@ -24,7 +23,7 @@ test.each([
     fault: 'too few daily generations',
     check: 'generation-restores',
     change: {
-      file: `${BACKUPS}/history.ts`,
+      file: `${BACKUPS}/model/history.ts`,
       from: 'return generations.filter((each, index) =>',
       to: 'return generations.slice(-3).filter((each, index) =>',
     },
@@ -32,9 +31,9 @@ test.each([
   {
     fault: 'a schedule that ignores a corrected clock',
     check: 'backup-runs',
-    change: { file: `${BACKUPS}/scheduler.ts`, from: 'this.#followClock(schedule, attempts);', to: '' },
+    change: { file: `${BACKUPS}/operations/scheduler.ts`, from: 'this.#followClock(schedule, attempts);', to: '' },
   },
-])('$check notices $fault', { timeout: HOUR }, async ({ check, change }) => {
+])('$check notices $fault', async ({ check, change }) => {
   const { violation } = await run({ seed: LONE_NODE, days: 14 }, [change]);
   expect(violation?.check).toBe(check);
 });
