@@ -187,8 +187,6 @@ export default defineConfig({
           ...lan,
           name: 'images',
           include: ['test/images/**/*.test.ts'],
-          // An emulated machine keeps one processor busy.
-          maxConcurrency: availableParallelism(),
           fileParallelism: false,
           sequence: { groupOrder: 3 },
         },

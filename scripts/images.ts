@@ -4,9 +4,9 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -43,13 +43,21 @@ const kinds = [
 type Kind = (typeof kinds)[number];
 const BOARD_KINDS = ['arm64', 'bios', 'uefi'] as const;
 const APP_KINDS = ['apps', 'features', 'hotplug'] as const;
+const STAGE_KINDS: readonly Kind[] = ['debian-12', 'npm'];
 
-/** These test files keep only one processor busy, so two groups run at once. All others have the machine to themselves. */
-const SMALL_TESTS = {
-  cards: ['test/images/bad-card.test.ts', 'test/images/wrong-machine.test.ts'],
-  container: ['test/images/container.test.ts'],
-  debian: ['test/images/debian.test.ts'],
-} as const;
+/** A test file runs one emulated machine at a time, which needs a processor and up to 2 GiB. */
+const FILES_AT_ONCE = Math.min(availableParallelism(), 4);
+/** They start first, so that no processor idles at the end of the run. */
+const LONGEST_FILES = [
+  'system-update',
+  'system-update-arm',
+  'stick',
+  'netboot',
+  'features',
+  'apps',
+  'boot',
+  'release',
+].map((name) => `test/images/${name}.test.ts`);
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]]
 
@@ -90,8 +98,8 @@ async function run(program: string, words: readonly string[]): Promise<void> {
   if (code !== 0) throw new Error(`${basename(program)} exited with ${code}`);
 }
 
-/** Runs the tests of these kinds on a virtual LAN of their own. */
-async function runTests(chosen: readonly Kind[], filters: readonly string[]): Promise<void> {
+/** Runs a file's tests of these kinds on a virtual LAN of their own. */
+async function runTests(chosen: readonly Kind[], file: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-images-'));
   const path = join(folder, 'report.json');
   const reporters = ['default', 'json', join(root, 'scripts/quality/failure-reporter.ts')];
@@ -101,10 +109,12 @@ async function runTests(chosen: readonly Kind[], filters: readonly string[]): Pr
       ...['run', '--project', 'images', '-t', chosen.map((kind) => `kind ${kind}(?!-)`).join('|')],
       ...reporters.map((name) => `--reporter=${name}`),
       `--outputFile.json=${path}`,
-      ...filters,
+      file,
     ]);
     const report: unknown = JSON.parse(await readFile(path, 'utf8'));
     const tally = tallyOfReport(report, code);
+    const hasOnlyOtherKinds = code === 0 && tally.passed === 0 && chosen.length < kinds.length;
+    if (hasOnlyOtherKinds) return;
     tallies.push(tally);
     if (tally.failed > 0) throw new Error([tallyLine(tally), ...failuresOfReport(report)].join('\n'));
   } finally {
@@ -134,21 +144,27 @@ async function makeRelease(): Promise<void> {
   await containerBase('arm64');
 }
 
+async function runTestFiles(chosen: readonly Kind[]): Promise<void> {
+  const files = new Set([...LONGEST_FILES, ...globSync('test/images/**/*.test.ts', { cwd: root }).toSorted()]);
+  // The workers share this iterator, so each file runs once.
+  const pending = files.values();
+  const work = async (): Promise<void> => {
+    for (const file of pending) await step(file, () => runTests(chosen, file));
+  };
+  await Promise.all(Array.from({ length: FILES_AT_ONCE }, work));
+  if (tallies.length === 0) failures.push('no test ran');
+}
+
 async function runSteps(chosen: readonly Kind[]): Promise<void> {
   const wants = (...some: readonly Kind[]): boolean => some.some((kind) => chosen.includes(kind));
-  const withImages = async (): Promise<void> => {
+  const prepareMachines = async (): Promise<void> => {
     if (wants('arm64', 'arm-undo', 'undo-boot')) await buildImage('raspberry-pi');
     if (wants(...BOARD_KINDS, 'phone', 'netboot', 'stick', 'undo', 'undo-boot')) await buildImage('mini-pc');
     if (wants('netboot')) await step('network boot files', () => writeNetbootFiles(root, output).then(dnsmasqPackages));
-    if (wants(...BOARD_KINDS)) await step('bad cards', () => runTests(chosen, SMALL_TESTS.cards));
-  };
-  const withoutImages = async (): Promise<void> => {
     if (wants('container'))
-      await step('container', async () => {
-        for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
-        await runTests(chosen, SMALL_TESTS.container);
-      });
-    if (wants('debian')) await step('debian', () => machineTree().then(() => runTests(chosen, SMALL_TESTS.debian)));
+      for (const [architecture] of CONTAINER_ARCHITECTURES)
+        await step(`system of the ${architecture} container`, () => containerBase(architecture));
+    if (wants('debian')) await step('system of the Debian machine', machineTree);
     if (wants(...APP_KINDS)) await step('system of the app machine', prepareAppMesh);
   };
 
@@ -156,12 +172,10 @@ async function runSteps(chosen: readonly Kind[]): Promise<void> {
   // Packing for npm leaves executables with the release's key in dist/, which the next step replaces.
   if (wants('release')) await step('release folder', makeRelease);
   if (!(await step('executables', () => run(process.execPath, ['scripts/build.ts'])))) return;
-  for (const stage of ['debian-12', 'npm'] as const)
+  await prepareMachines();
+  if (chosen.some((kind) => !STAGE_KINDS.includes(kind))) await runTestFiles(chosen);
+  for (const stage of STAGE_KINDS)
     if (wants(stage)) await step(`stage ${stage}`, () => run(process.execPath, ['scripts/test.ts', '--only', stage]));
-  await Promise.all([withImages(), withoutImages()]);
-  const others = Object.values(SMALL_TESTS).flatMap((files) => files.map((file) => `--exclude=${file}`));
-  if (wants(...BOARD_KINDS, 'phone', 'release', 'netboot', 'stick', 'undo', 'undo-boot', 'arm-undo', ...APP_KINDS))
-    await step('machines', () => runTests(chosen, others));
 }
 
 async function main(): Promise<void> {

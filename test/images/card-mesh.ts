@@ -182,7 +182,7 @@ class CardMesh {
 
 type DescribeCard = (title: string, options: CardOptions, tests: (mesh: CardMesh) => void) => void;
 
-/** PCs run at once, and the tests of each in order. Each test must end with the node in its mesh, and the app's record intact. */
+/** Each test must end with the node in its mesh, and the app's record intact. */
 export function useCards(): DescribeCard {
   let folder, router;
   let count = 0;
@@ -199,14 +199,14 @@ export function useCards(): DescribeCard {
   });
   return (title, options, tests) => {
     const mesh = new CardMesh(options, ++count);
-    describe(title, { concurrent: options.kind !== 'arm64', timeout: 2 * STEP_MS }, () => {
+    describe(title, { timeout: 2 * STEP_MS }, () => {
       beforeAll(async () => {
         await mesh.start(lan.lab, folder);
         await mesh.deploy();
       }, 2 * STEP_MS);
       afterEach(async () => expect(await mesh.readRecord()).toBe(mesh.record), STEP_MS);
       afterAll(() => mesh.close());
-      describe(mesh.name, { concurrent: false }, () => tests(mesh));
+      tests(mesh);
     });
   };
 }

@@ -110,7 +110,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await onNode('mkdir web; cat >web/compose.yaml; robonet app up web --yes', JSON.stringify(APP));
   });
 
-  test.concurrent('a BIOS PC with NTFS is unchanged until the owner confirms, and joins afterwards', async () => {
+  test('a BIOS PC with NTFS is unchanged until the owner confirms, and joins afterwards', async () => {
     const disk = await emptyDisk(join(folder, 'family'));
     addWindows(disk);
     await sh('cp --sparse=auto "$1" "$1.before"', disk);
@@ -141,7 +141,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     expect(pc.console.match(/roboNet: installing/g)).toHaveLength(1);
   });
 
-  test.concurrent('an empty PC with Secure Boot runs the app with no step by the owner, and uses all of its 4 TB', async () => {
+  test('an empty PC with Secure Boot runs the app with no step by the owner, and uses all of its 4 TB', async () => {
     const disk = await emptyDisk(join(folder, 'empty'), 4e12);
     const mac = '3c:d9:2b:00:00:11';
     const pc = await switchOn({

@@ -1,8 +1,9 @@
 /** Package updates, the watchdog, the clock and network changes on the images. Each test ends with the node in its mesh and the app's record intact. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { CHECKSUM, NEW_PI_KERNEL, NO_NETWORK, PANIC } from './bad-updates.ts';
+import { CHECKSUM, NO_NETWORK, PANIC } from './bad-updates.ts';
 import { STEP_MS, useCards } from './card-mesh.ts';
+import { expectUndone, status, update } from './card-updates.ts';
 import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
 
 /** Images up to release 0.4 keep their label. They lack the boot loaders' packages, so these move to the repository. */
@@ -19,18 +20,7 @@ ln -s /bin/true run/update-initramfs
 DEBIAN_FRONTEND=noninteractive $purge -o DPkg::Path=/run:/usr/sbin:/usr/bin`;
 
 const describeCard = useCards();
-const update = (mesh) => mesh.sh(`robonet auto-update nodes --on ${mesh.name} --now --yes 2>&1 || :`, '', 2 * STEP_MS);
-const status = (mesh, text) =>
-  mesh.eventually(`{ robonet status --verbose || :; } | tr -s ' \\n' ' ' | grep -oE '${text}'`);
 const version = (mesh) => mesh.onCard(`dpkg --audit; dpkg-query -W -f '\${Version}' sample`);
-
-async function expectUndone(mesh, script, reason, fingerprint = () => mesh.onCard(CHECKSUM)) {
-  const before = await fingerprint();
-  await mesh.publish(script);
-  expect(await update(mesh)).toMatch(new RegExp(`stopped at ${mesh.name}: it was undone, because ${reason}`));
-  await status(mesh, reason);
-  expect(await fingerprint()).toBe(before);
-}
 
 async function expectPanicUndone(mesh) {
   const since = mesh.machine.console.length;
@@ -110,12 +100,3 @@ describeCard(
       ));
   },
 );
-
-describeCard('kind arm-undo: the Raspberry Pi image', { name: 'shed', kind: 'arm64' }, (mesh) => {
-  test('an update that breaks the network is undone, with its kernel', () => {
-    const script = `${NO_NETWORK}; ${NEW_PI_KERNEL}`;
-    // In a slow emulator the agent does not start without networkd, and the deadline of the trial undoes the update.
-    const reason = '(the node had no network address|the updated system did not start)';
-    return expectUndone(mesh, script, reason, () => mesh.onCard(`${CHECKSUM}; grep kernel= /boot/firmware/config.txt`));
-  });
-});

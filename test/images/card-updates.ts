@@ -1,0 +1,17 @@
+/** Package updates on the meshes of `card-mesh.ts`. */
+import { expect } from 'vitest';
+import { CHECKSUM } from './bad-updates.ts';
+import { STEP_MS } from './card-mesh.ts';
+
+export const update = (mesh) =>
+  mesh.sh(`robonet auto-update nodes --on ${mesh.name} --now --yes 2>&1 || :`, '', 2 * STEP_MS);
+export const status = (mesh, text) =>
+  mesh.eventually(`{ robonet status --verbose || :; } | tr -s ' \\n' ' ' | grep -oE '${text}'`);
+
+export async function expectUndone(mesh, script, reason, fingerprint = () => mesh.onCard(CHECKSUM)) {
+  const before = await fingerprint();
+  await mesh.publish(script);
+  expect(await update(mesh)).toMatch(new RegExp(`stopped at ${mesh.name}: it was undone, because ${reason}`));
+  await status(mesh, reason);
+  expect(await fingerprint()).toBe(before);
+}
