@@ -39,6 +39,11 @@ test('the number of a key is written without zeros in front, as the tool does', 
   expect(readPublicKeys(text).map(({ id }) => id)).toEqual(['30A5DE118C401DD']);
 });
 
+test.each(['\r\n', '\r'])('a key file may end its lines with %j', (end) => {
+  const text = readFileSync(path('own.pub'), 'utf8').replaceAll('\n', end);
+  expect(readPublicKeys(text)).toMatchObject([{ id: signature.keyId }]);
+});
+
 test('nothing but the signed file, comment and key will do', () => {
   expect(signatureFault(keys, signature, digest(release.slice(1)))).toContain('truncated, corrupted or modified');
   expect(signatureFault(keys, { ...signature, comment: 'robonet 9.9.9' }, digest(release))).toContain('comment');

@@ -2,7 +2,7 @@
  * Checks files that were signed with minisign (its public file format; the tool itself is Debian's `minisign`). Only the hashed form `ED` is accepted: the signature is
  * over the BLAKE2b-512 digest, so a file of any size is read as a stream.
  */
-import { createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { base64url } from '#core/bytes/bytes.ts';
 
 /** A trusted signing key. */
@@ -30,9 +30,16 @@ const ID_AT = 2;
 const CONTENT_AT = 10;
 const COMMENT = 'trusted comment: ';
 
+/** The digest that a signature of this content covers, in hexadecimal. */
+export async function signedDigestOf(content: AsyncIterable<Uint8Array>): Promise<string> {
+  const hash = createHash(SIGNED_HASH);
+  for await (const chunk of content) hash.update(chunk);
+  return hash.digest('hex');
+}
+
 /** The keys in a text of public key files, one after the other; lines that are no key are comments. */
 export function readPublicKeys(text: string): readonly ReleaseKey[] {
-  return text.split('\n').flatMap((line) => {
+  return text.split(/[\r\n]/).flatMap((line) => {
     const bytes = decoded(line, KEY_BYTES);
     if (bytes === undefined || bytes.toString('latin1', 0, ID_AT) !== 'Ed') return [];
     const key = createPublicKey({

@@ -2,14 +2,12 @@
  * Downloads a release from peers. An interrupted download resumes, also from another peer or after a restart. The result must match the signed digest; if it
  * does not, each peer is tried on its own.
  */
-import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { openForAppend, removeFile, writeAll } from '#core/node/disk.ts';
-import { SIGNED_HASH } from '#core/node/minisign.ts';
+import { signedDigestOf } from '#core/node/minisign.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -70,7 +68,7 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
   for (const some of [holders, ...holders.map((holder) => [holder])]) {
     try {
       const path = await fetchFrom({ ...fetching, holders: some });
-      if ((await digestOf(path)) === offer.digest) return path;
+      if ((await signedDigestOf(createReadStream(path))) === offer.digest) return path;
       removeFile(path);
       fault = new Fault(
         'RN-AGENT-028',
@@ -83,12 +81,6 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
     note(messageOf(fault));
   }
   throw fault;
-}
-
-async function digestOf(path: string): Promise<string> {
-  const hash = createHash(SIGNED_HASH);
-  await pipeline(createReadStream(path), hash);
-  return hash.digest('hex');
 }
 
 /** A full state disk would take the node offline, so a partial download is deleted too. */

@@ -19,7 +19,7 @@ export function publisher(): Publisher | undefined {
 
 /** The owner's file replaces the built-in keys. Any key of the publisher in it stands for that publisher's present keys. */
 export function combineKeys(owners: string | undefined, { keys, formerKeys }: Publisher): string {
-  const lines = owners?.split('\n') ?? keys;
+  const lines = owners?.trim().split(/[\r\n]+/) ?? keys;
   const publishers = [...keys, ...formerKeys];
   return lines.flatMap((line) => (publishers.includes(line.trim()) ? keys : line)).join('\n');
 }

@@ -1,12 +1,11 @@
 /** Reads a release's archive. */
-import { createHash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { limitSize } from '#core/node/download.ts';
-import { SIGNED_HASH } from '#core/node/minisign.ts';
+import { signedDigestOf } from '#core/node/minisign.ts';
 import { MANIFEST_BYTES_MAX, RELEASE_BYTES_MAX } from '../public/limits.ts';
 import { ARCHIVE_NAME, type Manifest, MANIFEST_NAME, manifestSchema } from '../public/manifest.ts';
 
@@ -28,7 +27,7 @@ export async function checkArchive(archive: Bytes, title: string): Promise<void>
     const digests = new Map<string, string>();
     for await (const [name, content] of filesOf(limitSize(archive, RELEASE_BYTES_MAX))) {
       if (name === MANIFEST_NAME) manifest = await manifestOf(content);
-      else digests.set(name, await digestOf(content));
+      else digests.set(name, await signedDigestOf(content));
     }
     if (manifest === undefined) throw new Error('it has no valid manifest');
     const damaged = manifest.agents.find(({ file, digest }) => digests.get(file) !== digest);
@@ -44,12 +43,6 @@ export async function checkArchive(archive: Bytes, title: string): Promise<void>
 
 async function manifestOf(content: Bytes): Promise<Manifest | undefined> {
   return manifestSchema.safeParse(jsonOf(await text(limitSize(content, MANIFEST_BYTES_MAX)))).data;
-}
-
-async function digestOf(content: Bytes): Promise<string> {
-  const hash = createHash(SIGNED_HASH);
-  for await (const chunk of content) hash.update(chunk);
-  return hash.digest('hex');
 }
 
 async function* filesOf(archive: Bytes): AsyncIterable<[name: string, content: Bytes]> {

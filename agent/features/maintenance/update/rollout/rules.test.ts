@@ -41,6 +41,8 @@ test.each([
 test.each([
   ["without a file, the release's key counts", undefined, 'new'],
   ["the owner's key replaces it", 'own', 'own'],
+  ['a former key gives way with any line end', 'own\rold', 'own\nnew'],
+  ['an empty file trusts no key', '', ''],
   ['a former key in the file gives way to the present one', 'own\nold\r', 'own\nnew'],
 ])('%s', (_name, file, expected) => expect(combineKeys(file, { keys: ['new'], formerKeys: ['old'] })).toBe(expected));
 
