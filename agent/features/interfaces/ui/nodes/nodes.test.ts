@@ -68,6 +68,12 @@ test("the list has each node's state, last contact, versions and pending updates
   ]);
 });
 
+test('a node that is installing a release shows what delays it', () => {
+  const nodes = [{ name: 'a', state: 'updating', detail: 'its disk is full' }];
+  const [cells] = textsOf(fleetOf([node('a')], { releases: { rollout: { version: '1.0.0' }, nodes } }));
+  expect(cells).toContain('installing roboNet 1.0.0: its disk is full');
+});
+
 test('a node is away only until it raises an alert, and unknown apps are not shown as none', () => {
   const absences = new Map([
     ['b', 1],
