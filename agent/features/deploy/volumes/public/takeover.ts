@@ -17,7 +17,7 @@ export const takeover: OperationKind<TakeoverInput> = {
   needsAdmin: false,
   isLocal: true,
   settleMs: SETTLE_MS,
-  title: ({ name }) => `going on without ${name}`,
+  title: ({ name }) => `taking over from ${name}`,
   // Not the node's lock: an operation that holds that could not be cancelled without a quorum.
   locks: ({ node }) => [`takeover ${node}`],
   permits: () => false,
