@@ -79,17 +79,26 @@ export async function followReleases(invocation: Invocation, context: VerbContex
   if (!(await request(invocation, context, send))) return EXIT.ok;
   const status = await waitForCheck(clientFor(invocation), context);
   print(status, context);
+  if (isCheckPending(status)) {
+    context.output.complain(
+      'The schedule is saved, but its address has not been checked yet. See `robonet update status`.',
+    );
+    return EXIT.partlyFailed;
+  }
   if (status.check?.error == null) return EXIT.ok;
   context.output.complain('The schedule is saved, but its address gave no release. Check the address.');
   return EXIT.partlyFailed;
+}
+
+function isCheckPending({ channel, check }: UpdateStatus): boolean {
+  return channel !== null && check === null;
 }
 
 async function waitForCheck(client: AgentClient, { signal }: VerbContext): Promise<UpdateStatus> {
   const deadline = systemClock.mono() + 2 * SERVER_SILENCE_MS_MAX;
   for (;;) {
     const status = await client.call('update.status', {}, { signal });
-    const isPending = status.channel !== null && status.check === null;
-    if (!isPending || systemClock.mono() > deadline) return status;
+    if (!isCheckPending(status) || systemClock.mono() > deadline) return status;
     await systemClock.sleep(POLL_MS, { signal });
   }
 }

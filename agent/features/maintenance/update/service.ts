@@ -9,6 +9,7 @@ import { beginRolloutStep, finishRolloutStep } from './install/rollout-step.ts';
 import { checkChannel } from './rollout/checks.ts';
 import { advanceRollout } from './rollout/controller.ts';
 import { Installer } from './rollout/installer.ts';
+import { notifyOwner } from './rollout/notify.ts';
 import { streamRelease } from './rollout/pass-on.ts';
 import { readRecords } from './rollout/records.ts';
 import { problemsOf, statusOf } from './rollout/report.ts';
@@ -29,6 +30,12 @@ export function start(platform: Platform): Service<'update'> {
   };
   platform.loop('rolling out a release', { every: 5 * SECOND, ...asLeader }, () => advanceRollout(platform));
   platform.loop('looking for a release', { every: MINUTE, startNow: true, ...asLeader }, () => checkChannel(platform));
+  const onProgress = (wake: () => void): (() => void) => store.onChange('trusted/', wake);
+  platform.loop(
+    'sending a notification about an update',
+    { every: MINUTE, leaderOnly: true, wakeOn: [onProgress] },
+    () => notifyOwner(platform),
+  );
   let stopTrial: (() => void) | undefined;
   return {
     provides: installer,

@@ -4,11 +4,10 @@ import { nextAfter } from '#agent/features/work/workflows/public/timing.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { CHECK_FAILURES_MAX, CHECK_MS, CHECK_RETRY_MS } from '../public/limits.ts';
+import { CHECK_MS, CHECK_RETRY_MS } from '../public/limits.ts';
 import type { Manifest } from '../public/manifest.ts';
 import type { Channel } from '../public/schemas.ts';
 import { trustedKeys } from '../install/trusted-keys.ts';
-import { notifyOwner } from './notify.ts';
 import { isUndecided } from './order.ts';
 import { type Check, CHECK_KEY, readRecords, type Rollout, SCHEDULED_KEY } from './records.ts';
 import { type Reading, readManifest } from './source.ts';
@@ -56,7 +55,5 @@ export async function checkChannel(platform: Platform): Promise<void> {
   } catch (error) {
     const failure = { error: messageOf(error).slice(0, 500), failures: (check?.failures ?? 0) + 1 };
     await store.put(CHECK_KEY, { url, at, version: check?.version ?? null, ...failure } satisfies Check);
-    if (failure.failures === CHECK_FAILURES_MAX)
-      notifyOwner(platform, `check ${at}`, `roboNet gets no updates: ${failure.error}`);
   }
 }

@@ -3,9 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { describeFailure } from './describe.ts';
-import { notifyOwner } from './notify.ts';
-import { hasFailed, isActive, isOnline, isOutdated, nextNode, turnsUnderWay } from './order.ts';
+import { isActive, isOnline, isOutdated, nextNode, turnsUnderWay } from './order.ts';
 import { PROGRESS_KEY, readRecords, type Rollout, type Turn } from './records.ts';
 
 export async function advanceRollout(platform: Platform): Promise<void> {
@@ -22,9 +20,6 @@ export async function advanceRollout(platform: Platform): Promise<void> {
     { rollout: rollout.id, version: rollout.version, turns },
     { ifRevision: progressRevision },
   );
-  const failed = turns.find(hasFailed);
-  if (failed === undefined || before.some(hasFailed)) return;
-  notifyOwner(platform, rollout.id, describeFailure(rollout.version, members.get(failed.node)?.name, failed.detail));
 }
 
 /** Empty once the turn is over. */

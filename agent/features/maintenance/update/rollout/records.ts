@@ -11,6 +11,8 @@ export const CONFIRMED_KEY = 'approved/rollout';
 export const SCHEDULED_KEY = 'trusted/rollout';
 export const PROGRESS_KEY = 'trusted/progress';
 export const CHECK_KEY = 'trusted/check';
+/** For each subject, the key of the last notification that was sent. */
+export const NOTIFIED_PREFIX = 'trusted/notified/';
 
 export const rollout = z.object({
   /** New for each attempt, so that a node that has failed tries again. */

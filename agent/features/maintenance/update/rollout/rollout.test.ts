@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { maintainerIn } from '#test/kit/release-folder.ts';
@@ -17,15 +17,17 @@ import { EXECUTABLE } from '../install/executable.ts';
 import { incomingPath } from '../install/kept.ts';
 import { checkChannel } from './checks.ts';
 import { streamRelease } from './pass-on.ts';
-import { CHECK_KEY, CONFIRMED_KEY, PROGRESS_KEY, readRecords, SCHEDULED_KEY } from './records.ts';
+import { CHECK_KEY, CONFIRMED_KEY, NOTIFIED_PREFIX, PROGRESS_KEY, readRecords, SCHEDULED_KEY } from './records.ts';
 import { readFile } from './source.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'rollout-'));
 const { folder, publish, publicKey } = maintainerIn(top);
 const served = (name) => readFileSync(join(folder, name), 'utf8');
 const requests = [];
-const server = createServer(({ url }, response) => {
+let isServerSlow = false;
+const server = createServer(async ({ url }, response) => {
   requests.push(url);
+  while (isServerSlow && response.write(' ')) await sleep(1_000);
   response.end(served(url));
 }).listen(0, '127.0.0.1');
 await once(server, 'listening');
@@ -171,6 +173,15 @@ test('following an address that has never given a release is reported at once', 
   await update('follow', '--off');
 });
 
+test('following is no success while its first check has not ended', async () => {
+  isServerSlow = true;
+  const followed = await update('follow', '--report-only');
+  isServerSlow = false;
+  expect(followed).toMatchObject({ code: EXIT.partlyFailed, err: expect.stringContaining('not been checked yet') });
+  await eventually(async () => expect((await status()).check).not.toBeNull());
+  await update('follow', '--off');
+});
+
 test('a mesh that only reports installs nothing, whatever a member writes', async () => {
   await publish('9.0.0');
   await update('follow', '--report-only');
@@ -204,6 +215,16 @@ test('a schedule installs a new release, and does not repeat one that has failed
   await failOnCanary('2.0.0');
   await sleep(150_000);
   expect(installed).toHaveLength(1);
+});
+
+test('a failure that an earlier leader has only recorded is sent, and only once', async () => {
+  const { store } = a.platform('update');
+  const onSent = vi.fn();
+  onTestFinished(store.onChange(NOTIFIED_PREFIX, onSent));
+  await store.put(CHECK_KEY, { url, at: Date.now(), version: null, error: 'nobody was told', failures: 4 });
+  await eventually(() => expect(JSON.stringify(webhook.received())).toContain('nobody was told'));
+  await sleep(150_000);
+  expect(onSent).toHaveBeenCalledOnce();
 });
 
 test('a withdrawn release is no longer named once the owner has cancelled it', async () => {
