@@ -159,7 +159,8 @@ export class HostProcess implements Runtime {
   }
 
   #ping(): void {
-    if (this.#phase === 'booting') return;
+    // Compiling blocks the process, and the start has its own deadline.
+    if (this.#phase === 'booting' || this.#phase === 'loading') return;
     this.#missedPings += 1;
     if (this.#missedPings > PINGS) this.#kill(`it did not respond for ${formatDuration(LIMITS.watchdogMs)}`);
     else this.#send({ type: 'ping' });
