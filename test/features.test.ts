@@ -7,6 +7,7 @@ import { catalogue } from '#core/errors/catalogue.ts';
 import { featureText } from '#mesh/approvals/order-text.ts';
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
+import { COMMANDS } from './images/feature-commands.ts';
 
 const tree = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))];
 const sources = tree.filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
@@ -144,4 +145,9 @@ test('every feature says how a backup holds its state, or why it does not', asyn
   const modules = await Promise.all(features.flatMap(({ backup }) => (typeof backup === 'function' ? [backup()] : [])));
   const kinds = modules.flatMap((module) => module.kinds.map(({ kind }) => kind));
   expect(kinds).toEqual([...new Set(kinds)]);
+});
+
+test('the image tests run every feature on a real kernel', () => {
+  const withOwnTest = ['autoupdate', 'update'];
+  expect(new Set([...Object.keys(COMMANDS), ...withOwnTest])).toEqual(new Set(names));
 });
