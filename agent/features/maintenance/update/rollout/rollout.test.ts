@@ -25,11 +25,12 @@ const { folder, publish, publicKey } = maintainerIn(top);
 const served = (name) => readFileSync(join(folder, name), 'utf8');
 const requests = [];
 let isServerSlow = false;
-const server = createServer(async ({ url }, response) => {
+async function serve({ url }, response) {
   requests.push(url);
   while (isServerSlow && response.write(' ')) await sleep(1_000);
   response.end(served(url));
-}).listen(0, '127.0.0.1');
+}
+const server = createServer((request, response) => void serve(request, response)).listen(0, '127.0.0.1');
 await once(server, 'listening');
 const url = `http://127.0.0.1:${server.address().port}`;
 vi.stubGlobal('ROBONET_PUBLISHER', JSON.stringify({ url, keys: [publicKey()], formerKeys: [] }));
