@@ -53,7 +53,11 @@ export async function checkChannel(platform: Platform): Promise<void> {
     if (action === 'install' && isNew) await store.put(SCHEDULED_KEY, rollout);
     await store.put(CHECK_KEY, { url, at, version: rollout.version, error: null, failures: 0 } satisfies Check);
   } catch (error) {
-    const failure = { error: messageOf(error).slice(0, 500), failures: (check?.failures ?? 0) + 1 };
+    const failure = {
+      error: messageOf(error).slice(0, 500),
+      failures: (check?.failures ?? 0) + 1,
+      failingSince: check?.failingSince ?? at,
+    };
     await store.put(CHECK_KEY, { url, at, version: check?.version ?? null, ...failure } satisfies Check);
   }
 }

@@ -28,6 +28,8 @@ function* failuresOf({ store, members }: Platform): Generator<Failure> {
     const summary = describeFailure(rollout.version, members.get(failed.node)?.name, failed.detail);
     yield { subject: 'rollout', key: rollout.id, summary };
   }
-  if (check?.failures === CHECK_FAILURES_MAX)
-    yield { subject: 'check', key: `check ${check.at}`, summary: `roboNet gets no updates: ${check.error ?? ''}` };
+  if (check?.failingSince !== undefined && check.failures >= CHECK_FAILURES_MAX) {
+    const summary = `roboNet gets no updates: ${check.error ?? ''}`;
+    yield { subject: 'check', key: `check ${check.failingSince}`, summary };
+  }
 }

@@ -41,6 +41,8 @@ const check = z.object({
   error: z.string().nullable(),
   /** In a row. */
   failures: z.int(),
+  /** When the first of those failed. */
+  failingSince: z.number().optional(),
 });
 export type Check = z.output<typeof check>;
 

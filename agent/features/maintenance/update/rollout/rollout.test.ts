@@ -222,9 +222,12 @@ test('a failure that an earlier leader has only recorded is sent, and only once'
   const { store } = a.platform('update');
   const onSent = vi.fn();
   onTestFinished(store.onChange(NOTIFIED_PREFIX, onSent));
-  await store.put(CHECK_KEY, { url, at: Date.now(), version: null, error: 'nobody was told', failures: 4 });
+  await publish('2.0.0', { keys: ['next'] });
+  const failure = { error: 'nobody was told', failures: 5, failingSince: 1 };
+  await store.put(CHECK_KEY, { url, at: Date.now(), version: null, ...failure });
   await eventually(() => expect(JSON.stringify(webhook.received())).toContain('nobody was told'));
   await sleep(150_000);
+  expect(readRecords(store).check.failures).toBeGreaterThan(5);
   expect(onSent).toHaveBeenCalledOnce();
 });
 
