@@ -49,12 +49,14 @@ const STAGE_KINDS: readonly Kind[] = ['debian-12', 'npm'];
 const FILES_AT_ONCE = Math.min(availableParallelism(), 4);
 /** They start first, so that no processor idles at the end of the run. */
 const LONGEST_FILES = [
-  'system-update',
+  'system-update-secure-boot',
+  'system-update-bios',
   'system-update-arm',
   'stick',
   'netboot',
   'features',
   'apps',
+  'system-update-pi-os',
   'boot',
   'release',
 ].map((name) => `test/images/${name}.test.ts`);

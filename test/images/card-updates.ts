@@ -1,6 +1,6 @@
 /** Package updates on the meshes of `card-mesh.ts`. */
 import { expect } from 'vitest';
-import { CHECKSUM } from './bad-updates.ts';
+import { CHECKSUM, PANIC } from './bad-updates.ts';
 import { STEP_MS } from './card-mesh.ts';
 
 export const update = (mesh) =>
@@ -14,4 +14,12 @@ export async function expectUndone(mesh, script, reason, fingerprint = () => mes
   expect(await update(mesh)).toMatch(new RegExp(`stopped at ${mesh.name}: it was undone, because ${reason}`));
   await status(mesh, reason);
   expect(await fingerprint()).toBe(before);
+}
+
+export const sampleVersion = (mesh) => mesh.onCard(`dpkg --audit; dpkg-query -W -f '\${Version}' sample`);
+
+export async function expectPanicUndone(mesh) {
+  const since = mesh.machine.console.length;
+  await expectUndone(mesh, PANIC, 'the updated system did not start', () => sampleVersion(mesh));
+  expect(mesh.machine.console.slice(since)).toContain('Kernel panic');
 }

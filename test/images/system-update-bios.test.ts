@@ -1,10 +1,9 @@
-/** Package updates, the watchdog, the clock and network changes on the images. Each test ends with the node in its mesh and the app's record intact. */
+/** Package updates and the watchdog on the PC image, with a BIOS. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { CHECKSUM, NO_NETWORK, PANIC } from './bad-updates.ts';
+import { NO_NETWORK } from './bad-updates.ts';
 import { STEP_MS, useCards } from './card-mesh.ts';
-import { expectUndone, status, update } from './card-updates.ts';
-import { NETWORK_CARD, testClock, testNetwork } from './network.ts';
+import { expectPanicUndone, expectUndone, sampleVersion, status } from './card-updates.ts';
 
 /** Images up to release 0.4 keep their label. They lack the boot loaders' packages, so these move to the repository. */
 const AS_RELEASE_0_4 = `touch etc/robonet-own-disk
@@ -20,13 +19,6 @@ ln -s /bin/true run/update-initramfs
 DEBIAN_FRONTEND=noninteractive $purge -o DPkg::Path=/run:/usr/sbin:/usr/bin`;
 
 const describeCard = useCards();
-const version = (mesh) => mesh.onCard(`dpkg --audit; dpkg-query -W -f '\${Version}' sample`);
-
-async function expectPanicUndone(mesh) {
-  const since = mesh.machine.console.length;
-  await expectUndone(mesh, PANIC, 'the updated system did not start', () => version(mesh));
-  expect(mesh.machine.console.slice(since)).toContain('Kernel panic');
-}
 
 describeCard(
   'kind undo: a PC with a BIOS, and a card as release 0.4 wrote it',
@@ -35,7 +27,7 @@ describeCard(
     test('a kernel that panics is undone', () => expectPanicUndone(mesh));
 
     test('an update that breaks the network is undone', () =>
-      expectUndone(mesh, NO_NETWORK, 'the node had no network address', () => version(mesh)));
+      expectUndone(mesh, NO_NETWORK, 'the node had no network address', () => sampleVersion(mesh)));
 
     test('an update outlasts a power cut in dpkg, and another in the undo', async () => {
       const { machine } = mesh;
@@ -52,7 +44,7 @@ exec perl -e 'system("rm -r /usr/lib/modules /usr/lib/*/libc.so.6"); syscall(162
         machine.powerOn();
       }
       expect(await printed).toContain('attic: 1 package updated');
-      expect(await version(mesh)).toBe(published);
+      expect(await sampleVersion(mesh)).toBe(published);
     });
 
     test('a frozen system restarts', async () => {
@@ -66,37 +58,5 @@ exec perl -e 'system("rm -r /usr/lib/modules /usr/lib/*/libc.so.6"); syscall(162
       await status(mesh, 'restarted without a shutdown.{60}');
       expect(await mesh.onCard(boot)).not.toBe(before);
     });
-  },
-);
-
-describeCard('kind undo: a PC with Secure Boot', { name: 'cellar', kind: 'secure', ...NETWORK_CARD }, (mesh) => {
-  testClock(mesh);
-
-  test('a good update stays, with its boot loader', async () => {
-    const signed = '/usr/lib/grub/x86_64-efi-signed';
-    await mesh.onCard(`dmesg | grep 'Secure boot enabled'; echo outdated >>/boot/firmware/EFI/BOOT/BOOTX64.EFI`);
-    const published = await mesh.publish('touch /run/reboot-required');
-    expect(await update(mesh)).toContain('cellar: 1 package updated; rebooted');
-    expect(await version(mesh)).toBe(published);
-    const compare = `cd /boot/firmware/EFI/BOOT; cmp BOOTX64.EFI /usr/lib/shim/shimx64.efi.signed; cmp grubx64.efi ${signed}/grubx64.efi.signed`;
-    expect(await mesh.onCard(`${compare}; grep next= ../../undo/next`)).toBe('next=usual');
-  });
-
-  test('a kernel that panics is undone', () => expectPanicUndone(mesh));
-
-  test('an update that breaks Podman is undone', () =>
-    expectUndone(mesh, 'ln -sf /bin/false /usr/bin/crun', 'Podman could not start a container'));
-
-  testNetwork(mesh);
-});
-
-describeCard(
-  "kind undo: a PC with Raspberry Pi OS's way of undoing",
-  { name: 'garage', kind: 'bios', alteration: 'touch etc/rpi-issue' },
-  (mesh) => {
-    test('a package that fails is undone, and the boot partition stays as it is', () =>
-      expectUndone(mesh, 'rm /usr/bin/crun; exit 1', 'apt exited with code 100', () =>
-        mesh.onCard(`${CHECKSUM}; ls -lR /boot/firmware/EFI | cksum`),
-      ));
   },
 );
