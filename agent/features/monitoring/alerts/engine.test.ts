@@ -8,14 +8,14 @@ import { DEFAULT_RULES, membershipConditions, NO_SETTINGS, ThresholdTracker } fr
 function world() {
   const state = { alerts: [] as Alert[], silences: [] as Partial<Silence>[], ids: 0 };
   const receivers: Receiver[] = [{ kind: 'webhook', url: 'http://a/', severity: 'notice' }];
-  const step = (now, down: Record<string, number>) => {
+  const step = (now, down: Record<string, number>, plain?) => {
     const changed = evaluate(state.alerts, {
       now,
       settings: { ...NO_SETTINGS, receivers },
       silences: state.silences as Silence[],
       observe: ({ name: rule }) =>
         rule === 'node-down'
-          ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 }))
+          ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', plain, forMs, ageMs: 0 }))
           : [],
       isUnknown: () => false,
       newId: () => {
@@ -46,6 +46,15 @@ test('nodes that fail together share one alert, which repeats until it is acknow
   expect(step(10 * HOUR, { a: HOUR, c: HOUR })).toEqual(['id1-3 firing Node down: a, c']);
   expect(step(11 * HOUR, {})).toEqual(['id1-4 resolved Node down: a, c']);
   expect(step(12 * HOUR, { a: HOUR })).toEqual(['id2-1 firing Node down: a']);
+});
+
+test('an alert resolves with the headline that was sent last', () => {
+  const { state, step } = world();
+  expect(step(0, { b: HOUR }, { headline: 'b is offline.' })).toHaveLength(1);
+  expect(step(1, { b: HOUR }, { headline: 'a reaches no other node.' })).toEqual([]);
+  expect(state.alerts).toMatchObject([{ plain: { headline: 'a reaches no other node.' } }]);
+  step(2, {});
+  expect(state.alerts).toMatchObject([{ state: 'resolved', plain: { headline: 'b is offline.' } }]);
 });
 
 test('a silence holds an alert back until it ends, and only for its node', () => {

@@ -194,16 +194,16 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   const isRepeatDue =
     next.acknowledgedBy === null && next.queuedAt !== null && Math.abs(now - next.queuedAt) >= settings.repeatMs;
   return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now)
-    ? queued({ ...next, summary, plain }, settings.receivers, now)
+    ? queued({ ...next, summary, plain, queuedPlain: plain }, settings.receivers, now)
     : next;
 }
 
 /** Receivers that were told of an alert also hear of its end, even during a silence. */
-function resolved(alert: Alert, { now, settings }: Situation): Alert {
+function resolved({ queuedPlain, ...alert }: Alert, { now, settings }: Situation): Alert {
   // Subjects that a silence has held back must not count as sent.
   const nodes = alert.hasNews ? alert.nodes.map(({ aid, name }) => ({ aid, name })) : alert.nodes;
   return queued(
-    { ...alert, nodes, state: 'resolved', endedAt: now },
+    { ...alert, nodes, plain: queuedPlain ?? alert.plain, state: 'resolved', endedAt: now },
     alert.queuedAt === null ? [] : settings.receivers,
     now,
   );

@@ -85,6 +85,8 @@ export const alertRecord = z.object({
   severity,
   summary: z.string(),
   plain: plainSchema.optional(),
+  /** While it fires: what the receivers were told last. `plain` can change without a message. */
+  queuedPlain: plainSchema.optional(),
   nodes: z.array(z.object({ aid: z.string(), name: z.string(), subjects: z.array(z.string()).optional() })),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
