@@ -97,7 +97,8 @@ test('after a reboot the log has its last lines, and Docker starts nothing', asy
   await lan.host('a').reboot();
   await eventually(lan.host('a'), 'sleep 2; robonet app list papers --check');
   expect(await root('journalctl -qa')).not.toContain('farewell');
-  expect(await pi('robonet app logs papers web 2>&1 | grep -c farewell')).toBe('1');
+  const log = await pi('robonet app logs papers web');
+  expect(log.match(/farewell/g), log).toEqual(['farewell']);
   expect(await root('docker ps -q')).toBe('');
   await expectData();
 });
