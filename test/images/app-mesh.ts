@@ -48,11 +48,11 @@ async function stateOnDisk(root: string): Promise<void> {
 
 /** With two emulated processors, QEMU 7.2 can run a breakpoint that the booting kernel has already patched out. */
 async function boot(machine: Machine): Promise<void> {
-  machine.powerOn();
+  await machine.powerOn();
   const { value } = await machine.shows(/Oops: int3|Welcome to/, STEP_MS);
   if (value[0] === 'Welcome to') return;
   await machine.powerCut();
-  machine.powerOn();
+  await machine.powerOn();
 }
 
 export class AppMesh {

@@ -40,7 +40,7 @@ cat memory.min cpu.weight /proc/$(systemctl show --value -p MainPID robonet)/oom
     expect(await mesh.eventually(CATEGORIES)).toContain('Before');
     await mesh.sh(`${CATEGORIES} --json '{"title": "Meanwhile"}'`);
 
-    mesh.machine.powerOn();
+    await mesh.machine.powerOn();
     expect(await mesh.eventually(onAttic('cat /srv/unsynced 2>/dev/null || true'))).toBe('');
     await mesh.moveToAttic();
     expect(await mesh.eventually(CATEGORIES)).toMatch(/Before.*Meanwhile/);

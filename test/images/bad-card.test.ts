@@ -102,7 +102,7 @@ async function startFrom(
   );
   onTestFinished(() => machine.remove());
   await spoil?.(disk);
-  machine.powerOn();
+  await machine.powerOn();
   return machine;
 }
 

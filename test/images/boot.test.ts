@@ -82,13 +82,13 @@ describe.each([
       const key = isUpdated ? ['--ssh-key', lan.host('laptop').path('/root/.ssh/id_ed25519.pub')] : [];
       const machine = await machineWith(name, kind, mac, key, '2001-01-01T00:00:00');
       await giveAddressAway(lan.host('laptop'), lan.host('neighbour'), laptopAddress);
-      machine.powerOn();
+      await machine.powerOn();
       // The root file system has just taken the whole card; nothing of the first start is finished.
       await machine.shows(/resized filesystem to/, STARTED_WITHIN_MS);
       await machine.powerCut();
       const cut = machine.console.length;
       const startedAt = performance.now();
-      machine.powerOn();
+      await machine.powerOn();
       await machine.shows(FOREIGN_ANSWERED, STARTED_WITHIN_MS, cut);
       await lan.host('laptop').replug();
       const members = ['laptop', name];

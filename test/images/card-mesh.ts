@@ -120,7 +120,7 @@ class CardMesh {
     const hardware = { mac, cardSize: '6G', processors, memoryMebibytes: 2_048 };
     const options = { name, kind, disk, clock, bridge: lab.bridge, isUnattended: true, ...hardware };
     this.machine = await Machine.make(options, join(folder, 'machine'));
-    this.machine.powerOn();
+    await this.machine.powerOn();
     // QEMU's hardware clock would forget its correction at each reboot.
     options.clock = undefined;
     await this.eventually(`robonet nodes | grep -E "${name}.* online"`);

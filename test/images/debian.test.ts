@@ -40,7 +40,7 @@ describe('kind debian: a stock Debian 13 machine with 512 MB', { timeout: SLOW_M
       { name: 'attic', number: 21, bridge: lan.lab.bridge, authorizedKey },
       join(LAB_DIRECTORY, 'attic'),
     );
-    machine.powerOn();
+    await machine.powerOn();
     expect(await eventually(ssh('stat -fc %T /sys/fs/cgroup; cut -d. -f1 /etc/debian_version'))).toBe('cgroup2fs\n13');
     await sh(`provision --found home admin@${ADDRESS} --accept-new --yes`);
     expect(await eventually('robonet run --on attic -- hostname')).toBe('attic');
@@ -84,7 +84,7 @@ describe('kind debian: a stock Debian 13 machine with 512 MB', { timeout: SLOW_M
       await eventually(ssh('cat /var/lib/robonet-services/db/acknowledged; echo unsynced >/srv/unsynced')),
     );
     await machine.powerCut();
-    machine.powerOn();
+    await machine.powerOn();
     expect(await eventually(ssh('cat /srv/unsynced 2>/dev/null || true'))).toBe('');
     expect(await eventually('robonet kv get colour')).toBe('green');
     expect(await eventually('robonet store get photo.jpg - | sha256sum')).toBe(await sh('sha256sum <photo.jpg'));

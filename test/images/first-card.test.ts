@@ -31,7 +31,7 @@ test(
       router.child.kill();
       await rm(folder, { recursive: true, force: true });
     });
-    machine.powerOn();
+    await machine.powerOn();
     const [, ownAddress] = (await machine.shows(/set up at (http:\/\/robonet-\w{4}\.local)/, STARTED_WITHIN_MS)).value;
     const setup = await owner.open('http://robonet.local');
     await press(setup, 'Start a new mesh');

@@ -65,7 +65,7 @@ export function usePcs(): (options: Omit<MachineOptions, 'cardSize'>) => Promise
   return async (options) => {
     const machine = await Machine.make({ ...hardware, ...options }, `${options.disk}.machine`);
     machines.push(machine);
-    machine.powerOn();
+    await machine.powerOn();
     return machine;
   };
 }

@@ -8,7 +8,7 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { partitionsOf, fatOf } from '#provisioner/image/partitions.ts';
+import { type Partitions, partitionsOf, fatOf } from '#provisioner/image/partitions.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 import { runChecked } from '../lan/lab/command.ts';
 import { type Waited, waitFor } from '../lan/lab/wait-for.ts';
@@ -108,7 +108,8 @@ export class Machine {
   readonly #port: string;
   #process: ChildProcess | null = null;
   #sticks = 0;
-  #start: readonly string[] = [];
+  /** Of an ARM card. They are read once, because a test may truncate the card. */
+  #partitions?: Partitions;
 
   private constructor(options: MachineOptions, folder: string, port: string) {
     this.#options = options;
@@ -136,7 +137,8 @@ export class Machine {
       join(folder, 'card.qcow2'),
       options.cardSize,
     ]);
-    machine.#start = await machine.#firmware();
+    const bootsArmCard = options.kind === 'arm64' && options.linux === undefined;
+    if (bootsArmCard) machine.#partitions = await partitionsOf(options.disk);
     return machine;
   }
 
@@ -151,7 +153,11 @@ export class Machine {
     return this.#options.kind === 'arm64' ? 'arm64' : 'x64';
   }
 
-  powerOn(): void {
+  async powerOn(): Promise<void> {
+    this.#spawn(await this.#firmware());
+  }
+
+  #spawn(firmware: readonly string[]): void {
     const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux, disk, isUnattended } = this.#options;
     const card = isUnattended
       ? `format=raw,cache=unsafe,discard=unmap,file=${disk}`
@@ -178,7 +184,7 @@ export class Machine {
         `unix:${join(this.#folder, 'monitor')},server,nowait`,
         '-no-reboot',
       ],
-      ...this.#start,
+      ...firmware,
       ...['-drive', `if=none,id=card,${card}`, '-device', controller],
       ...[
         '-netdev',
@@ -202,8 +208,8 @@ export class Machine {
     });
     this.#process = child;
     const restart = async (): Promise<void> => {
-      this.#start = await this.#firmware();
-      if (this.#process === child) this.powerOn();
+      const next = await this.#firmware();
+      if (this.#process === child) this.#spawn(next);
     };
     child.once('exit', (code) => {
       if (isUnattended && code === 0) void restart();
@@ -249,17 +255,11 @@ export class Machine {
   async followReboot(withinMs: number): Promise<void> {
     const options = { withinMs, everyMs: 1_000, evidence: () => this.evidence() };
     await waitFor('the machine reboots', options, () => this.#process?.exitCode === 0);
-    this.#start = await this.#firmware();
-    this.powerOn();
+    await this.powerOn();
   }
 
   /** Pull the plug. What the system had not written yet is gone. */
   async powerCut(): Promise<void> {
-    await this.#kill();
-    this.#start = await this.#firmware();
-  }
-
-  async #kill(): Promise<void> {
     const child = this.#process;
     this.#process = null;
     if (child === null || child.exitCode !== null) return;
@@ -286,7 +286,7 @@ export class Machine {
   }
 
   async remove(): Promise<void> {
-    await this.#kill();
+    await this.powerCut();
     await runChecked(['ip', 'link', 'delete', this.#port]);
     await rm(this.#folder, { recursive: true, force: true });
   }
@@ -299,7 +299,7 @@ export class Machine {
     }
     if (kind === 'bios') return [];
     if (kind !== 'arm64') return uefiFirmware(this.#folder, kind === 'secure');
-    const { fatAt, rootAt } = await partitionsOf(disk);
+    const { fatAt, rootAt } = this.#partitions;
     // The first boot changes cmdline.txt.
     const card = this.#options.isUnattended ? disk : join(this.#folder, 'head');
     const head = [`if=${join(this.#folder, 'card.qcow2')}`, `of=${card}`, 'bs=1M', `count=${rootAt / 2 ** 20}`];

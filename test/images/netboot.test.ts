@@ -126,7 +126,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     await pc.shows(/OWN SYSTEM/, STEP_MS);
     await pc.powerCut();
     const since = pc.console.length;
-    pc.powerOn();
+    await pc.powerOn();
     await pc.shows(/OWN SYSTEM/, STEP_MS, since);
     expect(pc.console.slice(since)).not.toContain('roboNet');
     await pc.powerCut();
@@ -134,7 +134,7 @@ busybox udhcpc -i lan -fnqB -s /bin/true -V PXEClient:Arch:00007 -x 93:0007 || t
     expect(await sh('qemu-img compare -f raw -F raw "$1" "$1.before"', disk)).toContain('identical');
 
     await onNode(`robonet colonize install ${mac} --erase vda`);
-    pc.powerOn();
+    await pc.powerOn();
     await pc.shows(/roboNet: installed[^]*checking the card/, STEP_MS);
     await pc.shows(/member of homelab/, STEP_MS);
     await eventually('robonet nodes | grep -E "pc-000012.* online"');

@@ -76,7 +76,7 @@ test('kind release: the PC image is claimed, and updated from the page', { timeo
     await owner.close();
     await machine.remove();
   });
-  machine.powerOn();
+  await machine.powerOn();
   await publishSecond('9.0.0');
   await machine.shows(/set up at http/, STEP_MS);
   const setup = await owner.open('http://robonet.local');

@@ -55,7 +55,7 @@ describe('kind stick', { timeout: 6 * STEP_MS }, () => {
     await pc.powerCut();
     await expect(identifiersOf(disk), 'it has no partition table').rejects.toThrow();
 
-    pc.powerOn();
+    await pc.powerOn();
     await press(page, 'Start a new mesh');
     await owner.becomeAdmin(page);
     expect(new Set([...asBuilt, ...(await identifiersOf(stick)), ...(await identifiersOf(disk))]).size).toBe(12);

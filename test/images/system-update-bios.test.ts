@@ -41,7 +41,7 @@ exec perl -e 'system("rm -r /usr/lib/modules /usr/lib/*/libc.so.6"); syscall(162
         await sleep(8_000);
         await machine.powerCut();
         expect(machine.console.slice(since)).not.toContain('the system update is');
-        machine.powerOn();
+        await machine.powerOn();
       }
       expect(await printed).toContain('attic: 1 package updated');
       expect(await sampleVersion(mesh)).toBe(published);

@@ -52,7 +52,7 @@ async function card(kind) {
   });
   const runUntil = async (text, afterMs = 0) => {
     const since = machine.console.length;
-    machine.powerOn();
+    await machine.powerOn();
     await machine.shows(text, STEP_MS, since);
     await sleep(afterMs);
     await machine.powerCut();

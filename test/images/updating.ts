@@ -41,7 +41,7 @@ export async function cutWhileUpdating(
   await machine.powerCut();
   updating.child.kill('SIGKILL');
   await updating.ended;
-  machine.powerOn();
+  await machine.powerOn();
   const back = await waitFor(
     'it is a member again',
     { withinMs, everyMs: 3_000, evidence: () => machine.evidence() },
