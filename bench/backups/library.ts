@@ -164,7 +164,8 @@ const measureFailover = async (): Promise<void> => {
   await until('b has taken over', ({ holder, state }) => holder === 'b' && state === 'ready');
   await eventually(b, `pgrep -fx '.*sleep 36000'; ${LIVE}`);
   const byHand = 'robonet backup run s3://bucket/mesh --credentials s3.env';
-  report(`file contents read after a power cut of the holder: ${await shareRead(b, byHand)}`);
+  // The kernel may evict pages during a long read.
+  report(`file contents read after a power cut of the holder: at least ${await shareRead(b, byHand)}`);
 };
 
 try {
