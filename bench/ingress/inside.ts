@@ -132,7 +132,7 @@ async function measureAgentUpdates(): Promise<void> {
   const [node = nodes[0]] = await settled();
   await node.check(['robonet', 'service', 'update', 'web', '--replicas', '1', '--on', node.name]);
   await until('its node answers for the name', async () => (await answering()) === node);
-  const { agent } = await robonetOk<{ agent: { build: string } }>(node, ['status']);
+  const agent = await robonetOk<{ build: string }>(node, ['version']);
   const publisher = await Publisher.at(() => node.path('/var/tmp/releases'));
   await publisher.publish('next', [[agent.build, 'a'.repeat(agent.build.length)]]);
   const release = ['--file', '/var/tmp/releases/next', '--key', '/var/tmp/releases/release.pub'];
