@@ -298,7 +298,7 @@ export class Machine {
       return ['-kernel', linux.kernel, ...initrd, '-append', linux.commandLine, '-vga', 'none'];
     }
     if (kind === 'bios') return [];
-    if (kind !== 'arm64') return uefiFirmware(this.#folder, kind === 'secure');
+    if (this.#partitions === undefined) return uefiFirmware(this.#folder, kind === 'secure');
     const { fatAt, rootAt } = this.#partitions;
     // The first boot changes cmdline.txt.
     const card = this.#options.isUnattended ? disk : join(this.#folder, 'head');
