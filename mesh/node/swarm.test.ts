@@ -264,6 +264,7 @@ describe('joining by invitation', () => {
     const id = joinByToken(world, device, token);
     world.run(31_000);
     expect(refusalOf(device, id)).toBe('RN-MESH-011');
+    expect(device.replies.get(id).refusal.text).toContain('keeps trying');
     expect(device.swarm!.status().state).toBe('joining');
     world.start(founder);
     world.hint(device, founder, tagOf(founder));

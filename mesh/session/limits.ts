@@ -7,6 +7,8 @@ export const SESSION_LIMITS = {
   handshakeMsMax: 5 * SECOND,
   /** That time through a relay, for a dial across the internet, and from a member's public address. */
   distantHandshakeMsMax: 15 * SECOND,
+  /** How long an invited machine waits for its handshake. A retry would start at the end of a busy voter's accept queue. */
+  joiningHandshakeMsMax: 20 * SECOND,
   /** How much longer a handshake may take while this node's own event loop is late. */
   handshakeGraceMsMax: 20 * SECOND,
   /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */

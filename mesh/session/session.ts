@@ -63,6 +63,7 @@ export class Session implements SessionHandle, OpeningPort {
   #closeWanted = false;
   #now: Millis;
   readonly #isDistant: boolean;
+  readonly #handshakeMsMax: Millis;
   #handshakeUntil: Millis;
   #handshakeGraceMs: Millis = LIMITS.handshakeGraceMsMax;
   #partialSince: Millis = NEVER;
@@ -88,6 +89,7 @@ export class Session implements SessionHandle, OpeningPort {
     this.#host = host;
     this.#now = now;
     this.#isDistant = options.isDistant ?? false;
+    this.#handshakeMsMax = handshakeMsMaxOf(options);
     this.#handshakeUntil = now + this.#handshakeMsMax;
     this.#reader = new FrameReader(host.crypto, PAYLOAD_BYTES_MAX_PRE_AUTH);
     this.#frames = new TokenBucket(
@@ -572,10 +574,6 @@ export class Session implements SessionHandle, OpeningPort {
       this.#maybeCheckpoint();
   }
 
-  get #handshakeMsMax(): Millis {
-    return this.#isDistant ? LIMITS.distantHandshakeMsMax : LIMITS.handshakeMsMax;
-  }
-
   #partialMsMax(): Millis {
     if (this.#recorded && (this.#isDistant || this.#link?.isRemote === true)) return LIMITS.distantFrameMsMax;
     if (this.#reader.bytesHeld < HEADER_BYTES) return LIMITS.headerMsMax;
@@ -595,3 +593,9 @@ const LEVEL_RATE_LOBBY: LevelRate = LEVEL_RATES[0] ?? {
   framesPerSecond: LIMITS.lobbyFramesPerSecond,
   bytesPerSecond: 8_192,
 };
+
+function handshakeMsMaxOf({ initiator, mode, isDistant }: SessionOptions): Millis {
+  const isJoining = initiator && mode === 1;
+  if (isJoining) return LIMITS.joiningHandshakeMsMax;
+  return isDistant === true ? LIMITS.distantHandshakeMsMax : LIMITS.handshakeMsMax;
+}

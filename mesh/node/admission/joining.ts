@@ -200,7 +200,7 @@ export class Joining {
       code: 'RN-MESH-011' as const,
       text: `no member of the mesh answered within ${LIMITS.joinMsMax / 1_000} s`,
     };
-    this.#node.refuse(command, refusal.code, refusal.text);
+    this.#node.refuse(command, refusal.code, `${refusal.text}; this node keeps trying to join`);
   }
 
   /** Records the most informative failure of a join attempt, and gives up if retrying cannot help. */

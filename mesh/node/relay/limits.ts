@@ -30,7 +30,7 @@ export const RELAY_LIMITS = {
   attemptsAwaited: 4,
   /** Linked members that are asked for a relay at once. */
   askedMax: 16,
-  /** A member that has answered a direct dial gets no relayed one for this long. */
+  /** A member that has answered a direct dial, or whose first handshake has timed out, gets no relayed one for this long. */
   answeredMs: 40 * SECOND,
   /** Joining machines that a member forwards to a voter at once. */
   forwardedJoinsMax: 8,

@@ -45,6 +45,8 @@ export class RelayDialer {
   readonly #searches = new WeakMap<Peer, Search>();
   /** Members that have refused a direct handshake, as they would a relayed one. */
   readonly #answersUntil = new WeakMap<Peer, Millis>();
+  /** Members whose direct handshake has timed out since their last direct link. */
+  readonly #timedOut = new WeakSet<Peer>();
   #wakeAt: Millis = NEVER;
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -54,11 +56,15 @@ export class RelayDialer {
     deps.circuits.message.on((_from, message) => {
       if (message.kind === 'found') this.#onFound(message.member, message.via);
     });
-    deps.links.handshakeFailed.on(({ session }, _ending, code) => {
+    deps.links.handshakeFailed.on(({ session, target }, _ending, code) => {
+      if (code === 'HS_TIMEOUT' && target?.kind === 'member') this.#onTimeout(target.id);
       const peer = code === null || session.isCarried ? undefined : node.peers.get(session.peer?.text ?? '');
       if (peer !== undefined) this.#answersUntil.set(peer, node.after(LIMITS.answeredMs));
     });
-    deps.links.opened.on((peer) => this.#searches.delete(peer));
+    deps.links.opened.on((peer) => {
+      this.#searches.delete(peer);
+      if (peer.via === null) this.#timedOut.delete(peer);
+    });
     deps.links.closed.on((peer) => {
       if (peer.via !== null) this.#restart(peer, LIMITS.retryMsMin);
     });
@@ -90,6 +96,14 @@ export class RelayDialer {
       if (this.#node.now.mono >= search.dueAt) this.#attempt(peer, search);
       this.#wakeAt = Math.min(this.#wakeAt, search.dueAt);
     }
+  }
+
+  /** The member is probably overloaded, and a relay would add to that. Only the first timeout counts, because the address may be another host's. */
+  #onTimeout(member: string): void {
+    const peer = this.#node.peers.get(member);
+    if (peer === undefined || peer.via !== null || this.#timedOut.has(peer)) return;
+    this.#timedOut.add(peer);
+    this.#answersUntil.set(peer, this.#node.after(LIMITS.answeredMs));
   }
 
   #needsRelay(peer: Peer): boolean {

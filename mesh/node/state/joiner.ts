@@ -117,7 +117,7 @@ export class Joiner {
   /** A voter asked this node to retry later, so the command keeps waiting. */
   onBusy(where: string, now: Millis): void {
     this.#extend(now);
-    this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines; this node keeps trying` };
+    this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines` };
   }
 
   /** A member was announced. While new ones appear, the mesh is admitting others, so the command keeps waiting. */
