@@ -113,3 +113,17 @@ it('a joining node that is queued at a voter dials other hints one at a time', (
   expect(plan.due(MEMBERSHIP_LIMITS.queuedDialPeriodMs).map(({ address }) => address)).toEqual([other]);
   expect(plan.wakeAt()).toBe(2 * MEMBERSHIP_LIMITS.queuedDialPeriodMs);
 });
+
+it('a queued node tries each other hint before it repeats one', () => {
+  const plan = new DialPlan('a', createRng('1'));
+  plan.queueAt('10.0.0.2:7411', 0);
+  plan.addHint({ host: '10.0.0.3', port: 7411 }, 0);
+  plan.addHint({ host: '10.0.0.4', port: 7411 }, 0);
+  const hosts = [1, 2, 3].map((turn) => {
+    const now = turn * MEMBERSHIP_LIMITS.queuedDialPeriodMs;
+    const [{ target, address }] = plan.due(now);
+    plan.failed(target, now, true);
+    return address.host;
+  });
+  expect(hosts).toEqual(['10.0.0.3', '10.0.0.4', '10.0.0.3']);
+});

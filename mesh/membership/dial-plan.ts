@@ -308,6 +308,7 @@ export class DialPlan {
     let under = 0;
     for (const entry of this.#targets.values()) if (entry.dialling) under += 1;
     const absent = now < this.#absentAt ? undefined : this.#longestDue(now);
+    const paced = this.#leastTriedPaced(now);
     for (const [key, entry] of this.#targets) {
       if (entry.target.kind === 'hint' && !entry.dialling && now - entry.heardOf > LIMITS.hintAgeMsMax) {
         this.#targets.delete(key);
@@ -319,7 +320,8 @@ export class DialPlan {
         !this.#isWanted(entry) ||
         this.#dueAt(entry) > now ||
         under >= LIMITS.dialsMax ||
-        (isAbsent(entry) && entry !== absent)
+        (isAbsent(entry) && entry !== absent) ||
+        (this.#isPaced(entry) && entry !== paced)
       )
         continue;
       const address = entry.addresses[entry.turn % Math.max(1, entry.addresses.length)];
@@ -366,6 +368,14 @@ export class DialPlan {
       if (found === undefined || entry.dueAt < found.dueAt) found = entry;
     }
     return found;
+  }
+
+  /** An untried hint may be another voter. A member that is asked again only forwards the join to the busy one. */
+  #leastTriedPaced(now: Millis): Target | undefined {
+    if (this.#queuedAt === null) return undefined;
+    return [...this.#targets.values()]
+      .filter((entry) => this.#isPaced(entry) && !entry.dialling && this.#dueAt(entry) <= now)
+      .sort((a, b) => a.failures - b.failures)[0];
   }
 
   #dueAt(entry: Target): Millis {

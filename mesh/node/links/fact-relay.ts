@@ -15,6 +15,8 @@ export class FactRelay {
   readonly #facts = new WeakMap<Peer, Map<number, Uint8Array>>();
   #requestAt: Millis = 0;
   #requests = 0;
+  /** Null while this node has a link to a voter. */
+  #noVoterSince: Millis | null = null;
 
   constructor(node: NodeContext) {
     this.#node = node;
@@ -50,12 +52,14 @@ export class FactRelay {
     this.#requests += 1;
     const voters = mesh.log.config.voters.flatMap((voter) => peers.get(voter)?.session ?? []);
     const voter = voters[this.#requests % voters.length];
+    this.#noVoterSince = voter === undefined ? (this.#noVoterSince ?? now.mono) : null;
+    const hasLostVoters = this.#noVoterSince !== null && now.mono >= this.#noVoterSince + LIMITS.demandMsMax;
     for (const peer of peers.values()) {
       if (peer.session !== null || !(mesh.isPartial || peer.isRemote)) continue;
       const isKnown = peer.capabilities !== null && (peer.isRemote || dials.addressesOf(peer.text).length > 0);
       if (isKnown || !isUp(peer)) continue;
       if (voter !== undefined) this.#send(voter, peer, GOSSIP_TOPIC.FACTS_REQUEST, new Uint8Array(0));
-      else if (now.mono >= this.#node.startedAt + LIMITS.demandMsMax) dials.demand(peer.text, now.mono);
+      else if (hasLostVoters) dials.demand(peer.text, now.mono);
     }
   }
 

@@ -111,8 +111,16 @@ export class RelayDialer {
     if (!dials.wants(peer.text) || peer.restriction === 'disconnect') return false;
     // A watcher that is cut off reports the voters as down, and another member may still reach them.
     if (isRemote && mesh?.isVoter(peer.text) === true) return true;
+    if (this.#awaitsAddress(peer)) return false;
     const liveness = this.#deps.presence.livenessOf(peer.text);
     return (liveness === 'up' || liveness === 'suspect') && !this.#answersDirectly(peer);
+  }
+
+  /** In a partial mesh, the voters send a member's addresses with its facts. Until then no direct dial has had a chance. */
+  #awaitsAddress(peer: Peer): boolean {
+    const { dials, mesh } = this.#node;
+    if (mesh?.isPartial !== true || mesh.isVoter(peer.text) || this.#isDistant(peer)) return false;
+    return peer.capabilities === null && dials.addressesOf(peer.text).length === 0;
   }
 
   #answersDirectly(peer: Peer): boolean {

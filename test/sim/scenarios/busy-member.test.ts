@@ -1,6 +1,8 @@
-/** An overloaded agent: its kernel completes connections long before it accepts them. */
+/** An overloaded agent accepts connections and passes on facts late. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { MINUTE } from '#core/time/time.ts';
+import { FactRelay } from '#mesh/node/links/fact-relay.ts';
+import { MemberTracker } from '#mesh/node/links/member-tracker.ts';
 import { Household, seen } from './household.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -42,4 +44,49 @@ test('RL-6 a direct handshake that times out postpones the relay, but only once'
   expect(seen(one, other).via).toBeUndefined();
   world.run(MINUTE);
   expect(seen(one, other).via).toBe(founder.name);
+});
+
+test('RL-6 after a direct link, a timeout postpones the relay again', () => {
+  const { world, members } = new Household(3, 1);
+  const [, one, other] = members;
+  for (let round = 0; round < 2; round += 1) {
+    world.crash(other);
+    delayAccepts(world, [one, other], 12_000);
+    world.start(other);
+    world.run(30_000);
+    expect(seen(one, other).link).not.toBe('open');
+    vi.restoreAllMocks();
+    world.run(MINUTE);
+    expect(seen(one, other).link).toBe('open');
+  }
+});
+
+test('RL-6 in a partial mesh, a member is not relayed until its address or its facts have arrived', () => {
+  const home = new Household(18, 1);
+  vi.spyOn(MemberTracker.prototype, 'noteAddresses').mockReturnValue(false);
+  const withheld = ['onFacts', 'onLinked', 'onRequest'].map((name) =>
+    vi.spyOn(FactRelay.prototype, name).mockReturnValue(undefined),
+  );
+  const newcomer = home.join(home.add(), home.invite());
+  const relayed = () => home.members.filter((member) => seen(newcomer, member).via !== undefined);
+  home.world.run(8_000);
+  expect(relayed().length).toBe(0);
+  for (const spy of withheld) spy.mockRestore();
+  home.world.run(8_000);
+  expect(relayed().length).toBeGreaterThan(0);
+});
+
+test('a new member that loses its voter dials all others for their facts, but not at once', () => {
+  const home = new Household(24, 1);
+  const newcomer = home.add();
+  home.world.run(15_000);
+  for (const name of ['onLinked', 'onRequest']) vi.spyOn(FactRelay.prototype, name).mockReturnValue(undefined);
+  home.join(newcomer, home.invite());
+  home.world.run(3_000);
+  home.world.crash(home.founder);
+  const unknown = () => home.members.filter((member) => seen(newcomer, member).capabilities === null);
+  home.world.run(6_000);
+  expect(unknown().length).toBeGreaterThan(5);
+  home.world.run(10_000);
+  expect(unknown().length).toBe(0);
 });
