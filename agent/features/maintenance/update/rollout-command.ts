@@ -25,6 +25,7 @@ type Send = (asking: { readonly dryRun: boolean; readonly reason: string | undef
 
 const POLL_MS = 2 * SECOND;
 const UPLOADED = RELEASES_PREFIX + ARCHIVE_NAME;
+const UPLOADED_BESIDE = UPLOADED.replace('.tar', '-2.tar');
 
 export async function showStatus(invocation: Invocation, context: VerbContext): Exit {
   print(await clientFor(invocation).call('update.status', {}, { signal: context.signal }), context);
@@ -35,19 +36,13 @@ export async function startRollout(invocation: Invocation, context: VerbContext)
   const { output, signal } = context;
   const client = clientFor(invocation);
   const patiently = { signal, timeoutMs: 0 };
-  const { source, upload } = sourceOf(invocation.argument(0));
+  const { upload, ...given } = sourceOf(invocation.argument(0));
   if (upload !== undefined) {
     await client.checkRole('update.start', signal);
-    // The upload replaces a file that a late node may still need.
     await checkArchive(createReadStream(upload), upload);
     if (invocation.flag('dryRun')) return sayWould(context, `store ${upload} in the mesh, verify it and install it`);
-    output.note(`Storing it as ${UPLOADED} …`);
-    await client.call(
-      'objects.put',
-      { name: UPLOADED, acceptRisk: true },
-      { ...patiently, body: createReadStream(upload) },
-    );
   }
+  const source = upload === undefined ? given.source : await store(client, upload, context);
   const plan = await client.call('update.start', { source, dryRun: true }, patiently);
   if (plan.nodes.length === 0 && !invocation.flag('dryRun')) {
     output.note(`All nodes already run roboNet ${plan.version}.`);
@@ -107,11 +102,21 @@ function sourceOf(word: string | undefined): { readonly source?: Source; readonl
   if (word === undefined) return {};
   if (word.includes('://')) return { source: { url: word } };
   const local = statSync(word, { throwIfNoEntry: false });
-  if (local?.isFile() === true && local.size <= RELEASE_BYTES_MAX) return { source: { file: UPLOADED }, upload: word };
+  if (local?.isFile() === true && local.size <= RELEASE_BYTES_MAX) return { upload: word };
   if (local === undefined && word.startsWith(RELEASES_PREFIX)) return { source: { file: word } };
   throw new Fault('RN-CLI-001', `${word} is neither an address nor a release's archive`, {
     next: `Give an address that begins with https:// or http://, or the file ${ARCHIVE_NAME}.`,
   });
+}
+
+/** The upload may yet be refused or declined, so it must not replace the file that a late node still needs. */
+async function store(client: AgentClient, path: string, { output, signal }: VerbContext): Promise<Source> {
+  const { rollout } = await client.call('update.status', {}, { signal });
+  const isInUse = rollout !== null && 'file' in rollout.source && rollout.source.file === UPLOADED;
+  const name = isInUse ? UPLOADED_BESIDE : UPLOADED;
+  output.note(`Storing it as ${name} …`);
+  await client.call('objects.put', { name, acceptRisk: true }, { signal, timeoutMs: 0, body: createReadStream(path) });
+  return { file: name };
 }
 
 /** False after a dry run. */

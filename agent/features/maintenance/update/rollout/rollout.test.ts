@@ -134,6 +134,13 @@ test('an uploaded release that fails on the canary reaches no other node', async
   expect(await started).toMatchObject({ code: EXIT.failed });
   expect(requests).toEqual([]);
   await eventually(() => expect(JSON.stringify(webhook.received())).toContain('1.0.0 has stopped at b'));
+});
+
+test("a refused upload leaves the rollout's own file alone", async () => {
+  await publish('1.0.1', { keys: ['next'] });
+  expect(await update('start', join(folder, 'robonet-update.tar'))).toMatchObject({ code: EXIT.badInput });
+  const { source } = (await status()).rollout;
+  expect(await a.client.call('update.start', { source, dryRun: true })).toMatchObject({ version: '1.0.0' });
   await update('cancel');
   expect(codes()).toEqual([]);
 });
