@@ -149,7 +149,7 @@ export class Joining {
     const { mono } = this.#node.now;
     if (this.#joiner !== null) this.endJoin({ code: 'RN-MESH-032', text: 'replaced by a newer join request' });
     this.#node.health.clearRefusal();
-    this.#joiner = new Joiner(intent, command, mono + LIMITS.joinMsMax);
+    this.#joiner = new Joiner(intent, command, mono);
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: encodeIntent(options) });
     // The connection of an earlier request would make the new one a duplicate.
     for (const { lobby, session } of [...this.#node.contexts.values()]) {
@@ -178,11 +178,23 @@ export class Joining {
 
   /** While an address from the invitation or the user is answering, other members are dialled slowly. Any other host could stall on purpose. */
   #queueAt(where: string): void {
-    const joiner = this.#joiner;
-    if (joiner === null) return;
-    const named = [...joiner.intent.options.peers, ...(joiner.intent.token?.peers ?? [])];
-    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where))
+    if (this.#joiner !== null && this.#isNamed(this.#joiner, where))
       this.#node.dials.queueAt(where, this.#node.now.mono);
+  }
+
+  /** A voter that admits many machines can be too busy to ask for a retry. Its timeouts then count as no failures. */
+  #onTimeout(joiner: Joiner, address: Address): void {
+    const { dials, now } = this.#node;
+    const where = addressText(address);
+    if (!joiner.isMeshGrowing || !this.#isNamed(joiner, where)) return;
+    joiner.onBusy(where, now.mono);
+    dials.removeHint(where);
+    dials.addHint(address, now.mono);
+  }
+
+  #isNamed({ intent }: Joiner, where: string): boolean {
+    const named = [...intent.options.peers, ...(intent.token?.peers ?? [])];
+    return named.some((text) => addressTextOf(text, this.#node.options.port) === where);
   }
 
   #joinAmbiguous(): void {
@@ -218,7 +230,8 @@ export class Joining {
       target.kind === 'hint' &&
       joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
     const where = addressText(context.session.remote);
-    if (code !== 'HS_TIMEOUT') this.#node.dials.leaveQueue(where);
+    if (code === 'HS_TIMEOUT') this.#onTimeout(joiner, context.session.remote);
+    else this.#node.dials.leaveQueue(where);
     if (code === null)
       return this.#joinFailed(
         target,

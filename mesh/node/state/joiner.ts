@@ -93,7 +93,10 @@ export class Joiner {
   command: number | null;
   until: Millis;
   readonly #untilMax: Millis;
+  readonly #startedAt: Millis;
   readonly #sighted = new Set<string>();
+  /** The mesh has admitted another machine during this join. */
+  isMeshGrowing = false;
   /** The most informative refusal so far. */
   refusal: Refusal | null = null;
   /** {@link refusal} claims to be final. Only another member's acceptance overrides it. */
@@ -107,11 +110,12 @@ export class Joiner {
   /** The tags of discovered meshes. */
   readonly tags = new Set<string>();
 
-  constructor(intent: Intent, command: number | null, until: Millis) {
+  constructor(intent: Intent, command: number | null, now: Millis) {
     this.intent = intent;
     this.command = command;
-    this.until = until;
-    this.#untilMax = until + LIMITS.joinQueueMsMax;
+    this.#startedAt = now;
+    this.until = now + LIMITS.joinMsMax;
+    this.#untilMax = this.until + LIMITS.joinQueueMsMax;
   }
 
   /** A voter asked this node to retry later, so the command keeps waiting. */
@@ -124,6 +128,7 @@ export class Joiner {
   onSighted(where: string, now: Millis): void {
     if (this.#sighted.has(where) || this.#sighted.size >= MEMBERSHIP_LIMITS.hintsMax) return;
     this.#sighted.add(where);
+    this.isMeshGrowing ||= now - this.#startedAt >= LIMITS.joinDiscoveryMs;
     this.#extend(now);
   }
 

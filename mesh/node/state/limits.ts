@@ -38,6 +38,8 @@ export const SWARM_LIMITS = {
   addressesMax: 8,
   /** A join that takes longer is reported as not found; the node keeps trying. */
   joinMsMax: 30 * SECOND,
+  /** A member that mDNS first shows this late in a join has just been admitted. */
+  joinDiscoveryMs: 10 * SECOND,
   /** How much longer a join waits while voters answer with retry-after or new members appear. */
   joinQueueMsMax: 3 * MINUTE,
   /** How long a join waits for the log entry that lists this node. */

@@ -34,6 +34,25 @@ test('an invited machine joins through a voter that accepts its connection after
   expect(newcomer.run.view.state).toBe('member');
 });
 
+test.each([
+  ['keeps waiting if it has seen a machine admitted', 15_000, 'done'],
+  ['is reported otherwise', 1_000, 'refused'],
+])('A-49 a join whose handshakes time out for two minutes %s', (_name, sightedAtMs, expected) => {
+  const home = new Household(2, 1);
+  const { world, founder, gateway } = home;
+  const token = home.invite();
+  const newcomer = home.add();
+  delayAccepts(world, [founder, newcomer], 25_000);
+  world.crash(gateway);
+  const id = world.command(newcomer, { kind: 'join', options: { mode: 'token', token, peers: [] } });
+  world.run(sightedAtMs);
+  world.input(newcomer, { kind: 'hint', address: gateway.address, meshTag: founder.run.view.mesh.tag, origin: 'mdns' });
+  world.run(2 * MINUTE);
+  vi.restoreAllMocks();
+  world.run(MINUTE);
+  expect(newcomer.replies.get(id).kind).toBe(expected);
+});
+
 test('RL-6 a direct handshake that times out postpones the relay, but only once', () => {
   const { world, founder, members } = new Household(3, 1);
   const [, one, other] = members;
