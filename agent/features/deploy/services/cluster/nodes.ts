@@ -137,7 +137,7 @@ export class Nodes {
           const reason = this.obstacles(node, name, spec).join(', ') || refusalOf(await reports(node.aid), spec);
           return reason === null
             ? null
-            : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
+            : `${node.name}: ${reason ?? 'no response; its agent may be restarting, busy, or too old for services'}`;
         }),
     );
     const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
