@@ -13,7 +13,7 @@ export const FREQUENT_COMMANDS = new Map<string, readonly Declarations[]>([
   ['run', [() => import('./features/work/tasks/commands.ts')]],
   [
     'status',
-    [() => import('./features/cluster/status/commands.ts'), () => import('./features/cluster/approvals/commands.ts')],
+    [() => import('./features/cluster/status/commands.ts'), () => import('./features/cluster/changes/commands.ts')],
   ],
   [
     'store',

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { features } from '#agent/features.ts';
-import { robonetProgram } from '#agent/program.ts';
 import { contractOf } from '#agent/runtime/declarations.ts';
 import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
@@ -38,10 +37,4 @@ test('each change is listed by its feature, under a name of that feature', async
     names.push(...changes.map(({ name }) => name));
   }
   expect(names).toEqual([...new Set(names)]);
-});
-
-test('a command whose dry run checks a role names an API method', async () => {
-  const methods = (await Promise.all(features.map(contractOf))).flatMap(({ api = {} }) => Object.keys(api));
-  const needed = ({ needsMethod, verbs = [] }) => [needsMethod ?? [], verbs.flatMap(needed)].flat();
-  expect(needed(robonetProgram).filter((method) => !methods.includes(method))).toEqual([]);
 });

@@ -200,7 +200,8 @@ test('Q-33: a request names its device, which alone may withdraw it, through any
 });
 
 test("an admin confirms an old device, and a device's requests end with it", async () => {
-  expect((await a.robonet(['ui', 'confirm', 'old'])).out).not.toContain('unconfirmed');
+  expect((await a.robonet(['ui', 'confirm', 'old'])).code).toBe(0);
+  expect((await a.robonet(['ui', 'devices'])).out).not.toContain('unconfirmed');
   await ends((await old.api.call('services.restart', { name: 'notes2' })).request, 'done');
   const { request } = await old.api.call('services.restart', { name: 'granted' });
   const { out } = await a.robonet(['operator', 'revoke', 'old', '--keep', '--json']);

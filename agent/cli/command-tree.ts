@@ -2,7 +2,7 @@
 import { type CommandGroup, HELP_TOPICS } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
-import { clientFor, withEarlierSteps, withUpgradeAdvice } from './connection.ts';
+import { withEarlierSteps, withUpgradeAdvice } from './connection.ts';
 import { ignoredYesOption } from './options.ts';
 
 export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({
@@ -25,13 +25,11 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
   return commands.map((command) => withSharedChecks(acceptingYes(command)));
 }
 
-/** Adds the role check of a dry run, and corrects an error that is false of the whole command. */
+/** Corrects an error that is false of the whole command. */
 function withSharedChecks(verb: VerbSpec): VerbSpec {
-  const { run, verbs, needsMethod } = verb;
+  const { run, verbs } = verb;
   const guarded: VerbSpec['run'] = async (invocation, context) => {
     try {
-      if (needsMethod !== undefined && invocation.flag('dryRun'))
-        await clientFor(invocation).checkRole(needsMethod, context.signal);
       return await run?.(invocation, context);
     } catch (error) {
       throw withEarlierSteps(withUpgradeAdvice(error), invocation);

@@ -44,7 +44,7 @@ export const ignoredYesOption: OptionSpec = {
   hidden: true,
 };
 
-/** The options of a command that calls `runOperation`. */
+/** The options of a command that requests a high-risk operation. */
 export const operationOptions: readonly OptionSpec[] = [
   { flags: '--yes', text: 'do not ask for confirmation' },
   reasonOption,

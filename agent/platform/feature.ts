@@ -354,7 +354,7 @@ export interface Platform extends AgentEnvironment {
   readonly config: FeatureConfig;
   /** Raises and clears problems, and reports background work that keeps failing. */
   readonly health: Health;
-  /** Requests a declared operation. Commands use `runOperation` of the approvals feature instead. */
+  /** Requests a declared operation. Commands use a declared change instead. */
   readonly approvals: Operations;
   readonly rpc: RpcClient;
   /** The feature's keys in the replicated store (docs/internals/protocols/store.md). */

@@ -140,5 +140,5 @@ test('`node prepare` gives a blank node the packages, private values and certifi
   await provision(['d']);
   expect(await sh('robonet node prepare d --yes 2>&1')).toMatch(/install Podman.* read app\.jotter\..*https-jotter/);
   await sh('podman --version; btrfs --version; arping -V', 'd');
-  await eventually('robonet node prepare d --dry-run | grep "would change nothing"');
+  await eventually('robonet node prepare d --dry-run | grep "nothing to do"');
 }, 900_000);

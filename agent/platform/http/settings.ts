@@ -13,6 +13,11 @@ export const listenSchema = z.object({
   allowedHosts: z.array(hostName).max(32).default([]),
 });
 
+/** For a plan, which needs to know only whether TLS is on. */
+export function withoutPrivateKey(listen: z.input<typeof listenSchema>): z.input<typeof listenSchema> {
+  return typeof listen.tls === 'object' ? { ...listen, tls: 'self-signed' } : listen;
+}
+
 export interface ListenSettings {
   readonly host: string;
   readonly port: number;

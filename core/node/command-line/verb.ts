@@ -53,8 +53,6 @@ export interface VerbSpec {
   /** Exit codes worth knowing besides 0 and 64. */
   readonly exits?: readonly (readonly [code: ExitCode, meaning: string])[];
   readonly hidden?: boolean;
-  /** An API method without which the command cannot succeed. Its dry run then fails for a role that may not call it. */
-  readonly needsMethod?: string;
   /** The heading under which help lists it. */
   readonly topic?: string;
   /** A signal is this command's normal end, as for a service, so its own exit code is used instead of 130. */

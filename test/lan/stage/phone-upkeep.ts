@@ -72,8 +72,8 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await confirmPlan('Restart here');
     await reports('meter was restarted');
     await click('Pin version meter');
-    await confirm('Pin version');
-    await reports('done');
+    await confirmPlan('Pin version');
+    await reports('stays on version');
     await inspect('node');
     await open('nodes');
     await shows('meter 1 (pinned)', rowOf(last));

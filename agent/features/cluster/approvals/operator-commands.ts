@@ -1,5 +1,5 @@
-import { agentSilent, notApproved } from '#agent/cli/options.ts';
-import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { agentSilent } from '#agent/cli/options.ts';
+import type { VerbSpec } from '#core/node/command-line/verb.ts';
 
 const list: NonNullable<VerbSpec['run']> = async (invocation, context) =>
   (await import('./operator-command.ts')).listOperators(invocation, context);
@@ -25,28 +25,6 @@ export const operatorCommand: VerbSpec = {
       summary: 'print your public key; creates a key if you have none',
       examples: [['robonet operator key', 'send the output to an admin']],
       run: async (_invocation, context) => (await import('./operator-command.ts')).showKey(context),
-    },
-    {
-      name: 'add',
-      summary: 'add an operator',
-      arguments: [
-        { form: '<name>', text: 'the name shown in the audit' },
-        { form: '[key]', text: 'from `robonet operator key`, or an ssh-ed25519 public key; default: your own' },
-      ],
-      options: [
-        {
-          flags: '--role <role>',
-          text: 'a viewer reads, a user also runs tasks, an admin (the default) does everything',
-          choices: ['admin', 'user', 'viewer'],
-        },
-        dryRunOption,
-      ],
-      examples: [
-        ['robonet operator add me', 'add your own key'],
-        ['robonet operator add guest KEY --role viewer', "add another person's key"],
-      ],
-      exits: [agentSilent, notApproved],
-      run: async (invocation, context) => (await import('./operator-command.ts')).addOperator(invocation, context),
     },
   ],
 };

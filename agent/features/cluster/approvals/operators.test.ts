@@ -10,7 +10,8 @@ import { encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { socketOption } from '#agent/cli/connection.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
-import { runOperation } from './public/run-operation.ts';
+import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 
 const opened = [];
 const valves = {
@@ -48,13 +49,16 @@ async function openValve(valve, ...flags) {
       text += part;
     },
   };
-  const run = async (invocation, context) =>
-    void (await runOperation(invocation, context, {
-      name: 'valves.open',
-      input: { valve },
-      nodes: ['b', 'a'],
-      what: `open valve ${valve}`,
-    }));
+  const needed = { name: 'valves.open', input: { valve }, nodes: ['b', 'a'], step: `open valve ${valve}` };
+  const run = (invocation, context) =>
+    runLocalChange(
+      {
+        plan: () => planOperation(needed, invocation, context),
+        run: () => approveOperation(needed, invocation, context),
+      },
+      invocation,
+      context,
+    );
   const program = {
     name: 'valves',
     version: '0',
@@ -85,7 +89,7 @@ test('the user who ran init confirms a command for three voters from one termina
   expect(statSync(join(mesh.folder, 'home/.config/robonet/operator.key')).mode & 0o777).toBe(0o600);
   expect((await laptop.robonet(['operator', 'list'])).out).toMatch(/\(you\) +admin +rnop1\./);
   expect((await laptop.robonet(['drill', '--dry-run'])).out).toMatch(
-    /^Would run a drill on .* No further approval is needed\.\n$/,
+    /^would run a drill on .*\nNo further approval is needed\.\n$/,
   );
   expect((await as('guest', a, ['drill', '--dry-run'])).out).toContain(
     'An admin, or a person on another voter, must approve it.',
@@ -138,7 +142,7 @@ test('a damaged key file is reported and kept', async () => {
 test("Q-32: a feature's operation is previewed, confirmed, signed and run on each node in order", async () => {
   expect(await openValve(3, '--dry-run')).toEqual({
     code: 0,
-    text: 'Would open valve 3. No further approval is needed.\n',
+    text: 'would open valve 3\nNo further approval is needed.\n',
   });
   expect((await openValve(12, '--dry-run')).text).toContain('invalid valve: expected at most 9');
   expect((await openValve(3)).text).toContain('Add --yes.');

@@ -1,10 +1,13 @@
 /** Plans the changes that features declare. The drivers of the clients are in `public/` (docs/internals/changes.md). */
 import type { Feature } from '#agent/platform/feature.ts';
+import { commands } from './commands.ts';
 
 export const changes: Feature = {
   name: 'changes',
   requires: ['approvals', 'operations', 'status'],
+  commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   backup: 'it stores nothing',

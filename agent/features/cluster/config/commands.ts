@@ -32,7 +32,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'set',
             summary: 'set a value',
-            needsMethod: 'config.change',
             description:
               'The node layer wins over label layers, and those over the mesh layer. Network settings are always staged, and a node that they cut off reverts by itself.',
             arguments: [
@@ -63,7 +62,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'unset',
             summary: 'remove a value from a layer, so that the next layer applies',
-            needsMethod: 'config.change',
             arguments: [keyArgument],
             options: layerOptions,
             examples: [
@@ -92,7 +90,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'rollback',
             summary: 'return to an earlier version, or cancel a rollout',
-            needsMethod: 'config.change',
             arguments: [
               { form: '[version]', text: 'from `robonet config history`; default: the one before the last change' },
             ],
@@ -114,7 +111,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'rename',
         summary: 'give a node another name in the mesh',
-        needsMethod: 'config.change',
         arguments: [nodeArgument, { form: '<name>', text: 'letters, digits, - and _' }],
         options: [reasonOption, dryRunOption],
         examples: [['robonet node rename raspberrypi attic-pi', 'its host name stays the same']],
@@ -124,7 +120,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'label',
         summary: 'add, change or remove labels of a node',
-        needsMethod: 'config.change',
         arguments: [nodeArgument, { form: '<labels...>', text: 'KEY=VALUE to set, KEY- to remove' }],
         options: [reasonOption, dryRunOption],
         examples: [

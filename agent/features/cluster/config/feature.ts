@@ -5,10 +5,11 @@ import { commands } from './commands.ts';
 
 export const config: Feature = {
   name: 'config',
-  requires: ['approvals', 'members', 'status', 'tasks'],
+  requires: ['approvals', 'changes', 'members', 'status', 'tasks'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),

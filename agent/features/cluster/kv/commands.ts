@@ -1,4 +1,5 @@
 import { agentSilent, parseCount } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -90,7 +91,15 @@ const kvCommand: VerbSpec = {
       ],
       examples: [['robonet kv delete garden/ --prefix --dry-run', 'count the keys that would be deleted']],
       exits: [[EXIT.failed, 'the key has another revision'], agentSilent, noQuorum],
-      run: async (invocation, context) => (await import('./kv-command.ts')).remove(invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).deleteKeys,
+        (invocation) => ({
+          key: invocation.argument(0) ?? '',
+          prefix: invocation.flag('prefix'),
+          ifRevision: invocation.number('ifRevision'),
+        }),
+        { document: 'kv-delete' },
+      ),
     },
     {
       name: 'watch',

@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const kv: Feature = {
   name: 'kv',
-  requires: [],
+  requires: ['changes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),

@@ -1,34 +1,29 @@
 import { createReadStream } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
-import { type JsonValue, toJsonValue } from './values.ts';
+import { putKey } from './changes.ts';
+import { preview, toJsonValue } from './values.ts';
 
 /** Longer than the store waits for a leader, so that its error arrives first. */
 const timeoutMs = 90_000;
-const PREVIEW_LENGTH = 60;
 
-export async function put(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const [key = ''] = invocation.arguments;
-  const value = toJsonValue(await readValue(invocation, signal));
+export async function put(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const input = {
-    key,
-    ...value,
+    key: invocation.argument(0) ?? '',
+    ...toJsonValue(await readValue(invocation, context.signal)),
     ifRevision: invocation.number('ifRevision'),
     ttlMs: invocation.number('ttl'),
-    dryRun: invocation.flag('dryRun'),
   };
-  const result = await clientFor(invocation).call('kv.put', input, { signal, timeoutMs });
-  if (input.dryRun) return sayWould({ output }, `set ${key} to ${preview(value)}`);
-  output.document('kv-put', result);
-  output.line(`set ${printable(key)} at revision ${result.revision}`);
+  return runChange(putKey, input, invocation, context, { document: 'kv-put' });
 }
 
 export async function get(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -66,20 +61,6 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
     const rows = entries.map((entry) => [printable(entry.key), String(entry.revision), preview(entry)]);
     output.table(['KEY', { heading: 'REVISION', align: 'right' }, 'VALUE'], rows);
   }
-}
-
-export async function remove(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const input = {
-    key: invocation.argument(0) ?? '',
-    prefix: invocation.flag('prefix'),
-    ifRevision: invocation.number('ifRevision'),
-    dryRun: invocation.flag('dryRun'),
-  };
-  const result = await clientFor(invocation).call('kv.delete', input, { signal, timeoutMs });
-  const keys = `${result.deleted} ${result.deleted === 1 ? 'key' : 'keys'}`;
-  if (input.dryRun) return sayWould({ output }, `delete ${keys}`);
-  output.document('kv-delete', result);
-  output.line(`deleted ${keys}`);
 }
 
 export async function watch(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -129,11 +110,4 @@ async function readValue(invocation: Invocation, signal: AbortSignal): Promise<U
       `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`,
     );
   return value;
-}
-
-function preview({ value, encoding }: JsonValue): string {
-  if (encoding === 'base64') return `(${Buffer.byteLength(value, encoding)} bytes of binary data)`;
-  return (
-    printable(value.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (value.length > PREVIEW_LENGTH ? '...' : '')
-  );
 }

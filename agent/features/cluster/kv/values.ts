@@ -1,5 +1,6 @@
 /** Values are bytes. JSON carries them as text if they are valid UTF-8, otherwise as base64. */
 import { isUtf8 } from 'node:buffer';
+import { printable } from '#core/terminal/table.ts';
 
 /** The second segment keeps users' keys clear of the store's built-in rules, such as `kv/approved/`. */
 export const PREFIX = 'kv/data/';
@@ -12,4 +13,14 @@ export interface JsonValue {
 export function toJsonValue(bytes: Uint8Array): JsonValue {
   const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
   return { value: Buffer.from(bytes).toString(encoding), encoding };
+}
+
+const PREVIEW_LENGTH = 60;
+
+/** The beginning of a value, on one line. */
+export function preview({ value, encoding }: JsonValue): string {
+  if (encoding === 'base64') return `(${Buffer.byteLength(value, encoding)} bytes of binary data)`;
+  return (
+    printable(value.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (value.length > PREVIEW_LENGTH ? '...' : '')
+  );
 }

@@ -53,6 +53,7 @@ export const vocabulary: Vocabulary = {
       also: `${KV}, value`,
       slots: { key, value: { type: 'word', isRequired: true, after: 'to, =' } },
       input: ({ key, value }) => ({ key, value }),
+      change: ({ key, value }) => ({ name: 'kv.put', input: { key, value } }),
       answer: ({ key }) => ({ text: `${key} is set.` }),
     }),
     frame({
@@ -63,6 +64,7 @@ export const vocabulary: Vocabulary = {
       slots: { key: { type: NEW_KEY, isRequired: true }, value: { type: 'word', isRequired: true, after: 'to, =' } },
       isUnspoken: true,
       input: ({ key, value }) => ({ key, value }),
+      change: ({ key, value }) => ({ name: 'kv.put', input: { key, value } }),
       answer: ({ key }) => ({ text: `${key} is set.` }),
     }),
     frame({
@@ -74,6 +76,7 @@ export const vocabulary: Vocabulary = {
       also: 'from',
       slots: { key: { type: KEY, isRequired: true } },
       input: ({ key }) => ({ key }),
+      change: ({ key }) => ({ name: 'kv.delete', input: { key } }),
       answer: ({ deleted }) => ({ text: `Deleted ${counted(deleted, 'key')}.` }),
     }),
   ],

@@ -2,8 +2,8 @@
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import * as changes from './admission-changes.ts';
+import { answerRequest } from './answer-command.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { answerRequest } from '#agent/features/cluster/approvals/public/answer-command.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -48,7 +48,7 @@ export async function listInvitations(invocation: Invocation, { output, signal }
 const REQUEST = /^[0-9a-f]{8}([0-9a-f]{24})?$/i;
 
 /** `robonet approve FINGERPRINT|REQUEST`. */
-export function approve(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
+export function approve(invocation: Invocation, context: VerbContext): Promise<number> {
   if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, true);
   const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
   const replaces = invocation.text('replaces');
@@ -59,7 +59,7 @@ export function approve(invocation: Invocation, context: VerbContext): Promise<E
 }
 
 /** `robonet deny FINGERPRINT|REQUEST`. */
-export function deny(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
+export function deny(invocation: Invocation, context: VerbContext): Promise<number> {
   if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, false);
   const input = {
     fingerprint: completeFingerprint(invocation.argument(0) ?? ''),

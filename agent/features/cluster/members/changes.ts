@@ -1,3 +1,4 @@
+import { allowAbsence } from './absence-change.ts';
 import { admitMachine, admitSuccessor, denyMachine, invite, revokeInvitation } from './admission-changes.ts';
 import { leaveMesh } from './leave-change.ts';
 import { closeNode, forgetNode } from './public/removal-changes.ts';
@@ -11,4 +12,5 @@ export const changes = [
   forgetNode,
   closeNode,
   leaveMesh,
+  allowAbsence,
 ];

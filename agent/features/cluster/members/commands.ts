@@ -5,6 +5,7 @@ import { completer, COMPLETION, localClient, nodeNames } from '#agent/cli/connec
 import {
   agentSilent,
   nodeArgument,
+  notApproved,
   noStartOption,
   onlyCopyOptions,
   parseCount,
@@ -14,7 +15,7 @@ import {
 } from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption } from '#core/node/command-line/verb.ts';
+import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES } from '#mesh/admission/roles.ts';
 
@@ -32,7 +33,40 @@ const cannot = [
   'the request is not pending, was already answered here, or this node cannot vote on it',
 ] as const;
 
+const away: VerbSpec = {
+  name: 'away',
+  summary: 'let nodes be offline for a time before that is reported',
+  description:
+    'It holds for every later absence too, and needs an admin. Without a node, it lists those that may be away.',
+  arguments: [{ form: '[node...]', text: 'names of nodes that do not vote', complete: nodeNames }],
+  options: [
+    { flags: '--for <duration>', text: 'the longest absence that is no problem', parse: parseDuration },
+    { flags: '--undo', text: 'report them at once again', conflicts: ['for'] },
+    dryRunOption,
+  ],
+  examples: [['robonet node away van --for 7d', 'alert only after a week without contact']],
+  exits: [agentSilent, notApproved],
+  run: async (invocation, context) => (await import('./away-command.ts')).runAway(invocation, context),
+};
+
 export const commands: readonly CommandGroup[] = [
+  { parent: 'node', commands: [away] },
+  {
+    parent: 'requests',
+    commands: [
+      {
+        name: 'cancel',
+        summary: 'cancel a command that is waiting or rolling out',
+        description:
+          'Works on the node that issued the command, or anywhere as an admin. A step that has already started finishes.',
+        arguments: [{ form: '<request>', text: 'its 8-digit ID from `robonet requests`' }],
+        options: [dryRunOption],
+        examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
+        exits: [agentSilent, [EXIT.notPermitted, 'it has ended, or is not yours'], [EXIT.badInput, 'no such request']],
+        run: async (invocation, context) => (await import('./answer-command.ts')).cancelRequest(invocation, context),
+      },
+    ],
+  },
   {
     topic: 'Inspect the mesh',
     commands: [
@@ -294,7 +328,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'approve',
         summary: 'approve a joining machine or a pending command',
-        needsMethod: 'approve',
         arguments: [answerArgument],
         options: [
           { flags: '--replaces <node>', text: 'the member that this machine replaces; its identity is closed' },
@@ -315,7 +348,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'deny',
         summary: 'deny a joining machine or a pending command',
-        needsMethod: 'deny',
         arguments: [answerArgument],
         options: [reasonOption, dryRunOption],
         examples: [

@@ -5,8 +5,10 @@ import { recipientLines, takePassword } from './colonize/sudo-password.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
 import { clientFor, localClient } from '#agent/cli/connection.ts';
-import { assignRole, endRole, readRole, roleLines, wantsNetboot } from './role-command.ts';
-import { changed } from './service-command.ts';
+import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { endRole } from './changes.ts';
+import { assignRole, readRole, roleLines, wantsNetboot } from './role-command.ts';
+import { performSteps, servicePlan } from './service-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -49,8 +51,8 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
   return undefined;
 }
 
-export async function switchOn(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
+export async function switchOn(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output } = context;
   const executable = findProvision();
   const isForMesh = invocation.text('on') !== undefined || (invocation.text('context') || 'local') !== 'local';
   const words = invocation.arguments;
@@ -59,30 +61,45 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
     return assignRole(invocation, context);
   output.note(...recipientLines(words).map(printable));
   const steps = planOn(applianceFacts(), executable, words);
-  if (steps.length > 0 && !invocation.flag('dryRun')) {
-    requireRoot();
-    const { state, self } = await localClient(invocation).call('status', {}, { signal });
-    if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
-      output.note(
-        'this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER',
+  const nothing = 'this node already has the role with these options';
+  const run = async (): Promise<undefined> => {
+    if (steps.length > 0) await checkService(executable, invocation, context);
+    if (await performSteps({ action: 'colonize on', steps, nothing }, context))
+      output.line(
+        'This node now has the colonize role. Run `sudo robonet colonize` to see its activity.',
+        "It uses root's SSH keys. For a role with its own key that moves if its node fails, add --on NODE.",
       );
-    output.note('checking the options with a LAN scan that changes nothing');
-    await tryOptions([executable], words, signal);
-  }
-  if (await changed(steps, invocation, context, 'colonize on', 'this node already has the role with these options'))
-    output.line(
-      'This node now has the colonize role. Run `sudo robonet colonize` to see its activity.',
-      "It uses root's SSH keys. For a role with its own key that moves if its node fails, add --on NODE.",
-    );
-  return undefined;
+    return undefined;
+  };
+  return runLocalChange({ plan: servicePlan(steps, nothing), run }, invocation, context);
 }
 
-export async function switchOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
+async function checkService(
+  executable: string,
+  invocation: Invocation,
+  { output, signal }: VerbContext,
+): Promise<void> {
+  const words = invocation.arguments;
+  requireRoot();
+  const { state, self } = await localClient(invocation).call('status', {}, { signal });
+  if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
+    output.note(
+      'this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER',
+    );
+  output.note('checking the options with a LAN scan that changes nothing');
+  await tryOptions([executable], words, signal);
+}
+
+export async function switchOff(invocation: Invocation, context: VerbContext): Promise<number> {
   const steps = planOff(applianceFacts());
   const hasMeshRole = (await readRole(clientFor(invocation), context.signal)) !== null;
-  if (hasMeshRole && steps.length === 0) return endRole(invocation, context);
+  if (hasMeshRole && steps.length === 0) return runChange(endRole, {}, invocation, context, { document: 'service' });
   if (hasMeshRole) context.output.note('The role of the mesh stays on; run this again to end it too.');
-  if (await changed(steps, invocation, context, 'colonize off', 'this node does not have the role'))
-    context.output.line('This node no longer provisions new machines.');
-  return undefined;
+  const nothing = 'this node does not have the role';
+  const run = async (): Promise<undefined> => {
+    if (await performSteps({ action: 'colonize off', steps, nothing }, context))
+      context.output.line('This node no longer provisions new machines.');
+    return undefined;
+  };
+  return runLocalChange({ plan: servicePlan(steps, nothing), run }, invocation, context);
 }

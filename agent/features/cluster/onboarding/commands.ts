@@ -7,6 +7,7 @@ import {
   noStartOption,
   refused,
 } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -52,7 +53,6 @@ const colonizeVerb: VerbSpec = {
     {
       name: 'install',
       summary: 'install roboNet on a PC that has started from the network, and make it a node',
-      needsMethod: 'onboarding.install',
       arguments: [{ form: '<mac>', text: 'its MAC address, from `robonet requests`' }],
       options: [
         { flags: '--erase <disk>', text: 'the disk to erase and install on; required unless all its disks are empty' },
@@ -61,7 +61,15 @@ const colonizeVerb: VerbSpec = {
       ],
       examples: [['robonet colonize install 3c:d9:2b:12:34:56 --erase nvme0n1', 'replace Windows']],
       exits: [agentSilent, [EXIT.badInput, 'no such PC']],
-      run: async (invocation, context) => (await import('./install-command.ts')).installPc(invocation, context),
+      run: changeCommand(
+        async () => (await import('./public/install-change.ts')).installPc,
+        (invocation) => ({
+          mac: (invocation.argument(0) ?? '').trim().toLowerCase().replaceAll('-', ':'),
+          erase: invocation.text('erase'),
+          cancel: invocation.flag('cancel'),
+        }),
+        { document: 'service' },
+      ),
     },
     {
       name: 'off',
@@ -118,12 +126,15 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'blink',
         summary: "flash a node's LED to locate it",
-        needsMethod: 'blink',
         arguments: [nodeArgument],
         options: [dryRunOption],
         examples: [['robonet blink attic-pi', 'for 30 seconds; a connected screen also shows a message']],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
-        run: async (invocation, context) => (await import('./blink-command.ts')).blinkNode(invocation, context),
+        run: changeCommand(
+          async () => (await import('./changes.ts')).blinkNode,
+          (invocation) => ({ node: invocation.argument(0) ?? '' }),
+          { document: 'blink' },
+        ),
       },
       colonizeVerb,
     ],
@@ -134,12 +145,18 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'failed',
         summary: 'report a failed card write to the members; `provision image` does this automatically',
-        needsMethod: 'report',
         arguments: [{ form: '<reason>', text: 'which card, and what went wrong' }],
         options: [dryRunOption],
         examples: [['robonet invite failed "the card for attic broke"', 'records CARD_FAILED on every online member']],
         exits: [agentSilent],
-        run: async (invocation, context) => (await import('./report-command.ts')).reportCard(invocation, context),
+        run: changeCommand(
+          async () => (await import('./changes.ts')).reportCard,
+          async (invocation) => {
+            const { REPORT_CHARACTERS_MAX } = await import('./public/limits.ts');
+            return { text: (invocation.argument(0) ?? '').slice(0, REPORT_CHARACTERS_MAX) };
+          },
+          { document: 'reported' },
+        ),
       },
     ],
   },

@@ -5,9 +5,10 @@ import { SUDO_SECRET } from './colonize/sudo-password.ts';
 
 export const onboarding: Feature = {
   name: 'onboarding',
-  requires: ['approvals', 'discovery', 'hardware', 'members', 'secrets', 'status'],
+  requires: ['approvals', 'changes', 'discovery', 'hardware', 'members', 'secrets', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   requestText: () => import('./request-text.ts'),
   documents: () => import('./documents.ts'),

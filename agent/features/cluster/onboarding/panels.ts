@@ -29,7 +29,7 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
     ],
     actions: [settings ? off : onAction(base, role === null)],
   };
-  return settings ? [details, pcTable(role.pcs ?? [])] : [details];
+  return settings ? [details, pcTable(api, role.pcs ?? [])] : [details];
 }
 
 function stateOf(role: RoleView | null): Cell {

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
+import { approved, approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { ShownPlan } from '#agent/features/cluster/changes/public/wording.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -17,6 +18,7 @@ import { MINUTE, SECOND } from '#core/time/time.ts';
 import { parsePassword } from '#core/node/user-files/password.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
+import { revokePassword, ROLE_REQUEST } from './changes.ts';
 import { exportAgents, tryOptions } from './colonize/appliance.ts';
 import { ARCHITECTURES, type RoleView } from './colonize/assignment.ts';
 import { ASK_PASSWORD, recipientLines, SUDO_SECRET, takePassword, usesSecret } from './colonize/sudo-password.ts';
@@ -24,7 +26,6 @@ import { netbootSteps } from './public/pcs.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 3 * MINUTE;
-const REQUEST = { kind: 'act', operation: 'store-write', targets: [] } as const;
 
 /** Null also if no agent runs here, or an older one. */
 export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
@@ -63,7 +64,7 @@ export function roleLines(role: RoleView): readonly string[] {
   ].map((line) => printable(line));
 }
 
-export async function assignRole(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function assignRole(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const status = await client.call('status', {}, { signal });
@@ -85,47 +86,41 @@ export async function assignRole(invocation: Invocation, context: VerbContext): 
     `give ${node.name} the colonize role: provision --watch ${options.join(' ')}`,
     ...(netboot ? netbootSteps({ ...netboot, release: release ?? 'the address of your updates' }) : []),
   ].join('; ');
-  if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
-  output.note('checking the options with a LAN scan that changes nothing');
-  await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
-  if (password !== undefined) {
-    const voters = status.nodes.filter(({ voter, liveness }) => voter && liveness === 'up');
-    await storePassword(
-      client,
-      password.file,
-      [node, ...voters].map(({ aid }) => aid),
-      context,
+  const plan = async (): Promise<ShownPlan> => ({
+    steps: [what],
+    approval: await client.call('approvals.preview', ROLE_REQUEST, { signal }),
+  });
+  const run = async (): Promise<undefined> => {
+    output.note('checking the options with a LAN scan that changes nothing');
+    await tryOptions(selfCommand(), options, signal, { ...invocation.env, ROBONET_PROGRAM: 'provision' });
+    if (password !== undefined) {
+      const voters = status.nodes.filter(({ voter, liveness }) => voter && liveness === 'up');
+      await storePassword(
+        client,
+        password.file,
+        [node, ...voters].map(({ aid }) => aid),
+        context,
+      );
+    }
+    await uploadAgents(client, status.self.capabilities?.arch, context);
+    const { request } = await client.call(
+      'onboarding.set-role',
+      { role: { node: node.aid, options, ...(netboot && { netboot }) } },
+      { signal },
     );
-  }
-  await uploadAgents(client, status.self.capabilities?.arch, context);
-  const { request } = await client.call(
-    'onboarding.set-role',
-    { role: { node: node.aid, options, ...(netboot && { netboot }) } },
-    { signal },
-  );
-  await approved(client, { request, value: null }, context);
-  if (!usesSecret(options)) await revokePassword(client, context);
-  output.note(printable(`waiting for ${node.name} to prepare its agents`));
-  const role = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
-  output.document('service', { action: 'colonize on', steps: [what], changed: true, role });
-  output.line(...roleLines(role));
-  if (recipientLines(options).length === 0)
-    output.note(`If sudo asks for a password, as on a card from Raspberry Pi Imager, add ${ASK_PASSWORD}.`);
-  if (!options.some((word) => word.startsWith('--policy')))
-    output.note('Without --policy, new machines with SSH are only reported.');
-  return undefined;
-}
-
-export async function endRole(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const what = 'end the colonize role of the mesh';
-  if (invocation.flag('dryRun')) return dryRun(client, REQUEST, context, what);
-  const { request } = await client.call('onboarding.set-role', { role: null });
-  await approved(client, { request, value: null }, context);
-  await revokePassword(client, context);
-  context.output.document('service', { action: 'colonize off', steps: [what], changed: true });
-  context.output.line('The colonize role of the mesh has ended.');
-  return undefined;
+    await approved(client, { request, value: null }, context);
+    if (!usesSecret(options)) await revokePassword(approvingCaller(client, context));
+    output.note(printable(`waiting for ${node.name} to prepare its agents`));
+    const role = await started(client, node.self || node.liveness === 'up' ? node.name : undefined, signal);
+    output.document('service', { action: 'colonize on', steps: [what], changed: true, role });
+    output.line(...roleLines(role));
+    if (recipientLines(options).length === 0)
+      output.note(`If sudo asks for a password, as on a card from Raspberry Pi Imager, add ${ASK_PASSWORD}.`);
+    if (!options.some((word) => word.startsWith('--policy')))
+      output.note('Without --policy, new machines with SSH are only reported.');
+    return undefined;
+  };
+  return runLocalChange({ method: 'onboarding.set-role', plan, run }, invocation, context);
 }
 
 async function storePassword(client: AgentClient, file: string, nodes: string[], context: VerbContext): Promise<void> {
@@ -136,11 +131,6 @@ async function storePassword(client: AgentClient, file: string, nodes: string[],
   const { request } = await client.call('secrets.set', { name, envelope: seal(name, parsed.password, readers) });
   await approved(client, { request, value: null }, context);
   context.output.note(printable(`Stored it as the secret ${name} for ${readers.map((each) => each.name).join(', ')}.`));
-}
-
-async function revokePassword(client: AgentClient, context: VerbContext): Promise<void> {
-  if ((await client.call('secrets.list', {})).some(({ name }) => name === SUDO_SECRET))
-    await approved(client, { ...(await client.call('secrets.revoke', { name: SUDO_SECRET })), value: null }, context);
 }
 
 /** The node already has the agent of its own architecture. */

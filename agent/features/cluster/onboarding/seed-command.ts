@@ -1,13 +1,13 @@
 /** `seed check` and `seed apply`. A seed is the file on a card that configures a new board. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { RUN_DIRECTORY, SEED_PATH, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { followSeed, seedOrder } from './seed/apply.ts';
 import { describeSeedStep } from './seed/plan.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { CLOUD_INIT_FILES } from '#provisioner/seed/seed.ts';
 
@@ -24,7 +24,7 @@ export function checkSeed(invocation: Invocation, { output }: VerbContext): unde
 }
 
 /** `robonet seed apply`: run by the image at every start, before the agent. */
-export function applySeed(invocation: Invocation, context: VerbContext): ExitCode | undefined {
+export function applySeed(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
   const places = {
     seed: invocation.text('seed') ?? SEED_PATH,
@@ -34,25 +34,27 @@ export function applySeed(invocation: Invocation, context: VerbContext): ExitCod
   };
   const order = seedOrder(places);
   const steps = order.steps.map(describeSeedStep);
-  if (invocation.flag('dryRun')) return sayWould(context, ...(steps.length === 0 ? ['change nothing'] : steps));
-  const report = followSeed(places, order, (text) => {
-    output.detail(text);
-  });
-  const warnings = report.state === 'followed' ? (report.warnings ?? []) : [];
-  for (const warning of warnings) output.line(`warning: ${warning}`);
-  output.document('seed', {
-    state: report.state,
-    reason: report.state === 'followed' ? null : report.reason,
-    steps,
-    warnings,
-  });
-  output.line(
-    report.state !== 'followed'
-      ? report.reason
-      : steps.length === 0
-        ? 'The seed was already applied; nothing to do.'
-        : 'The seed was applied.',
-  );
-  // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
-  return EXIT.ok;
+  const run = (): ExitCode => {
+    const report = followSeed(places, order, (text) => {
+      output.detail(text);
+    });
+    const warnings = report.state === 'followed' ? (report.warnings ?? []) : [];
+    for (const warning of warnings) output.line(`warning: ${warning}`);
+    output.document('seed', {
+      state: report.state,
+      reason: report.state === 'followed' ? null : report.reason,
+      steps,
+      warnings,
+    });
+    output.line(
+      report.state !== 'followed'
+        ? report.reason
+        : steps.length === 0
+          ? 'The seed was already applied; nothing to do.'
+          : 'The seed was applied.',
+    );
+    // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
+    return EXIT.ok;
+  };
+  return runLocalChange({ plan: { steps: steps.length === 0 ? ['change nothing'] : steps }, run }, invocation, context);
 }

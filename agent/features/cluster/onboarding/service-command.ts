@@ -4,7 +4,10 @@ import { applianceFacts } from './colonize/appliance.ts';
 import { planOff } from './colonize/plan.ts';
 import { type AgentKnowledge, purgeEffects } from '#agent/service/purge.ts';
 import { onlyCopiesOn } from '#agent/features/cluster/members/public/only-copies.ts';
-import { confirmRemoval } from '#agent/features/cluster/members/public/confirm-removal.ts';
+import { errors } from '#agent/features/cluster/members/public/errors.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { ShownPlan } from '#agent/features/cluster/changes/public/wording.ts';
+import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
 import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { printable } from '#core/terminal/table.ts';
 import { containerData, volumePool } from '#provisioner/target/paths.ts';
@@ -21,45 +24,58 @@ import {
 import { shareSocket } from '#agent/service/socket-group.ts';
 import { answering } from '#agent/api/answering.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-export async function installAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function installAgent(invocation: Invocation, context: VerbContext): Promise<number> {
   const start = invocation.flag('start');
   const steps = await installPlan(start);
-  if (await changed(steps, invocation, context, 'install', 'the agent is installed and up to date')) {
-    if (start) await answering(createClient(SOCKET_PATH), context.signal);
-    if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
-    context.output.line(
-      start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.',
-    );
-  }
-  if (!invocation.flag('dryRun')) shareSocket();
-  return undefined;
+  const nothing = 'the agent is installed and up to date';
+  const run = async (): Promise<undefined> => {
+    if (await performSteps({ action: 'install', steps, nothing }, context)) {
+      if (start) await answering(createClient(SOCKET_PATH), context.signal);
+      if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
+      context.output.line(
+        start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.',
+      );
+    }
+    shareSocket();
+    return undefined;
+  };
+  return runLocalChange({ plan: servicePlan(steps, nothing), run }, invocation, context);
 }
 
-export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<number> {
   const purge = invocation.flag('purge');
-  const kept = purge ? await confirmPurge(invocation, context) : undefined;
+  const { kept, ...losses }: Purge = purge ? await planPurge(invocation, context) : {};
   const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
-  if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed', kept)) {
-    context.output.line(
-      purge
-        ? 'The agent and its state are removed.'
-        : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
-    );
-  }
+  const nothing = 'the agent is not installed';
+  const plan = { ...servicePlan(steps, nothing), ...losses };
+  const run = async (): Promise<undefined> => {
+    if (await performSteps({ action: 'uninstall', steps, nothing, kept }, context))
+      context.output.line(
+        purge
+          ? 'The agent and its state are removed.'
+          : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
+      );
+    return undefined;
+  };
+  const code = await runLocalChange({ plan, lossError: errors['RN-MEMBER-001'], run }, invocation, context);
   for (const folder of kept ?? []) context.output.line(printable(`The data in ${folder} stays.`));
-  return undefined;
+  return code;
 }
 
-/** Returns the folders with data that the purge leaves. */
-async function confirmPurge(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
+interface Purge extends Pick<ShownPlan, 'losses' | 'lossText' | 'lossAdvice'> {
+  /** The folders with data that the purge leaves. */
+  readonly kept?: readonly string[];
+}
+
+/** With `--if-copied`, throws if the purge could delete an only copy. */
+async function planPurge(invocation: Invocation, context: VerbContext): Promise<Purge> {
   if (process.getuid?.() !== 0) {
     context.output.note('Only root can see which data a purge deletes.');
-    return [];
+    return { kept: [] };
   }
   const agent = await askAgent(createClient(SOCKET_PATH), context.signal);
   const homes = [containerData, `${STATE_DIRECTORY}-services`];
@@ -69,8 +85,13 @@ async function confirmPurge(invocation: Invocation, context: VerbContext): Promi
     silent: 'To check for other copies, first run `robonet agent start`.',
     'outside-mesh': 'Check that the mesh or a backup has it.',
   }[agent.kind];
-  await confirmRemoval({ node: 'this node', copies, deletes: true, advice }, invocation, context);
-  return keptFolders;
+  const lossText = describeOnlyCopies('this node', copies);
+  if (copies.length > 0 && invocation.flag('ifCopied'))
+    throw new Fault(errors['RN-MEMBER-001'], lossText, {
+      next: `${advice} To go on without the data, run the command without --if-copied.`,
+    });
+  const losses = copies.map(({ kind, name, text }) => ({ id: `${kind}:${name ?? text}`, text }));
+  return { kept: keptFolders, losses, lossText, lossAdvice: `This deletes it for good. ${advice}` };
 }
 
 async function askAgent(client: AgentClient, signal: AbortSignal): Promise<AgentKnowledge> {
@@ -84,20 +105,24 @@ async function askAgent(client: AgentClient, signal: AbortSignal): Promise<Agent
   }
 }
 
-/** Runs the steps and returns whether any ran. Prints its own message for a dry run or an empty plan. */
-export async function changed(
-  steps: readonly ServiceStep[],
-  invocation: Invocation,
-  context: VerbContext,
-  action: string,
-  nothing: string,
-  kept?: readonly string[],
+/** `nothing` says why there are no steps. */
+export function servicePlan(steps: readonly ServiceStep[], nothing: string): ShownPlan {
+  return { steps: steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep) };
+}
+
+interface ServiceWork {
+  readonly action: string;
+  readonly steps: readonly ServiceStep[];
+  /** Why there are no steps. */
+  readonly nothing: string;
+  readonly kept?: readonly string[] | undefined;
+}
+
+/** Runs the steps, prints the JSON document, and returns whether there were any. */
+export async function performSteps(
+  { action, steps, nothing, kept }: ServiceWork,
+  { output }: VerbContext,
 ): Promise<boolean> {
-  const { output } = context;
-  if (invocation.flag('dryRun')) {
-    sayWould(context, ...(steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep)));
-    return false;
-  }
   const warnings = await perform(steps, (step) => {
     output.detail(describeStep(step));
   });
@@ -112,22 +137,26 @@ export async function changed(
   return steps.length > 0;
 }
 
-export async function startAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.flag('dryRun')) return sayWould(context, 'start the agent if it is not running');
-  await startService();
-  await answering(createClient(SOCKET_PATH), context.signal);
-  context.output.document('service', { action: 'start', running: true });
-  context.output.line('The agent is running.');
-  return undefined;
+export function startAgent(invocation: Invocation, context: VerbContext): Promise<number> {
+  const run = async (): Promise<undefined> => {
+    await startService();
+    await answering(createClient(SOCKET_PATH), context.signal);
+    context.output.document('service', { action: 'start', running: true });
+    context.output.line('The agent is running.');
+    return undefined;
+  };
+  return runLocalChange({ plan: { steps: ['start the agent if it is not running'] }, run }, invocation, context);
 }
 
-export async function stopAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.flag('dryRun'))
-    return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
-  const stopped = await stopService();
-  context.output.document('service', { action: 'stop', running: false, changed: stopped });
-  context.output.line(stopped ? 'The agent is stopped.' : 'nothing to do: the agent was not running as a service.');
-  return undefined;
+export function stopAgent(invocation: Invocation, context: VerbContext): Promise<number> {
+  const steps = ['stop the agent; the other nodes see it as offline until it is started again'];
+  const run = async (): Promise<undefined> => {
+    const stopped = await stopService();
+    context.output.document('service', { action: 'stop', running: false, changed: stopped });
+    context.output.line(stopped ? 'The agent is stopped.' : 'nothing to do: the agent was not running as a service.');
+    return undefined;
+  };
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
 }
 
 /** `robonet agent supervise` (hidden). */

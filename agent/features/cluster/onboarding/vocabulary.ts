@@ -18,6 +18,7 @@ export const vocabulary: Vocabulary = {
       also: `led, light, ${PURPOSE}`,
       slots,
       input: ({ node }) => ({ node }),
+      change: ({ node }) => ({ name: 'onboarding.blink', input: { node } }),
       answer,
     }),
     frame({
@@ -29,6 +30,7 @@ export const vocabulary: Vocabulary = {
       also: PURPOSE,
       slots,
       input: ({ node }) => ({ node }),
+      change: ({ node }) => ({ name: 'onboarding.blink', input: { node } }),
       answer,
     }),
     frame({

@@ -1,5 +1,6 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
@@ -12,7 +13,11 @@ const dismiss: VerbSpec = {
   ],
   examples: [['robonet state dismiss --on attic-pi', 'after restoring what `robonet status` lists as lost']],
   exits: [agentSilent],
-  run: async (invocation, context) => (await import('./dismiss-command.ts')).dismiss(invocation, context),
+  run: changeCommand(
+    async () => (await import('./changes.ts')).dismissLostFiles,
+    (invocation) => ({ node: invocation.text('on') }),
+    { document: 'state-dismiss' },
+  ),
 };
 
 export const commands: readonly CommandGroup[] = [

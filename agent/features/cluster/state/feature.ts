@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const state: Feature = {
   name: 'state',
-  requires: [],
+  requires: ['changes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   backup: 'its state belongs to the machines',

@@ -56,6 +56,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'follow the log of {node}',
+      previewsWithout: 'plan',
       input: z.strictObject({ node: nodeReference, plan }),
       output: z.custom<FollowPlan>(),
     },

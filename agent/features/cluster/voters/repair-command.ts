@@ -2,40 +2,22 @@
 import { confirmed } from '#agent/cli/confirm.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
-import { MINUTE } from '#core/time/time.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
-import { planRejoin, rejoin } from './public/rejoin.ts';
+import * as changes from './repair-changes.ts';
 
-/** Allows time to query the members and fetch a whole log. */
-const ANSWER_MS = 5 * MINUTE;
-
-export async function repairQuorum(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const reason = invocation.text('reason') ?? '';
-  const call = (plan: string | null): Promise<RepairPlan> =>
-    clientFor(invocation).call('repair-quorum', { reason, plan }, { signal, timeoutMs: ANSWER_MS });
-  const plan = await call(null);
-  const heir = printable(plan.heir);
-  output.line(`plan ${plan.id}: make ${heir} the only voter`, ...repairLines(plan));
-  if (invocation.flag('dryRun')) {
-    output.document('quorum-repair', plan);
-    return undefined;
-  }
-  await confirmed('repair', plan.id, invocation, context);
-  const done = await call(plan.id);
-  output.document('quorum-repair', done);
-  output.line(
-    `Repair ${done.repair?.slice(0, 8) ?? ''} is committed: ${heir} is the only voter, and the mesh is writable again.`,
-  );
-  output.note(
-    `Next, run \`robonet voters follow ${heir}\` on every other node. Remove each lost node here with \`robonet node forget NODE\`.`,
-  );
-  return undefined;
+export function repairQuorum(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return runChange(changes.repairQuorum, { reason: invocation.text('reason') ?? '' }, invocation, context, {
+    document: 'quorum-repair',
+    dryRunDocument: ({ resolved }) => ['quorum-repair', resolved],
+    planLines: ({ steps, resolved }) => [`plan ${resolved.id}: ${steps.join('; ')}`, ...repairLines(resolved)],
+    asks: ({ resolved }) => confirmed('repair', resolved.id, invocation, context),
+  });
 }
 
 function repairLines({
@@ -78,49 +60,34 @@ function repairLines({
   ]);
 }
 
-export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
+export async function followLog(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
-  const status = await client.call('status', {}, { signal });
-  const { aid: node, self } = findNode(status, invocation.argument(0) ?? '');
+  const node = invocation.argument(0) ?? '';
+  const status = await client.call('status', {}, { signal: context.signal });
+  const { self } = findNode(status, node);
   const isAwaited = self && status.mesh?.repairs.some(({ kind }) => kind === 'unfollowed') === true;
-  if (isAwaited || (await client.remote()) !== undefined) return letOthersFollow(invocation, context);
-  const call = (plan: string | null): Promise<FollowPlan> =>
-    client.call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
-  const plan = await call(null);
-  output.line(`plan ${plan.id}: replace this node's log with that of ${printable(plan.from)}`, ...followLines(plan));
-  if (invocation.flag('dryRun')) {
-    output.document('log-followed', plan);
-    return undefined;
-  }
-  await confirmed('follow', plan.id, invocation, context);
-  output.document('log-followed', await call(plan.id));
-  output.line(`This node now follows the log of ${printable(plan.from)}.`);
-  return undefined;
+  if (isAwaited || (await client.remote()) !== undefined) return letOthersFollow(node, invocation, context);
+  return runChange(changes.followLog, { node }, invocation, context, {
+    document: 'log-followed',
+    dryRunDocument: ({ resolved }) => ['log-followed', resolved.plan],
+    planLines: ({ steps, resolved: { plan } }) => [`plan ${plan.id}: ${steps.join('; ')}`, ...followLines(plan)],
+    asks: ({ resolved }) => confirmed('follow', resolved.plan.id, invocation, context),
+  });
 }
 
-async function letOthersFollow(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output } = context;
-  const client = clientFor(invocation);
-  const rejoining = await planRejoin(client, invocation.argument(0) ?? '');
-  const { followers, failures } = rejoining;
-  for (const text of failures) output.complain(printable(`${text}.`));
-  for (const { name, plan } of followers)
-    output.line(
-      printable(`plan ${plan.id}: replace the log of ${name} with that of ${plan.from}`),
-      ...followLines(plan),
-    );
-  const [{ plan }] = followers;
-  const nodes = followers.map(({ name }) => name);
-  if (invocation.flag('dryRun')) {
-    output.document('log-followed', { ...plan, nodes });
-    return undefined;
-  }
-  await confirmed('follow', plan.id, invocation, context);
-  await rejoin(client, rejoining, await (await currentAdmin(client, context))?.unlock());
-  output.document('log-followed', { ...plan, done: true, nodes });
-  output.line(printable(`The log of ${plan.from} is now also that of ${nodes.join(', ')}.`));
-  return undefined;
+function letOthersFollow(node: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return runChange(changes.letOthersFollow, { node }, invocation, context, {
+    document: 'log-followed',
+    dryRunDocument: ({ resolved: { followers } }) => [
+      'log-followed',
+      { ...followers[0].plan, nodes: followers.map(({ name }) => name) },
+    ],
+    planLines: ({ steps, skipped = [], resolved: { followers } }) => [
+      ...followers.flatMap(({ plan }, index) => [`plan ${plan.id}: ${steps[index] ?? ''}`, ...followLines(plan)]),
+      ...skipped,
+    ],
+    asks: ({ resolved }) => confirmed('follow', resolved.followers[0].plan.id, invocation, context),
+  });
 }
 
 function followLines({ repair, voters, entries, differences, hasQuorum }: FollowPlan): readonly string[] {

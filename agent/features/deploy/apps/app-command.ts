@@ -1,17 +1,11 @@
-/** `robonet app list`, `logs`, `exec`, `run` and `down`. */
+/** `robonet app list`, `logs`, `exec` and `run`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { attachTerminal } from '#agent/cli/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { stateWord, versionWord } from '#agent/features/deploy/services/public/state-words.ts';
-import {
-  conditionOfStop,
-  stopAndWait,
-  unconfirmedStopText,
-} from '#agent/features/deploy/services/public/stop-service.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -137,23 +131,4 @@ export async function exec(invocation: Invocation, context: VerbContext, oneOff?
     await output.drained(signal);
   }
   return EXIT.failed;
-}
-
-export async function down(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output } = context;
-  const client = clientFor(invocation);
-  const { name, spec, updatedBy } = await findApp(client, invocation.argument(0), context);
-  if (updatedBy !== undefined) output.note(`Removing ${name} also ends its unattended updates.`);
-  const volumes = Object.keys(spec.volumes ?? {});
-  const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
-  if (invocation.flag('dryRun'))
-    return sayWould(context, `stop and remove ${name}${await conditionOfStop(client, name, context)}${kept}`);
-  const unconfirmed = await stopAndWait(client, name, context);
-  output.document('app-down', { name, volumes, unconfirmed });
-  output.line(
-    `Removed ${name}.${volumes.length === 0 ? '' : ` Its volumes stay for the next \`robonet app up\`; \`robonet volume remove ${name}\` deletes them.`}`,
-  );
-  if (unconfirmed.length === 0) return EXIT.ok;
-  output.complain(unconfirmedStopText(name, unconfirmed));
-  return EXIT.tryAgain;
 }

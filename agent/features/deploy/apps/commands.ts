@@ -1,6 +1,7 @@
 /** The app commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount, reasonOption } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -288,8 +289,16 @@ const verbs: readonly VerbSpec[] = [
       'It goes by the memory that apps and services use. They move one at a time; each restarts once and loses no data.',
     options: [dryRunOption],
     examples: [['robonet app spread --dry-run', 'only show the moves']],
-    exits: [[EXIT.failed, 'an app does not run after its move'], agentSilent],
-    run: async (invocation, context) => (await import('./spread-command.ts')).spread(invocation, context),
+    exits: [
+      [EXIT.failed, 'an app does not run after its move'],
+      [EXIT.partlyFailed, 'a planned move was left out'],
+      agentSilent,
+    ],
+    run: changeCommand(
+      async () => (await import('#agent/features/deploy/services/public/changes.ts')).spreadApps,
+      () => ({}),
+      { document: 'app-spread' },
+    ),
   },
   {
     name: 'export',
@@ -308,12 +317,17 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'down',
     summary: 'stop and remove an app; its data stays',
-    needsMethod: 'services.stop',
     arguments: [app],
     options: [dryRunOption],
     examples: [['robonet app down wiki', '`robonet app up` starts it again with its volumes']],
     exits: [unconfirmedStop, unknown, agentSilent],
-    run: async (invocation, context) => (await import('./app-command.ts')).down(invocation, context),
+    run: changeCommand(
+      async () => (await import('./changes.ts')).removeApp,
+      async (invocation, context) => ({
+        name: (await import('./find-app.ts')).appNameOf(invocation.argument(0), context),
+      }),
+      { document: 'app-down', exitCode: (outcome) => (outcome?.skipped?.length ? EXIT.tryAgain : undefined) },
+    ),
   },
 ];
 

@@ -9,7 +9,6 @@ import { listOf } from '#agent/platform/contract/answers.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -18,6 +17,7 @@ import { HAS_WINDOWS_PATHS } from '#core/node/portable-path.ts';
 import { checkContainer, findApp } from './find-app.ts';
 import { onAllNodes } from './all-nodes.ts';
 import type { AgentClient } from '#agent/api/client.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 
 /** On Windows, a single letter is a drive. */
 const IN_CONTAINER = HAS_WINDOWS_PATHS ? /^([A-Za-z\d][\w.-]+):(.+)$/s : /^([A-Za-z\d][\w.-]*):(.+)$/s;
@@ -40,7 +40,6 @@ interface Order {
   readonly to: string;
   readonly isDownload: boolean;
   readonly isForAll: boolean;
-  readonly dryRun: boolean;
 }
 
 export async function copy(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -55,15 +54,17 @@ export async function copy(invocation: Invocation, context: VerbContext): Promis
   const app = await findApp(client, name, context);
   checkContainer(app, container);
   const isForAll = invocation.flag('all');
-  const order = { name: app.name, container, inner, from, to, isDownload, isForAll, dryRun: invocation.flag('dryRun') };
-  const copyOn = (node: string | undefined): Promise<number | undefined> => copyOnNode(client, order, node, context);
+  const order = { name: app.name, container, inner, from, to, isDownload, isForAll };
+  const copyOn = (node: string | undefined): Promise<number | undefined> =>
+    copyOnNode(client, order, node, invocation, context);
   return isForAll ? onAllNodes(app, context, copyOn) : copyOn(invocation.text('on'));
 }
 
 async function copyOnNode(
   client: AgentClient,
-  { name, container, inner, from, to, isDownload, isForAll, dryRun }: Order,
+  { name, container, inner, from, to, isDownload, isForAll }: Order,
   node: string | undefined,
+  invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
   const { output, signal } = context;
@@ -85,13 +86,16 @@ async function copyOnNode(
       ? download(transfer, inner, to, isForAll ? node : undefined, context)
       : upload(transfer, from, inner, context));
     const destination = isDownload ? target : `${container}:${target}`;
-    if (dryRun) return sayWould(context, printable(`copy ${from} to ${destination}${where}`));
-    const skipped = await run();
-    output.document('app-copy', { name, node, from, to: destination, skipped });
-    output.line(printable(`Copied ${from} to ${destination}${where}.`));
-    if (skipped.length === 0) return EXIT.ok;
-    output.complain(printable(`Skipped links and special files: ${listOf(skipped)}.`));
-    return EXIT.partlyFailed;
+    const copyAndReport = async (): Promise<number> => {
+      const skipped = await run();
+      output.document('app-copy', { name, node, from, to: destination, skipped });
+      output.line(printable(`Copied ${from} to ${destination}${where}.`));
+      if (skipped.length === 0) return EXIT.ok;
+      output.complain(printable(`Skipped links and special files: ${listOf(skipped)}.`));
+      return EXIT.partlyFailed;
+    };
+    const steps = [`copy ${from} to ${destination}${where}`];
+    return await runLocalChange({ plan: { steps }, run: copyAndReport }, invocation, context);
   } catch (error) {
     throw isFault(error)
       ? error

@@ -1,13 +1,18 @@
 /** `robonet app up`, `update`, `rollback`, `stop`, `start` and `restart`. */
-import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { type LocalPlan, runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { restartContainers } from '#agent/features/deploy/services/public/changes.ts';
 import { composeRequest, optionsOf } from '#agent/features/deploy/services/public/compose/load.ts';
-import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import {
+  type CommandRequest,
+  deployAndReport,
+  previewDeployment,
+  runDeployment,
+} from '#agent/features/deploy/services/public/deploy.ts';
 import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
 import { awaitReplicas } from '#agent/features/deploy/services/public/rollout-progress.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { checkContainer, findApp } from './find-app.ts';
@@ -19,14 +24,15 @@ export async function up(
   confirmed?: Set<string>,
 ): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const build = invocation.flag('build') && (invocation.flag('dryRun') ? ('dry-run' as const) : true);
-  const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') };
-  return runDeployment(
-    client,
-    { ...(await composeRequest(client, optionsOf(invocation, context), context, choices)), confirmed },
-    invocation,
-    context,
-  );
+  const requestWith = async (build: boolean | 'dry-run'): Promise<CommandRequest> => {
+    const choices = { build, on: invocation.texts('on'), pull: invocation.flag('pull') };
+    return { ...(await composeRequest(client, optionsOf(invocation, context), context, choices)), confirmed };
+  };
+  const builds = invocation.flag('build');
+  const plan = async (): Promise<LocalPlan> =>
+    previewDeployment(client, await requestWith(builds && 'dry-run'), invocation, context);
+  const run = async (): Promise<number> => deployAndReport(client, await requestWith(builds), invocation, context);
+  return runLocalChange({ plan, run }, invocation, context);
 }
 
 export async function change(
@@ -60,13 +66,11 @@ export async function restart(invocation: Invocation, context: VerbContext): Pro
   checkContainer(app, container);
   if (container === undefined)
     return runDeployment(client, { name: app.name, target: { kind: 'restart' } }, invocation, context);
-  const dryRun = invocation.flag('dryRun');
-  const input = { name: app.name, container, dryRun };
-  const restarting = client.call('services.restart-container', input, { signal: context.signal, timeoutMs: 0 });
-  await reportingWaits(client, app.name, context, restarting);
-  if (dryRun) return sayWould(context, `restart the container ${container} of ${app.name}`);
   const read = invocation.flag('detach') ? viewOf : awaitReplicas;
-  context.output.document('app-status', await read(client, app.name, context));
-  context.output.line(`Restarted ${container} of ${app.name}.`);
-  return undefined;
+  const run: typeof restartContainers.run = async (resolved, runner) => {
+    const { message } = await restartContainers.run(resolved, runner);
+    return { message, result: await read(client, app.name, context) };
+  };
+  const input = { name: app.name, containers: [container] };
+  return runChange({ ...restartContainers, run }, input, invocation, context, { document: 'app-status' });
 }

@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { editDotenv } from '#agent/features/deploy/services/public/compose/edit-source.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { bytesOf, isWithin, SourceTree } from '#agent/features/deploy/services/public/compose/source-tree.ts';
@@ -10,7 +11,6 @@ import type { AppSource, SourceFile } from '#agent/features/deploy/services/publ
 import { listOf } from '#agent/platform/contract/answers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -38,8 +38,6 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const place = placeIn(folder, source);
   const files = Object.entries(source.files).map(([path, file]) => [place(path), file] as const);
   const names = files.filter(([, file]) => bytesOf(file) !== null).map(([path]) => path);
-  if (invocation.flag('dryRun')) return sayWould(context, ...names.map((path) => printable(`write ${path}`)));
-  inFolder(folder, () => writeFiles(files));
 
   const { composeFiles = [], envFiles = [], profiles = [], services = [], on = [], project = '' } = source;
   const command = [
@@ -50,14 +48,17 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
     ...services.flatMap((service) => ['--service', service]),
     ...on.flatMap((node) => ['--on', node]),
   ];
-  output.document('app-export', { name, files: names, withheld: view.withheld, command });
-  output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${command.map(shellWord).join(' ')}`));
-  if (view.withheld.length > 0)
-    output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
-  for (const [path, file] of files)
-    if (typeof file === 'object' && file.isPartial === true)
-      output.complain(printable(`${path} has only some of its files; \`robonet volume export\` gives all.`));
-  return undefined;
+  const run = (): undefined => {
+    inFolder(folder, () => writeFiles(files));
+    output.document('app-export', { name, files: names, withheld: view.withheld, command });
+    output.line(printable(`Wrote ${listOf(names)}.`), printable(`To deploy them: ${command.map(shellWord).join(' ')}`));
+    if (view.withheld.length > 0)
+      output.complain(printable(`Left out, because they are private: ${listOf(view.withheld)}.`));
+    for (const [path, file] of files)
+      if (typeof file === 'object' && file.isPartial === true)
+        output.complain(printable(`${path} has only some of its files; \`robonet volume export\` gives all.`));
+  };
+  return runLocalChange({ plan: { steps: names.map((path) => `write ${path}`) }, run }, invocation, context);
 }
 
 const shellWord = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const apps: Feature = {
   name: 'apps',
-  requires: ['holds', 'operations', 'approvals', 'secrets', 'images', 'volumes', 'status', 'services'],
+  requires: ['holds', 'operations', 'approvals', 'changes', 'secrets', 'images', 'volumes', 'status', 'services'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   backup: 'an app is a service',

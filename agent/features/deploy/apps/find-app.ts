@@ -7,30 +7,25 @@ import { child, textOf } from '#agent/features/deploy/services/public/compose/pa
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app.ts';
+import { appNamed, isApp } from './named-app.ts';
 
 export async function listApps(client: AgentClient, { signal }: VerbContext): Promise<readonly ServiceView[]> {
-  return (await client.call('services.list', {}, { signal })).filter(({ spec }) => spec.containers !== undefined);
+  return (await client.call('services.list', {}, { signal })).filter(isApp);
 }
 
-/** Without a name, the app of the current folder's Compose file. */
+/** Without a name, that of the current folder's Compose file, which may be empty. */
+export function appNameOf(given: string | undefined, { env }: VerbContext): string {
+  if (given !== undefined) return appName(given);
+  const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });
+  return appName(textOf(child(project?.model, 'name')));
+}
+
 export async function findApp(
   client: AgentClient,
   given: string | undefined,
   context: VerbContext,
 ): Promise<ServiceView> {
-  const apps = await listApps(client, context);
-  const known = apps.length === 0 ? 'the mesh has no apps' : `the apps are ${apps.map(({ name }) => name).join(', ')}`;
-  const name = appName(
-    given ??
-      textOf(
-        child(readApp({ workingDirectory: process.cwd(), files: [], environment: context.env }).project?.model, 'name'),
-      ),
-  );
-  if (name === '')
-    throw new Fault('RN-CLI-001', `name an app, or run this in the folder of its valid Compose file; ${known}`);
-  const app = apps.find((each) => each.name === name);
-  if (app === undefined) throw new Fault(errors['RN-APP-002'], printable(`no app is called ${name}; ${known}`));
-  return app;
+  return appNamed(await listApps(client, context), appNameOf(given, context));
 }
 
 export const containerNames = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});

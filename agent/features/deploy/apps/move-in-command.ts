@@ -1,7 +1,7 @@
 /** `robonet app up --from-docker`. It only reads Docker's data, and stops its containers as late as possible. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { collectSource, optionsOf, readApp } from '#agent/features/deploy/services/public/compose/load.ts';
 import type { App } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import {
@@ -14,7 +14,6 @@ import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import {
@@ -28,7 +27,7 @@ import {
 } from './docker-project.ts';
 
 export async function moveIn(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
+  const { output } = context;
   const client = clientFor(invocation);
   const reading = readApp(optionsOf(invocation, context));
   const { name, source } = collectSource(reading, context);
@@ -47,41 +46,41 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     ...fromDocker.map(({ container, target }) => `copy the volume at ${target} of ${container}`),
     ...app.seeds.values().map(({ path }) => `copy ${path}`),
     `deploy ${name}`,
-  ].map(printable);
-  if (invocation.flag('dryRun')) return sayWould(context, ...steps);
-  for (const step of steps) output.note(`About to ${step}.`);
-  if (!invocation.flag('yes')) await confirm(signal);
-  const connection = (['socket', 'context'] as const)
-    .filter((option) => invocation.text(option) !== undefined)
-    .map((option) => `--${option}=${invocation.text(option)}`);
-  for (const [image, id] of images) {
-    output.note(printable(`Copying the image ${image}.`));
-    await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
-  }
+  ];
+  const run = async (): Promise<number> => {
+    const connection = (['socket', 'context'] as const)
+      .filter((option) => invocation.text(option) !== undefined)
+      .map((option) => `--${option}=${invocation.text(option)}`);
+    for (const [image, id] of images) {
+      output.note(printable(`Copying the image ${image}.`));
+      await outputOf([...selfCommand(), 'image', 'push', ...connection, id, image], 'Remove the cause, and try again.');
+    }
 
-  const requestFor = (files: typeof source): CommandRequest => ({
-    name,
-    reason: invocation.text('reason'),
-    folder: files.directory,
-    target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker, namesLoopback: true },
-  });
-  // Docker may still hold a port that the app's name needs.
-  const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>
-    isFault(error, 'RN-INGRESS-001') ? undefined : Promise.reject(error),
-  );
-  if (preview !== undefined) await confirmPlan(preview, invocation, context);
-  try {
-    await stop(containers);
-    // A program may write its files as it stops.
-    const request = requestFor(collectSource(readApp(reading.options)).source);
-    const plan = await planDeployment(client, request, context);
-    const effects = plan.effects.filter(({ text }) => preview?.effects.some((each) => each.text === text) !== true);
-    const { view, exit } = await confirmAndApply(client, request, { ...plan, effects }, invocation, context);
-    output.document('app-status', view);
-    return exit;
-  } finally {
-    output.note(await conclude(client, name, containers).catch(messageOf));
-  }
+    const requestFor = (files: typeof source): CommandRequest => ({
+      name,
+      reason: invocation.text('reason'),
+      folder: files.directory,
+      target: { kind: 'compose', source: { ...files, on: invocation.texts('on') }, fromDocker, namesLoopback: true },
+    });
+    // Docker may still hold a port that the app's name needs.
+    const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>
+      isFault(error, 'RN-INGRESS-001') ? undefined : Promise.reject(error),
+    );
+    if (preview !== undefined) await confirmPlan(preview, invocation, context);
+    try {
+      await stop(containers);
+      // A program may write its files as it stops.
+      const request = requestFor(collectSource(readApp(reading.options)).source);
+      const plan = await planDeployment(client, request, context);
+      const effects = plan.effects.filter(({ text }) => preview?.effects.some((each) => each.text === text) !== true);
+      const { view, exit } = await confirmAndApply(client, request, { ...plan, effects }, invocation, context);
+      output.document('app-status', view);
+      return exit;
+    } finally {
+      output.note(await conclude(client, name, containers).catch(messageOf));
+    }
+  };
+  return runLocalChange({ plan: { steps }, asks: 'always', run }, invocation, context);
 }
 
 /** Also asks after Ctrl-C. */

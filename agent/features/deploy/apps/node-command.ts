@@ -1,17 +1,17 @@
 /** `robonet app pin` and `unpin`, and `stop`, `start` and `restart` with `--on`. */
-import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { restartContainers, setOnNode } from '#agent/features/deploy/services/public/changes.ts';
 import { errors } from '#agent/features/deploy/services/public/errors.ts';
 import { viewOf } from '#agent/features/deploy/services/public/follow-deployment.ts';
 import { patienceFor } from '#agent/features/deploy/services/public/patience.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findMember } from '#agent/platform/peers/selection.ts';
@@ -24,40 +24,41 @@ const CHANGES = {
   start: { isStopped: false },
 } as const;
 
+/** The command's only shortfall is a node that has not confirmed the change. */
+const OPTIONS = {
+  document: 'app-status',
+  exitCode: (outcome: Outcome | undefined) => (outcome?.skipped?.length ? EXIT.tryAgain : undefined),
+};
+
 export async function changeOnNode(
   kind: keyof typeof CHANGES,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
-  const { output, signal } = context;
   const client = clientFor(invocation);
   const { name, spec } = await findApp(client, invocation.argument(0), context);
   const node = await namedNode(client, invocation, context);
   if (kind === 'start' && spec.replicas === 0)
     throw new Fault('RN-CLI-001', `${name} is stopped on all nodes`, { next: `Run \`robonet app start ${name}\`.` });
-  const dryRun = invocation.flag('dryRun');
-  const change = { name, node: node.aid, dryRun, ...CHANGES[kind] };
-  const { pinned } = await client.call('services.set-on-node', change, { signal });
-  if (dryRun) return sayWould(context, printable(`${kind} ${name} on ${node.name}`));
   const waits = (kind === 'stop' || kind === 'start') && !invocation.flag('detach');
-  const isConfirmed = !waits || (await (kind === 'stop' ? awaitStop : awaitStart)(client, name, node, context));
-  output.document('app-status', await viewOf(client, name, context));
-  if (!isConfirmed) {
-    output.complain(printable(`${node.name} has not confirmed it. It ${kind}s ${name} when it is back.`));
-    return EXIT.tryAgain;
-  }
-  const results = {
-    pin: `${node.name} stays on version ${pinned?.slice(0, 7) ?? ''} of ${name}.`,
-    unpin: `${node.name} follows the updates of ${name}.`,
-    stop: `${name} ${waits ? 'is stopped' : 'stops'} on ${node.name}. Its data stays.`,
-    start: `${name} ${waits ? 'runs' : 'starts'} on ${node.name}.`,
+  const run: typeof setOnNode.run = async (resolved, runner) => {
+    const { message } = await setOnNode.run(resolved, runner);
+    if (!waits) return { message, result: await viewOf(client, name, context) };
+    const isConfirmed = await (kind === 'stop' ? awaitStop : awaitStart)(client, name, node, context);
+    const result = await viewOf(client, name, context);
+    if (!isConfirmed)
+      return {
+        message: '',
+        skipped: [`${node.name} has not confirmed it. It ${kind}s ${name} when it is back.`],
+        result,
+      };
+    const state = kind === 'stop' ? `is stopped on ${node.name}. Its data stays` : `runs on ${node.name}`;
+    return { message: `${name} ${state}.`, result };
   };
-  output.line(printable(results[kind]));
-  return EXIT.ok;
+  return runChange({ ...setOnNode, run }, { name, node: node.aid, ...CHANGES[kind] }, invocation, context, OPTIONS);
 }
 
 export async function restartOnNode(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
   const client = clientFor(invocation);
   const app = await findApp(client, invocation.argument(0), context);
   const { name } = app;
@@ -66,19 +67,17 @@ export async function restartOnNode(invocation: Invocation, context: VerbContext
   const node = await namedNode(client, invocation, context);
   const states = app.replicas.find(({ aid }) => aid === node.aid)?.containers;
   const all = states?.flatMap((each) => (each.state === 'completed' ? [] : [each.name])) ?? containerNames(app);
-  const containers = only === undefined ? all : [only];
-  const dryRun = invocation.flag('dryRun');
-  for (const container of containers) {
-    const input = { name, container, node: node.aid, dryRun };
-    const restarting = client.call('services.restart-container', input, { signal, timeoutMs: 0 });
-    await reportingWaits(client, name, context, restarting);
-  }
-  const what = printable(`${containers.join(', ')} of ${name} on ${node.name}`);
-  if (dryRun) return sayWould(context, `restart ${what}`);
-  const isConfirmed = invocation.flag('detach') || (await awaitStart(client, name, node, context));
-  output.document('app-status', await viewOf(client, name, context));
-  output.line(`Restarted ${what}${isConfirmed ? '' : ', which no longer responds'}.`);
-  return isConfirmed ? EXIT.ok : EXIT.tryAgain;
+  const containers = only === undefined ? [...all] : [only];
+  const run: typeof restartContainers.run = async (resolved, runner) => {
+    await restartContainers.run(resolved, runner);
+    const isConfirmed = invocation.flag('detach') || (await awaitStart(client, name, node, context));
+    return {
+      message: `Restarted ${containers.join(', ')} of ${name} on ${node.name}.`,
+      skipped: isConfirmed ? [] : [`${node.name} no longer responds.`],
+      result: await viewOf(client, name, context),
+    };
+  };
+  return runChange({ ...restartContainers, run }, { name, containers, node: node.aid }, invocation, context, OPTIONS);
 }
 
 async function namedNode(client: AgentClient, invocation: Invocation, { signal }: VerbContext): Promise<NodeView> {

@@ -19,13 +19,13 @@ import {
   STOP_VERBS,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
+import { isApp } from './named-app.ts';
 
 const APPS = 'app, application, stack, compose app, compose stack, compose project, docker app';
 
 const START_VERBS = `start, start up, resume, unpause, turn on, switch on, fire up, bring up, bring back up, spin up, launch, wake,
   wake up, enable, re-enable, reactivate, boot, boot up, power on, power up`;
 
-const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
 const containersOf = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
 const appsOf = async (api: ApiCaller): Promise<readonly ServiceView[]> =>
   (await api.call('services.list', {})).filter(isApp);
@@ -222,6 +222,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'spread, spread out, rebalance, balance, distribute, redistribute, even out',
       nouns: [`${APPS}, service, load, workload, mesh, cluster`],
       also: 'again, evenly, more evenly, over, across, between, among, around, all, node, machine',
+      change: () => ({ name: 'services.spread', input: {} }),
       answer: (moves) => {
         const moved = moves.filter(({ state }) => state !== 'moving').map(({ name, to }) => `${name} moves to ${to}.`);
         return { text: moved.join(' ') || 'No move of a healthy app would even out the nodes.' };
@@ -235,6 +236,10 @@ export const vocabulary: Vocabulary = {
         verbs: verb,
         nouns: ['version'],
         slots: { app, node: { type: 'node', isRequired: true } },
+        change: ({ app, node }) => ({
+          name: 'services.set-on-node',
+          input: { name: app, node, isPinned: verb === 'pin' },
+        }),
         input: ({ app, node }) => ({ name: app, node, isPinned: verb === 'pin' }),
         answer: ({ node }, { app }) => ({ text: `The version of ${app} on ${node} is ${verb}ned.` }),
       }),

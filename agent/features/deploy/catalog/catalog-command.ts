@@ -1,15 +1,18 @@
 /** `robonet app catalog` and `app search`. */
 import { resolve } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { isUrl, readLocal } from './sources.ts';
+
+type AddedCatalog = OutputOf<Api['catalog.add']>;
 
 const NO_CATALOG = 'This mesh has no catalogue. Add one with `robonet app catalog add FOLDER_OR_URL`.';
 
@@ -36,24 +39,38 @@ export async function listCatalogs(invocation: Invocation, context: VerbContext)
   return undefined;
 }
 
-export async function addCatalog(invocation: Invocation, context: VerbContext): Promise<undefined> {
+/** A folder or a ZIP file is uploaded from this computer. */
+export function addCatalog(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const typed = invocation.argument(0) ?? '';
   const source = isUrl(typed) ? typed : resolve(typed);
-  const dryRun = invocation.flag('dryRun');
-  output.note(isUrl(source) ? 'Downloading the catalogue. A large one takes some minutes.' : 'Reading the catalogue.');
-  const options = { signal, timeoutMs: 0, ...(!isUrl(source) && { body: linesOf(source) }) };
-  const added = await clientFor(invocation).call(
-    'catalog.add',
-    { source, name: invocation.text('name'), dryRun },
-    options,
+  const input = { source, name: invocation.text('name') };
+  const send = async (fields: typeof input & { dryRun?: true }): Promise<AddedCatalog> => {
+    output.note(
+      isUrl(source) ? 'Downloading the catalogue. A large one takes some minutes.' : 'Reading the catalogue.',
+    );
+    const options = { signal, timeoutMs: 0, ...(!isUrl(source) && { body: linesOf(source) }) };
+    const added = await clientFor(invocation).call('catalog.add', fields, options);
+    for (const reason of added.skipped) output.note(printable(`Skipped ${reason}.`));
+    return added;
+  };
+  return runLocalChange(
+    {
+      plan: async () => ({ steps: [`add ${describe(await send({ ...input, dryRun: true }))}`] }),
+      async run() {
+        const added = await send(input);
+        output.document('app-catalog-added', added);
+        output.line(`Added ${describe(added)}.`);
+        return undefined;
+      },
+    },
+    invocation,
+    context,
   );
-  for (const reason of added.skipped) output.note(printable(`Skipped ${reason}.`));
-  const what = `the catalogue ${added.name} with ${added.apps} ${added.apps === 1 ? 'app' : 'apps'}`;
-  if (dryRun) return sayWould(context, `add ${what}`);
-  output.document('app-catalog-added', added);
-  output.line(`Added ${what}.`);
-  return undefined;
+}
+
+function describe({ name, apps }: AddedCatalog): string {
+  return `the catalogue ${name} with ${apps} ${apps === 1 ? 'app' : 'apps'}`;
 }
 
 async function* linesOf(path: string): AsyncIterable<Uint8Array> {
@@ -66,16 +83,6 @@ async function* linesOf(path: string): AsyncIterable<Uint8Array> {
       `cannot read ${path}: ${isMissing ? 'it does not exist' : messageOf(error)}`,
     );
   }
-}
-
-export async function removeCatalog(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const name = invocation.argument(0) ?? '';
-  const dryRun = invocation.flag('dryRun');
-  await clientFor(invocation).call('catalog.remove', { name, dryRun }, { signal: context.signal });
-  if (dryRun) return sayWould(context, `remove the catalogue ${name}`);
-  context.output.document('app-catalog-removed', { name });
-  context.output.line(`Removed the catalogue ${name}.`);
-  return undefined;
 }
 
 export async function searchApps(invocation: Invocation, context: VerbContext): Promise<undefined> {

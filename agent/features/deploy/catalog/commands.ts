@@ -1,4 +1,5 @@
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -31,7 +32,11 @@ const catalog: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet app catalog remove store', 'its apps are no longer offered']],
       exits: [agentSilent, [EXIT.badInput, 'no such catalogue']],
-      run: async (invocation, context) => (await import('./catalog-command.ts')).removeCatalog(invocation, context),
+      run: changeCommand(
+        async () => (await import('./public/changes.ts')).removeCatalog,
+        (invocation) => ({ name: invocation.argument(0) ?? '' }),
+        { document: 'app-catalog-removed' },
+      ),
     },
   ],
 };

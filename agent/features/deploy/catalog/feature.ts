@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const catalog: Feature = {
   name: 'catalog',
-  requires: ['apps', 'objects', 'services', 'status', 'volumes'],
+  requires: ['apps', 'changes', 'objects', 'services', 'status', 'volumes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/', what: 'catalogues', rules: () => import('./undo.ts') }],

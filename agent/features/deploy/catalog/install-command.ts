@@ -1,7 +1,8 @@
 /** `robonet app install`. */
 import { parseDocument } from 'yaml';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runDeployment } from '#agent/features/deploy/services/public/deploy.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { deployAndReport, previewDeployment } from '#agent/features/deploy/services/public/deploy.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -26,12 +27,6 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
     warnings,
     generated = {},
   } = await client.call('catalog.render', { app: app.id, name, timeZone, values }, { signal });
-  if (invocation.flag('dryRun'))
-    printTable(
-      context,
-      ['VARIABLE', 'DEFAULT', 'ABOUT'],
-      app.variables.map((each) => [each.name, each.name in generated ? '(generated)' : each.default, each.description]),
-    );
   if (app.notes !== '')
     output.note('The catalogue says:', ...app.notes.split('\n').map((line) => `  ${printable(line)}`));
   const passwords = Object.keys(generated).join(', ');
@@ -43,7 +38,17 @@ export async function installApp(invocation: Invocation, context: VerbContext): 
   } as const;
   const found = await client.call('services.check', { name, target }, { signal });
   for (const warning of [...warnings, ...found.warnings.map(({ text }) => text)]) output.complain(printable(warning));
-  return runDeployment(client, { name, target, ifRevision: 0 }, invocation, context);
+  const request = { name, target, ifRevision: 0 };
+  const plan = (): Promise<LocalPlan> => {
+    printTable(
+      context,
+      ['VARIABLE', 'DEFAULT', 'ABOUT'],
+      app.variables.map((each) => [each.name, each.name in generated ? '(generated)' : each.default, each.description]),
+    );
+    return previewDeployment(client, request, invocation, context);
+  };
+  const run = (): Promise<number> => deployAndReport(client, request, invocation, context);
+  return runLocalChange({ plan, run }, invocation, context);
 }
 
 function placed(compose: string, node: string | undefined): string {

@@ -1,6 +1,7 @@
 /** The image commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, operationOptions } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -11,7 +12,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'setup',
     summary: 'install Podman, so that nodes can run containers',
-    needsMethod: 'approvals.request',
     description:
       'It installs the packages of Debian 12 or later with apt, btrfs-progs for the copies of volumes, and restic for backups. By default it does so on every online node that lacks one of them and does not sleep.',
     options: [
@@ -20,7 +20,16 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [['robonet image setup --on attic-pi', 'the node then has the skill `containers`']],
     exits: [notApproved, agentSilent],
-    run: async (invocation, context) => (await import('./image-command.ts')).setUp(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).setUpNodes,
+      (invocation) => ({ on: [...invocation.texts('on')], reason: invocation.text('reason') }),
+      {
+        asks: 'always',
+        document: 'image-setup',
+        dryRunDocument: ({ steps }) =>
+          steps.length === 0 ? ['image-setup', { nodes: [] }] : ['dry-run', { would: steps }],
+      },
+    ),
   },
   {
     name: 'pull',
@@ -36,12 +45,15 @@ const verbs: readonly VerbSpec[] = [
       [EXIT.tryAgain, 'a rate limit is reached'],
       [EXIT.notPermitted, 'the registry refuses access'],
     ],
-    run: async (invocation, context) => (await import('./image-command.ts')).pull(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).pull,
+      (invocation) => ({ image: invocation.argument(0) ?? '' }),
+      { document: 'image' },
+    ),
   },
   {
     name: 'push',
     summary: 'copy an image from this computer into the mesh, without a registry',
-    needsMethod: 'images.tag',
     arguments: [
       {
         form: '<source>',
@@ -73,7 +85,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet image prune --dry-run', 'see what would be removed']],
     exits: [[EXIT.badInput, 'no such image'], agentSilent],
-    run: async (invocation, context) => (await import('./image-command.ts')).prune(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).pruneImages,
+      (invocation) => ({ image: invocation.argument(0) }),
+      { document: 'image-prune' },
+    ),
   },
 ];
 

@@ -8,9 +8,10 @@ import { commands } from './commands.ts';
 
 export const images: Feature = {
   name: 'images',
-  requires: ['approvals', 'secrets', 'objects', 'volumes', 'status'],
+  requires: ['approvals', 'changes', 'secrets', 'objects', 'volumes', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/images/', what: 'images', hasRoutineWrites: true, rules: () => import('./undo.ts') }],

@@ -7,15 +7,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { readArchive } from './archive.ts';
 import { type Bytes, uncompressed } from './compression.ts';
 import { errors } from './errors.ts';
+import { shortDigest } from './public/short-digest.ts';
 import { parseReference } from './reference.ts';
 
 export async function pushImage(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -40,24 +41,26 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
     if (tags.length === 0)
       throw new Fault('RN-CLI-001', `the image has no name: run \`robonet image push ${source} NAME:TAG\``);
     const names = tags.map(({ image }) => parseReference(image).name);
-    if (invocation.flag('dryRun')) return sayWould(context, printable(`store ${names.join(', ')} in the mesh`));
-    const missing = new Set(
-      await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }),
-    );
-    for (const { digest, size, file } of blobs) {
-      if (!missing.delete(digest)) continue;
-      output.note(output.notePalette.dim(`sending ${digest.slice(0, 19)} (${formatBytes(size)})`));
-      await client.call('images.put-blob', { digest }, { signal, body: createReadStream(file) });
-    }
-    for (const tag of tags) {
-      // The agent reads every layer, which takes minutes for a large image on a Pi.
-      const pin = await client.call('images.tag', tag, { signal, timeoutMs: 0 });
-      output.document('image', { name: tag.image, ...pin });
-      output.line(
-        printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${pin.digest.slice(0, 19)}).`),
+    const run = async (): Promise<undefined> => {
+      const missing = new Set(
+        await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }),
       );
-    }
-    return undefined;
+      for (const { digest, size, file } of blobs) {
+        if (!missing.delete(digest)) continue;
+        output.note(output.notePalette.dim(`sending ${shortDigest(digest)} (${formatBytes(size)})`));
+        await client.call('images.put-blob', { digest }, { signal, body: createReadStream(file) });
+      }
+      for (const tag of tags) {
+        // The agent reads every layer, which takes minutes for a large image on a Pi.
+        const pin = await client.call('images.tag', tag, { signal, timeoutMs: 0 });
+        output.document('image', { name: tag.image, ...pin });
+        output.line(
+          printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${shortDigest(pin.digest)}).`),
+        );
+      }
+    };
+    const plan = { steps: [`store ${names.join(', ')} in the mesh`] };
+    return await runLocalChange({ method: 'images.tag', plan, run }, invocation, context);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

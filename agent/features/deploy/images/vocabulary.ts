@@ -58,6 +58,7 @@ export const vocabulary: Vocabulary = {
         'prune, clean up, cleanup, clean, clean out, tidy up, free up, free, reclaim, gc, garbage collect, docker prune',
       nouns: ['image'],
       also: 'unused, old, dangling, stale, unneeded, container, docker, podman, all, space, disk space, from, by, leftover, used by',
+      change: () => ({ name: 'images.prune', input: {} }),
       command: () => ['image', 'prune'],
     }),
     commandFrame({
@@ -67,6 +68,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'remove, delete, purge, clear, clear out, get rid of, throw away, throw out, drop',
       nouns: ['image', 'unused, old, dangling, stale, unneeded, leftover, not used, no longer used, nobody uses'],
       also: 'container, docker, podman, all, that are, which are, anymore',
+      change: () => ({ name: 'images.prune', input: {} }),
       command: () => ['image', 'prune'],
     }),
     commandFrame({
@@ -76,6 +78,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'install, set up, setup, enable',
       nouns: ['podman, container, container support'],
       slots: { node: { type: 'node', isRequired: true } },
+      change: ({ node }) => ({ name: 'images.setup', input: { on: [node] } }),
       command: ({ node }) => ['image', 'setup', '--on', node],
     }),
   ],

@@ -52,7 +52,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'certificate',
     summary: 'turn on HTTPS for a name, and print the certificate that clients must trust',
-    needsMethod: 'secrets.set',
     description:
       'The certificate is valid only for the host names of this name; `robonet https` covers all names at once. To use your own, store its chain and key as the secret https-NAME.',
     arguments: [nameArgument],

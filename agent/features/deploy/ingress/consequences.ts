@@ -15,16 +15,15 @@ export function nameConsequences(directory: Directory, node: NodeView, change: N
   const others = directory.online().filter((proxy) => proxy.node !== node.aid);
   const needsNode = (publication: Publication): boolean =>
     serves(publication) && directory.candidates(publication, publication.address, others).length === 0;
-  const names = directory
-    .publications()
-    .filter(needsNode)
-    .map(({ name }) => name);
+  const affected = directory.publications().filter(needsNode);
+  const names = affected.map(({ name }) => name);
   if (names.length === 0) return [];
   const duration = isPermanent(change) ? `without ${node.name}` : `while ${node.name} is off`;
   const text = `no other node answers for ${namesOf(names.map((name) => `${name}.local`))} ${duration}`;
-  return [
-    { kind: 'name', name: node.name, impact: 'stops', text, facts: names.map((name) => fact('reachable', name)) },
-  ];
+  const facts = names.map((name) => fact('reachable', name));
+  const endsAddedName = isPermanent(change) && affected.some(({ service }) => service === null);
+  const next = 'To keep a name that you added, run `robonet name add NAME --port PORT --on NODE` with another node.';
+  return [{ kind: 'name', name: node.name, impact: 'stops', text, facts, ...(endsAddedName && { next }) }];
 }
 
 /** For this node, if it is a DNS server. Clients know such a server by its IP address. */

@@ -1,17 +1,18 @@
 /** `robonet https domain` and `renew`. */
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { domainToASCII } from 'node:url';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { DNS_PROVIDERS, DNS_SECRET } from './public/https.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -22,6 +23,7 @@ import { noteHttpsEffects } from './public/https-effects.ts';
 import { errors } from './errors.ts';
 import { awaitView, notServed, resolutionOf } from './https-command.ts';
 import { audienceOf, type DomainSettings, domainSettings } from './https-records.ts';
+import { renewCertificate } from './public/changes.ts';
 
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 const TOKENS = {
@@ -33,8 +35,9 @@ const TOKENS = {
 
 const usage = (text: string): Fault => new Fault('RN-CLI-001', printable(text));
 
-export async function setDomain(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { signal } = context;
+/** The token is read and sealed on this computer. */
+export async function setDomain(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output, signal } = context;
   const client = clientFor(invocation);
   const before = await client.call('ingress.https', {}, { signal });
   const settings = settingsOf(invocation, before.domain?.settings);
@@ -42,41 +45,48 @@ export async function setDomain(invocation: Invocation, context: VerbContext): P
     [invocation.texts('on'), before.domain?.renewers ?? []].find(({ length }) => length > 0) ?? before.keyNodes;
   const readers = await client.call('secrets.readers', { name: DNS_SECRET, nodes }, { signal });
   await noteHttpsEffects(client, context, settings.domain);
-  if (invocation.flag('dryRun')) {
+  const plan = async (): Promise<{ steps: string[] }> => {
     if (invocation.text('tokenFile') !== undefined) await readToken(invocation, settings, context);
     const steps = [
       `store the token for ${readers.map(({ name }) => name).join(', ')}`,
       `get a certificate for *.${settings.domain} from ${new URL(settings.directory).host}`,
       `${settings.record === 'manual' ? 'print' : 'set'} its address record`,
     ];
-    return sayWould(context, steps.join(', then '));
-  }
-  const token = await readToken(invocation, settings, context);
-  const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
-    type: 'pkcs8',
-    format: 'pem',
-  });
-  const envelope = seal(DNS_SECRET, JSON.stringify({ audience: audienceOf(settings), token, accountKey }), readers);
-  await approved(
-    client,
-    { ...(await client.call('secrets.set', { name: DNS_SECRET, envelope })), value: null },
-    context,
-  );
-  return apply(client, settings, context);
+    return { steps };
+  };
+  const run = async (): Promise<undefined> => {
+    const token = await readToken(invocation, settings, context);
+    const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+      type: 'pkcs8',
+      format: 'pem',
+    });
+    const envelope = seal(DNS_SECRET, JSON.stringify({ audience: audienceOf(settings), token, accountKey }), readers);
+    const callApproved = approvingCaller(client, context);
+    await callApproved('secrets.set', { name: DNS_SECRET, envelope });
+    await callApproved('ingress.set-https', { domain: settings });
+    const { message, details = [], result = {} } = await awaitCertificate(client, settings, context);
+    output.document('https-status', result);
+    output.line(message, ...details);
+  };
+  return runLocalChange({ method: 'secrets.set', plan, run }, invocation, context);
 }
 
-export async function renew(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const { domain } = await client.call('ingress.https', {}, { signal: context.signal });
-  if (domain === null) throw usage('the mesh has no domain; run `robonet https domain DOMAIN`');
-  if (invocation.flag('dryRun')) return sayWould(context, `get a new certificate for *.${domain.settings.domain}`);
-  return apply(client, { ...domain.settings, reissue: randomBytes(8).toString('hex') }, context);
+/** Unlike the button, the command waits until the new certificate is in use. */
+export function renew(invocation: Invocation, context: VerbContext): Promise<number> {
+  const run: typeof renewCertificate.run = async (settings, runner) => {
+    await renewCertificate.run(settings, runner);
+    return awaitCertificate(clientFor(invocation), settings, context);
+  };
+  return runChange({ ...renewCertificate, run }, {}, invocation, context, { document: 'https-status' });
 }
 
-async function apply(client: AgentClient, settings: DomainSettings, context: VerbContext): Promise<undefined> {
+async function awaitCertificate(
+  client: AgentClient,
+  settings: DomainSettings,
+  context: VerbContext,
+): Promise<Outcome<object>> {
   const { output, signal } = context;
   const failed = (text: string): Fault => new Fault(errors['RN-INGRESS-003'], printable(text));
-  await approved(client, { ...(await client.call('ingress.set-https', { domain: settings })), value: null }, context);
   const told = new Set<string>();
   const issued = await awaitView(client, signal, 40 * MINUTE, ({ domain }) => {
     if (domain === null) return true;
@@ -102,12 +112,11 @@ async function apply(client: AgentClient, settings: DomainSettings, context: Ver
   if (resolution?.state !== 'ok' && !isManual)
     throw failed(`the certificate is in use, but *.${settings.domain} does not lead to the mesh from this computer`);
   const links = (await client.call('ingress.list', {}, { signal })).flatMap((each) => each.links);
-  output.document('https-status', { ...view, resolution: resolution?.state ?? null });
-  output.line(
-    `Every app ${resolution?.state === 'ok' ? 'is' : 'will then be'} at https://NAME.${settings.domain}. The certificate renews itself.`,
-    ...links.filter((link) => link.endsWith(`.${settings.domain}`)).map((link) => `  ${link}`),
-  );
-  return undefined;
+  return {
+    message: `Every app ${resolution?.state === 'ok' ? 'is' : 'will then be'} at https://NAME.${settings.domain}. The certificate renews itself.`,
+    details: links.filter((link) => link.endsWith(`.${settings.domain}`)).map((link) => `  ${link}`),
+    result: { ...view, resolution: resolution?.state ?? null },
+  };
 }
 
 /** Options that are left out keep their values. Those of the DNS provider do so only for the same domain and provider. */

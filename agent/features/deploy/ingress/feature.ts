@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const ingress: Feature = {
   name: 'ingress',
-  requires: ['approvals', 'secrets', 'status'],
+  requires: ['approvals', 'changes', 'secrets', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   requestText: () => import('./request-text.ts'),

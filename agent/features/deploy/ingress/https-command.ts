@@ -2,14 +2,13 @@
 import { isIPv4 } from 'node:net';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approvingCaller, approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { AUTHORITY_SECRET, DNS_SECRET } from './public/https.ts';
+import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { ensureLocalAuthority } from './public/local-authority.ts';
 import { qrLines } from '#agent/lib/qr/qr-code.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -18,6 +17,7 @@ import { noteHttpsEffects } from './public/https-effects.ts';
 import { errors } from './errors.ts';
 import { type HttpsView, keyKind } from './https-records.ts';
 import { checkResolution, type Resolution } from './resolution.ts';
+import { turnOffHttps } from './public/changes.ts';
 
 /** Returns the last view if the time runs out. */
 export async function awaitView(
@@ -43,16 +43,20 @@ export async function resolutionOf(client: AgentClient, { domain }: HttpsView): 
 export const notServed = ({ problems }: HttpsView): Fault =>
   new Fault(errors['RN-INGRESS-003'], printable(['no node serves the certificate yet', ...problems].join('; ')));
 
-export async function setLocal(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
+/** The authority's key is made and sealed on this computer. */
+export async function setLocal(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
-  const before = await client.call('ingress.https', {}, { signal });
+  const before = await client.call('ingress.https', {}, { signal: context.signal });
   const renews = invocation.flag('renew');
   await noteHttpsEffects(client, context, 'local');
-  if (invocation.flag('dryRun')) {
-    const making = 'make a certificate for all names in .local and .internal, and redirect their HTTP to HTTPS';
-    return sayWould(context, before.local === null || renews ? making : 'show the existing certificate');
-  }
+  const making = 'make a certificate for all names in .local and .internal, and redirect their HTTP to HTTPS';
+  const steps = [before.local === null || renews ? making : 'show the existing certificate'];
+  const run = (): Promise<undefined> => serveLocal(client, renews, context);
+  return runLocalChange({ method: 'secrets.set', plan: { steps }, run }, invocation, context);
+}
+
+async function serveLocal(client: AgentClient, renews: boolean, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
   const certificate = await ensureLocalAuthority(client, approvingCaller(client, context), renews);
   const view = await awaitView(client, signal, MINUTE, ({ local }) => local?.link != null);
   if (view.local?.link == null) throw notServed(view);
@@ -95,25 +99,8 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
   output.line(...lines.map((line) => printable(line)));
 }
 
-export async function turnOff(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function turnOff(invocation: Invocation, context: VerbContext): Promise<number> {
   const kind = keyKind.safeParse(invocation.argument(0)).data;
   if (kind === undefined) throw new Fault('RN-CLI-001', 'say `robonet https off domain` or `robonet https off local`');
-  const client = clientFor(invocation);
-  const name = kind === 'local' ? AUTHORITY_SECRET : DNS_SECRET;
-  const isOn = (await client.call('ingress.https', {}))[kind] !== null;
-  const hasSecret = (await client.call('secrets.list', {})).some((secret) => secret.name === name);
-  if (isOn) await client.call('ingress.set-https', { [kind]: null, dryRun: true });
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      isOn || hasSecret ? `stop using the ${kind} certificate, and delete the secret ${name}` : 'change nothing',
-    );
-  if (isOn)
-    await approved(client, { ...(await client.call('ingress.set-https', { [kind]: null })), value: null }, context);
-  if (hasSecret) await approved(client, { ...(await client.call('secrets.revoke', { name })), value: null }, context);
-  const next =
-    kind === 'local' ? 'Remove it from your devices.' : 'Delete the address record and the token at your DNS provider.';
-  context.output.document('https-off', { kind });
-  context.output.line(isOn ? `The ${kind} certificate is off. ${next}` : `The ${kind} certificate was not on.`);
-  return undefined;
+  return runChange(turnOffHttps, { kind }, invocation, context, { document: 'https-off' });
 }

@@ -11,7 +11,6 @@ export const httpsVerbs: readonly VerbSpec[] = [
   {
     name: 'domain',
     summary: 'serve every app at https://NAME.DOMAIN, with a certificate that all devices trust',
-    needsMethod: 'secrets.set',
     description:
       "Gets a wildcard certificate by ACME DNS-01, which accepts the authority's terms of service, and renews it. No port is opened to the internet. The DNS token is read from a prompt, standard input or a file.",
     arguments: [{ form: '<domain>', text: 'such as home.example.com' }],
@@ -52,7 +51,6 @@ export const httpsVerbs: readonly VerbSpec[] = [
   {
     name: 'local',
     summary: 'serve every app at https://NAME.local, with one certificate to install on each device',
-    needsMethod: 'secrets.set',
     description:
       'The certificate can vouch only for names in .local and .internal, and for private IP addresses. Repeat the command to see its QR code again. If the output is redirected, it is the certificate.',
     options: [{ flags: '--renew', text: 'replace it; every device must install the new one' }, dryRunOption],
@@ -73,7 +71,6 @@ export const httpsVerbs: readonly VerbSpec[] = [
   {
     name: 'renew',
     summary: "replace the domain's certificate and key now",
-    needsMethod: 'secrets.set',
     options: [dryRunOption],
     examples: [['robonet https renew', 'after a node was stolen; ordinary renewals need no command']],
     exits: [notWorking, notApproved, agentSilent],
@@ -82,7 +79,6 @@ export const httpsVerbs: readonly VerbSpec[] = [
   {
     name: 'off',
     summary: 'stop using the domain or the local certificate, and delete its secret',
-    needsMethod: 'secrets.set',
     arguments: [{ form: '<kind>', text: 'domain or local' }],
     options: [dryRunOption],
     examples: [['robonet https off domain', 'the address record stays']],

@@ -119,6 +119,7 @@ export const vocabulary: Vocabulary = {
         'remove, delete, drop, unpublish, take down, withdraw, get rid of, unregister, stop publishing, stop serving, rm',
       slots: { host },
       input: ({ host }) => ({ name: nameOf(host) }),
+      change: ({ host }) => ({ name: 'ingress.remove', input: { name: nameOf(host) } }),
       answer: (_, { host }) => ({ text: `${host} is removed.` }),
     }),
     frame({

@@ -9,6 +9,7 @@ import {
   parseCount,
 } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { publishOptions } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { SERVICE_FIELDS, VALUE_KINDS } from './public/fields.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
@@ -144,12 +145,15 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'stop',
     summary: 'stop all replicas and remove the service; its files stay',
-    needsMethod: 'services.stop',
     arguments: [nameArgument],
     options: [dryRunOption],
     examples: [['robonet service stop web', 'to keep the definition, use `update --replicas 0` instead']],
     exits: [[EXIT.tryAgain, 'a node is unreachable, and stops its replica when it is back'], unknown, agentSilent],
-    run: async (invocation, context) => (await import('./service-command.ts')).stopService(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).removeService,
+      (invocation) => ({ name: invocation.argument(0) ?? '' }),
+      { document: 'service-stop', exitCode: (outcome) => (outcome?.skipped?.length ? EXIT.tryAgain : undefined) },
+    ),
   },
   {
     name: 'restore',
@@ -190,7 +194,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'confirm',
         summary: 'admit, verify and prepare a machine of yours in one step',
-        needsMethod: 'services.confirm-node',
         description: "It gets the apps' data and passwords, also pinned apps' passwords, and installs their packages.",
         arguments: [{ form: '[node]', text: 'a member, or the fingerprint of a waiting machine' }],
         options: [
@@ -205,7 +208,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'prepare',
         summary: 'give a new node the packages, secrets and certificates that the services need',
-        needsMethod: 'approvals.request',
         arguments: [nodeArgument],
         options: [
           { flags: '--apps-only', text: "install nothing, and share only apps' private values and certificates" },

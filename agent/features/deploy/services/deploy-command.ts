@@ -1,6 +1,7 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { publishOf } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { confirmAndApply, planDeployment } from './public/deploy.ts';
 import { remarksOf } from './public/plan-texts.ts';
@@ -8,7 +9,6 @@ import type { Target } from './public/deployment.ts';
 import { readFields, SERVICE_FIELDS, type ServiceField, shellWords } from './public/fields.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { OptionName, Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
@@ -177,16 +177,17 @@ async function deploy(
   const plan = await planDeployment(client, request, context);
   const { change, needsApproval } = plan;
   const lines = plan.lines.map(printable);
-  if (invocation.flag('dryRun')) {
-    for (const remark of remarksOf(plan)) output.note(remark);
+  const preview = (): Promise<{ steps: string[] }> => {
+    output.note(...remarksOf(plan));
     const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''}`;
-    return sayWould(
-      context,
-      change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${lines.map((line) => line.trim()).join('; ')})`,
-    );
-  }
-  if (change !== 'created') output.note(...(lines.length === 0 ? ['The definition is unchanged.'] : lines));
-  const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
-  output.document('service-status', view);
-  return exit;
+    const details = lines.map((line) => line.trim()).join('; ');
+    return Promise.resolve({ steps: [change === 'unchanged' ? `leave ${name} unchanged` : `${what} (${details})`] });
+  };
+  const run = async (): Promise<number> => {
+    if (change !== 'created') output.note(...(lines.length === 0 ? ['The definition is unchanged.'] : lines));
+    const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);
+    output.document('service-status', view);
+    return exit;
+  };
+  return runLocalChange({ plan: preview, run }, invocation, context);
 }

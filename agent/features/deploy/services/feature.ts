@@ -9,6 +9,7 @@ export const services: Feature = {
   name: 'services',
   requires: [
     'approvals',
+    'changes',
     'config',
     'secrets',
     'images',
@@ -25,6 +26,7 @@ export const services: Feature = {
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),

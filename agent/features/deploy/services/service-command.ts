@@ -1,18 +1,18 @@
-/** `robonet service list`, `logs`, `stop` and `dismiss`. */
+/** `robonet service list`, `logs` and `dismiss`. */
 import { stripVTControlCharacters } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MAIN_CONTAINER } from './public/containers.ts';
 import type { ServiceView } from './public/schemas.ts';
-import { conditionOfStop, stopAndWait, unconfirmedStopText } from './public/stop-service.ts';
 import { portsOf } from './public/versions.ts';
 import { replicasWanted } from './public/state-words.ts';
+import * as changes from './public/changes.ts';
 
 const PORTS_SHOWN = 4;
 const COLUMNS = ['SERVICE', 'HEALTHY', 'NODE', 'PORT', 'VERSION', 'RESTARTS', 'STATE'];
@@ -78,38 +78,10 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   return isComplete ? EXIT.ok : EXIT.partlyFailed;
 }
 
-export async function stopService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  if (invocation.flag('dryRun')) {
-    const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) =>
-      replicas.map(({ node }) => node),
-    );
-    const where = nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`;
-    return sayWould(context, printable(`remove ${name}${where}${await conditionOfStop(client, name, context)}`));
-  }
-  const unconfirmed = await stopAndWait(client, name, context);
-  output.document('service-stop', { name, unconfirmed });
-  output.line(`Removed ${name}.`);
-  if (unconfirmed.length === 0) return EXIT.ok;
-  output.complain(unconfirmedStopText(name, unconfirmed));
-  return EXIT.tryAgain;
-}
-
-export async function dismissData(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export function dismissData(invocation: Invocation, context: VerbContext): Promise<number> {
   const name = invocation.argument(0) ?? '';
   const node = invocation.text('on');
-  const dryRun = invocation.flag('dryRun');
   if (node === undefined)
     throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
-  const { path } = await clientFor(invocation).call(
-    'services.dismiss',
-    { name, node, dryRun },
-    { signal: context.signal },
-  );
-  if (dryRun) return sayWould(context, printable(`stop reporting ${path} on ${node}`));
-  context.output.document('service-dismiss', { name, node, path });
-  context.output.line(printable(`${path} stays on ${node}, and is no longer reported.`));
-  return undefined;
+  return runChange(changes.dismissData, { name, node }, invocation, context, { document: 'service-dismiss' });
 }

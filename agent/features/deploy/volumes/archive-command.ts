@@ -1,19 +1,20 @@
 /** `robonet volume import` and `export`. */
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { access, constants, rename, rm, writeFile } from 'node:fs/promises';
+import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { archiveOf, withProgress } from './public/archive.ts';
 import { refused } from './public/errors.ts';
 
-export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
+export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { signal } = context;
   const client = clientFor(invocation);
   const [volume = '', source = ''] = invocation.arguments;
   if (source !== '-')
@@ -22,17 +23,25 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
     });
   const input = { volume, on: invocation.text('on') };
   const { service, name, node } = await client.call('volumes.import', { ...input, dryRun: true }, { signal });
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      printable(`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`),
-    );
+  const steps = [`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`];
+  const run = (): Promise<undefined> => upload(client, input, source, context);
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
+}
+
+async function upload(
+  client: AgentClient,
+  input: { readonly volume: string; readonly on: string | undefined },
+  source: string,
+  context: VerbContext,
+): Promise<undefined> {
+  const { output, signal } = context;
   const archive =
     source === '-' ? process.stdin : statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
   const result = await client.call('volumes.import', input, {
     signal,
     body: withProgress(archive, context, { bytes: 0 }),
   });
+  const { service, name } = result;
   output.document('volume-import', result);
   output.line(printable(`Imported ${source} into ${service}/${name} on ${result.node}.`));
   const [view] = await client
@@ -62,20 +71,23 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
       },
     );
   const [view] = await client.call('volumes.list', { volume }, { signal });
-  if (invocation.flag('dryRun')) {
-    await Array.fromAsync(
-      client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot'), dryRun: true }, { signal }),
-    );
-    return sayWould(context, printable(`write ${volume} to ${file}`));
-  }
-  if (view?.kind === 'local')
-    output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
+  const input = { volume, snapshot: invocation.text('snapshot') };
+  const plan = async (): Promise<{ steps: string[] }> => {
+    await Array.fromAsync(client.stream('volumes.export', { ...input, dryRun: true }, { signal }));
+    return { steps: [`write ${volume} to ${file}`] };
+  };
+  const run = (): Promise<undefined> => {
+    if (view?.kind === 'local')
+      output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
+    return save(client.stream('volumes.export', input, { signal }), file, context);
+  };
+  return runLocalChange({ plan, run }, invocation, context);
+}
+
+async function save(pieces: AsyncIterable<Uint8Array>, file: string, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
   const total = { bytes: 0 };
-  const archive = withProgress(
-    client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot') }, { signal }),
-    context,
-    total,
-  );
+  const archive = withProgress(pieces, context, total);
   if (file === '-') {
     for await (const piece of archive) {
       output.passOn('stdout', piece);

@@ -62,7 +62,15 @@ const verbs: readonly VerbSpec[] = [
       ['robonet volume restore db --at 2h', 'stops the service, and starts it with the data of two hours ago'],
     ],
     exits,
-    run: async (invocation, context) => (await import('./volume-command.ts')).restoreVolume(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/data-changes.ts')).restoreVolumes,
+      (invocation) => ({
+        volume: invocation.argument(0) ?? '',
+        at: invocation.number('at'),
+        snapshot: invocation.text('snapshot'),
+      }),
+      { document: 'volume-restore' },
+    ),
   },
   {
     name: 'get',
@@ -90,7 +98,7 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [['robonet volume retention db --daily 30 --weekly 12', 'needs approval']],
     exits: [...exits, notApproved],
-    run: async (invocation, context) => (await import('./volume-command.ts')).setRetention(invocation, context),
+    run: async (invocation, context) => (await import('./volume-command.ts')).showOrSetRetention(invocation, context),
   },
   {
     name: 'limit',
@@ -155,7 +163,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'recover',
     summary: "bring back the volumes on a reinstalled node's old data disk",
-    needsMethod: 'volumes.recover',
     description: 'Copies the volumes that the mesh lacks. The disk must be mounted, and its old folder stays.',
     arguments: [{ form: '[service]', text: 'only this one, even if it has volumes; their present contents are kept' }],
     options: [
@@ -164,7 +171,11 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [['robonet volume recover --on attic-pi --dry-run', 'lists what is on its disks']],
     exits,
-    run: async (invocation, context) => (await import('./rescue-command.ts')).recoverVolumes(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/data-changes.ts')).recoverVolumes,
+      (invocation) => ({ service: invocation.argument(0), on: invocation.text('on') }),
+      { document: 'volume-recover' },
+    ),
   },
   {
     name: 'export',
@@ -185,7 +196,15 @@ const verbs: readonly VerbSpec[] = [
       ['robonet volume remove db/cache', 'a volume that the service no longer uses'],
     ],
     exits: [...exits, notApproved],
-    run: async (invocation, context) => (await import('./volume-command.ts')).removeVolume(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/space-changes.ts')).removeVolumes,
+      (invocation) => ({
+        volume: invocation.argument(0) ?? '',
+        snapshot: invocation.text('snapshot'),
+        reason: invocation.text('reason'),
+      }),
+      { asks: 'always', document: 'volume-remove' },
+    ),
   },
   {
     name: 'dismiss',
@@ -194,7 +213,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet volume dismiss db', 'after checking the data']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./volume-command.ts')).dismissLoss(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/data-changes.ts')).dismissLosses,
+      ({ arguments: [volume = '', ...more] }) => ({ volume, ...(more.length > 0 && { more }) }),
+      { document: 'volume-dismiss' },
+    ),
   },
 ];
 

@@ -4,12 +4,12 @@ import { mkdtemp, realpath, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, posix } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { extractEntry, withProgress } from './public/archive.ts';
 import { refused } from './public/errors.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
@@ -28,9 +28,26 @@ export async function getFromVolume(invocation: Invocation, context: VerbContext
     throw new Fault('RN-CLI-001', printable(`${target} exists`), { next: 'Name a new file or folder.' });
   const archive = client.stream('volumes.export', input, { signal });
   const what = printable(`${path} from ${volume} to ${target}`);
-  // The first piece shows that the path exists.
-  if (invocation.flag('dryRun')) for await (const _ of archive) return sayWould(context, `copy ${what}`);
+  const plan = async (): Promise<{ steps: string[] }> => {
+    // The first piece shows that the path exists.
+    for await (const _ of archive) break;
+    return { steps: [`copy ${what}`] };
+  };
+  const run = async (): Promise<undefined> => {
+    await extract(archive, path, target, context);
+    if (target === '-') return;
+    output.document('volume-get', { path, target });
+    output.line(`Copied ${what}.`);
+  };
+  return runLocalChange({ plan, run }, invocation, context);
+}
 
+async function extract(
+  archive: AsyncIterable<Uint8Array>,
+  path: string,
+  target: string,
+  context: VerbContext,
+): Promise<void> {
   const unwritable = (error: unknown): never => {
     throw isFault(error)
       ? error
@@ -46,9 +63,6 @@ export async function getFromVolume(invocation: Invocation, context: VerbContext
   } finally {
     await rm(staging, { recursive: true, force: true });
   }
-  output.document('volume-get', { path, target });
-  output.line(`Copied ${what}.`);
-  return undefined;
 }
 
 async function printFile(file: string, { output, signal }: VerbContext): Promise<undefined> {

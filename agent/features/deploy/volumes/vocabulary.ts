@@ -18,7 +18,6 @@ import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
 import { describeLoss, describeState, lossesOf } from './describe.ts';
-import { describeSetAside } from './public/describe-restore.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
@@ -137,7 +136,7 @@ const prune = (verbs: string, ...nouns: readonly string[]): AnyFrame =>
     nouns,
     also: '=snapshots, old, space, disk space, from, used by, taken by, held by',
     slots: { volume },
-    warning: ({ volume }) => Promise.resolve(`only a backup can then bring back files deleted from ${volume}`),
+    change: ({ volume }) => ({ name: 'volumes.prune', input: { volume } }),
     command: ({ volume }) => ['volume', 'prune', volume],
   });
 
@@ -247,6 +246,7 @@ export const vocabulary: Vocabulary = {
         from: { type: 'node', after: 'from, off' },
         node: { type: 'node', isRequired: true, after: 'to, onto' },
       },
+      change: ({ volume, node }) => ({ name: 'volumes.move', input: { volume, to: node } }),
       input: ({ volume, node }) => ({ volume, to: node }),
       answer: ({ service, from, to }) => ({ text: `${service} moves with its volumes from ${from} to ${to}.` }),
     }),
@@ -259,6 +259,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['volume, data, database, snapshot, pages, content, contents, files, how it was, way it was, as it was'],
       also: TO_A_TIME,
       slots: { volume, time: { type: 'moment', isRequired: true } },
+      change: ({ volume, time }) => ({ name: 'volumes.restore', input: { volume, at: time } }),
       input: ({ volume, time }) => ({ volume, at: time }),
       answer: restored,
     }),
@@ -269,6 +270,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'restore, rewind, wind back, recover',
       also: TO_A_TIME,
       slots: { volume, time: { type: 'moment', isRequired: true } },
+      change: ({ volume, time }) => ({ name: 'volumes.restore', input: { volume, at: time } }),
       input: ({ volume, time }) => ({ volume, at: time }),
       answer: restored,
     }),
@@ -280,10 +282,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['snapshot'],
       isUnspoken: true,
       slots: { volume, snapshot: { type: 'word', isRequired: true, after: 'snapshot' } },
-      warning: async ({ volume, snapshot }, api) => {
-        const chosen = (await api.call('volumes.snapshots', { volume })).find(({ id }) => id === snapshot);
-        return chosen?.isAbandoned === true ? `this sets aside ${describeSetAside(volume, true)}` : undefined;
-      },
+      change: ({ volume, snapshot }) => ({ name: 'volumes.restore', input: { volume, snapshot } }),
       input: ({ volume, snapshot }) => ({ volume, snapshot }),
       answer: restored,
     }),
@@ -314,6 +313,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'remove, delete, get rid of, rm, drop, destroy',
       nouns: ['volume'],
       slots: { volume },
+      change: ({ volume }) => ({ name: 'volumes.remove', input: { volume } }),
       command: ({ volume }) => ['volume', 'remove', volume],
     }),
     prune('prune'),

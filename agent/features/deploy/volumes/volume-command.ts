@@ -1,13 +1,11 @@
-/** The volume commands, except `import` and `export`. */
+/** `robonet volume list`, `show`, `snapshots`, `retention` and `move`. */
 import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeCopies, describeWindow } from './public/describe-copies.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -16,9 +14,10 @@ import { SECOND } from '#core/time/time.ts';
 import type { SnapshotView } from './contract.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { describeLoss, describeRetention, describeSpace, describeState, lossesOf } from './describe.ts';
-import { describeSetAside } from './public/describe-restore.ts';
 import type { Output } from './requests.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
+import { moveVolumes } from './public/data-changes.ts';
+import { setRetention } from './changes.ts';
 
 type Exit = Promise<number | undefined>;
 
@@ -29,11 +28,6 @@ function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): str
   if (isAbandoned) return 'unreplicated changes of a former holder';
   return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
 }
-
-const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } => ({
-  volume: invocation.argument(0) ?? '',
-  dryRun: invocation.flag('dryRun'),
-});
 
 function printTable({ output }: VerbContext, headings: readonly string[], rows: readonly (readonly string[])[]): void {
   const cells = rows.map((row) => row.map((cell) => printable(cell)));
@@ -129,10 +123,9 @@ export async function listSnapshots(invocation: Invocation, context: VerbContext
   return undefined;
 }
 
-export async function setRetention(invocation: Invocation, context: VerbContext): Exit {
+export async function showOrSetRetention(invocation: Invocation, context: VerbContext): Exit {
   const { output, signal } = context;
-  const client = clientFor(invocation);
-  const { volume, dryRun } = inputOf(invocation);
+  const volume = invocation.argument(0) ?? '';
   const counts = {
     tenMinutely: invocation.number('tenMinutely'),
     hourly: invocation.number('hourly'),
@@ -141,94 +134,26 @@ export async function setRetention(invocation: Invocation, context: VerbContext)
   };
   if (Object.values(counts).some((count) => count !== undefined)) {
     const input = { volume, ...counts, reason: invocation.text('reason') };
-    const { service, retention } = await client.call('volumes.set-retention', { ...input, dryRun: true }, { signal });
-    const what = `keep ${describeRetention(retention)} of ${service}, and delete those beyond that`;
-    if (dryRun) return sayWould(context, `${what}, after approval`);
-    output.note(`About to ${what}.`);
-    if (!invocation.flag('yes')) await confirm(signal);
-    const { request } = await client.call('volumes.set-retention', input, { signal });
-    await approved(client, { request, value: null }, context);
+    return runChange(setRetention, input, invocation, context, { asks: 'always', document: 'volume-retention' });
   }
-  const result = await client.call('volumes.retention', { volume }, { signal });
+  const result = await clientFor(invocation).call('volumes.retention', { volume }, { signal });
   output.document('volume-retention', result);
   output.line(`Each node keeps ${describeRetention(result.retention)} of ${result.service}.`);
   return undefined;
 }
 
-export async function restoreVolume(invocation: Invocation, context: VerbContext): Exit {
-  const { output, signal } = context;
-  const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
-  const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
-  const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
-  const aside = describeSetAside(result.service, result.isAbandoned);
-  if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`, `set aside ${aside}`);
-  output.document('volume-restore', result);
-  output.line(`Restored ${what}.`);
-  if (result.undo !== null)
-    output.line(
-      `Set aside ${aside}.`,
-      `To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`,
-    );
-  return undefined;
-}
-
-export async function moveVolume(invocation: Invocation, context: VerbContext): Exit {
-  const { output, signal } = context;
+export function moveVolume(invocation: Invocation, context: VerbContext): Exit {
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
-  const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
-  const progress = systemClock.after(SECOND, () =>
-    output.note(
-      printable(
-        input.acceptLoss
-          ? `Waiting for ${to} to take over.`
-          : `Bringing the copy on ${to} up to date. The service stops only for the last changes.`,
-      ),
-    ),
-  );
-  const client = clientFor(invocation);
-  const moving = client.call('volumes.move', input, { signal, timeoutMs: 0 });
+  const input = { volume: invocation.argument(0) ?? '', to, acceptLoss: invocation.flag('acceptLoss') };
   const [app] = input.volume.split('/');
-  const result = await reportingWaits(client, app, context, moving).finally(() => clearTimeout(progress));
-  const loss = result.lostSince === null ? '' : `, without the changes after ${formatTimestamp(result.lostSince)}`;
-  const what = printable(`${result.service} and its volumes from ${result.from} to ${result.to}${loss}`);
-  const isThere = result.from === result.to;
-  if (input.dryRun)
-    return sayWould(context, isThere ? printable(`leave ${result.service} on ${result.to}`) : `move ${what}`);
-  output.document('volume-move', result);
-  output.line(isThere ? printable(`The volumes of ${result.service} are already on ${result.to}.`) : `Moved ${what}.`);
-  if (!isThere)
-    output.note('A service that ran is starting there now; `robonet service list` shows when it is healthy.');
-  return undefined;
-}
-
-export async function removeVolume(invocation: Invocation, context: VerbContext): Exit {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
-  const input = { ...inputOf(invocation), reason: invocation.text('reason') };
-  const snapshot = invocation.text('snapshot');
-  const remove = async (dryRun: boolean): Output<'volumes.remove'> =>
-    snapshot === undefined
-      ? client.call('volumes.remove', { ...input, dryRun }, { signal })
-      : { volumes: [], ...(await client.call('volumes.remove-snapshot', { ...input, snapshot, dryRun }, { signal })) };
-  const { service, volumes, description: what = `the volumes of ${service}` } = await remove(true);
-  if (input.dryRun) return sayWould(context, `delete ${what}, after approval`);
-  output.note(`About to delete ${what}. This cannot be undone.`);
-  if (!invocation.flag('yes')) await confirm(signal);
-  const { request } = await remove(false);
-  await approved(client, { request, value: null }, context);
-  output.document('volume-remove', { service, volumes, snapshot });
-  output.line(`Removed ${what}. A node that is offline deletes its copy when it is back.`);
-  return undefined;
-}
-
-export async function dismissLoss(invocation: Invocation, context: VerbContext): Exit {
-  const more = invocation.arguments.slice(1);
-  const input = { ...inputOf(invocation), ...(more.length > 0 && { more }) };
-  const { service } = await clientFor(invocation).call('volumes.dismiss', input, { signal: context.signal });
-  const names = [service, ...more].join(', ');
-  if (input.dryRun) return sayWould(context, `stop reporting the changes that ${names} lost`);
-  context.output.document('volume-dismiss', { service });
-  context.output.line(`The changes that ${names} lost are no longer reported.`);
-  return undefined;
+  const progress = input.acceptLoss
+    ? `Waiting for ${to} to take over.`
+    : `Bringing the copy on ${to} up to date. The service stops only for the last changes.`;
+  const run: typeof moveVolumes.run = (resolved, runner) => {
+    const timer = systemClock.after(SECOND, () => runner.output.note(progress));
+    const moving = moveVolumes.run(resolved, runner);
+    return reportingWaits(runner.api, app, runner, moving).finally(() => clearTimeout(timer));
+  };
+  return runChange({ ...moveVolumes, run }, input, invocation, context, { document: 'volume-move' });
 }

@@ -4,6 +4,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Conclusion } from '#agent/features/work/workflows/public/plans/conclusion.ts';
 import { callWords, type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/work/workflows/public/plans/print-conclusion.ts';
@@ -14,7 +15,6 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { answerOf, detailsOf } from './answer.ts';
@@ -74,7 +74,7 @@ export async function callIntent(
   context: VerbContext,
   part?: { readonly isLast: boolean },
 ): Promise<number> {
-  const { output, signal } = context;
+  const { output } = context;
   const call = stepOf(plan.steps, 'call');
   assert(call !== undefined, "an intent's plan is one call");
   const commandLine = intent.command === undefined ? undefined : `robonet ${intent.command.join(' ')}`;
@@ -96,16 +96,34 @@ export async function callIntent(
     output.line(...lines);
     return EXIT.ok;
   }
-  if (!intent.isReadOnly && invocation.flag('dryRun')) {
-    sayWould(context, printable(commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`));
-    return EXIT.ok;
-  }
-  if (!intent.isReadOnly && part === undefined) {
-    output.note(...lines.map(output.notePalette.dim));
-    await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
-  }
-  if (intent.command !== undefined)
+  const run = async (): Promise<number> => {
+    if (!intent.isReadOnly && part === undefined) {
+      output.note(...lines.map(output.notePalette.dim));
+      await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+    }
+    if (intent.command === undefined) return answerCall({ client, plan, call, intent, mesh, features, part }, context);
     return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
+  };
+  if (intent.isReadOnly) return run();
+  const step = commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`;
+  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
+}
+
+interface ConfirmedCall {
+  readonly client: AgentClient;
+  readonly plan: Plan;
+  readonly call: Extract<Plan['steps'][number], { readonly kind: 'call' }>;
+  readonly intent: NonNullable<PlanReading['intent']>;
+  readonly mesh: Mesh;
+  readonly features: readonly Feature[];
+  readonly part: { readonly isLast: boolean } | undefined;
+}
+
+async function answerCall(
+  { client, plan, call, intent, mesh, features, part }: ConfirmedCall,
+  context: VerbContext,
+): Promise<number> {
+  const { output, signal } = context;
   const startedAt = systemClock.wall();
   const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () =>
     nameOfCaller(client, context),

@@ -68,7 +68,6 @@ async function run(
   return runEverywhere(client, { ...order, ...where }, context, {
     care: { canary: null, batch: null, failedMax: null },
     files,
-    dryRun: false,
     live: false,
   });
 }

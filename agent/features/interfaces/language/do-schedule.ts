@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { type Graph, stepOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { scheduledWorkflow } from '#agent/features/work/workflows/public/from-plan.ts';
 import { localTime, planWords } from '#agent/features/work/workflows/public/schedule-words.ts';
@@ -9,7 +10,6 @@ import type { Draft } from '#agent/features/work/workflows/public/schedule-draft
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
@@ -29,7 +29,7 @@ export async function keepSchedule(
   { client, sentence, id, steps }: ScheduledPlan,
   invocation: Invocation,
   context: VerbContext,
-): Promise<ExitCode> {
+): Promise<number> {
   const { output, signal } = context;
   if (!isStorable(steps)) return keepWorkflow({ client, sentence, id, steps }, invocation, context);
   const draft = await client.call('schedule-draft', { steps }, { signal });
@@ -39,25 +39,25 @@ export async function keepSchedule(
     output.line(...lines);
     return EXIT.ok;
   }
-  if (invocation.flag('dryRun')) {
-    sayWould(context, `save this schedule and run it next at ${localTime(draft.nextAt)}: ${planWords(steps)}`);
+  const step = `save this schedule and run it next at ${localTime(draft.nextAt)}: ${planWords(steps)}`;
+  const run = async (): Promise<ExitCode> => {
+    output.note(...lines.map(output.notePalette.dim));
+    await confirmed('schedule', id, invocation, context);
+    const kept = await client.call('schedule-add', { sentence, steps }, { signal });
+    output.document('schedule', kept);
+    output.line(
+      `Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`,
+    );
     return EXIT.ok;
-  }
-  output.note(...lines.map(output.notePalette.dim));
-  await confirmed('schedule', id, invocation, context);
-  const kept = await client.call('schedule-add', { sentence, steps }, { signal });
-  output.document('schedule', kept);
-  output.line(
-    `Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`,
-  );
-  return EXIT.ok;
+  };
+  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
 
 async function keepWorkflow(
   { client, sentence, id, steps }: ScheduledPlan,
   invocation: Invocation,
   context: VerbContext,
-): Promise<ExitCode> {
+): Promise<number> {
   const { output, signal } = context;
   const definition = scheduledWorkflow(sentence, steps);
   const lines = [`plan ${id}: changes something on a schedule`, ...steps.map((step) => `  ${stepWords(step)}`)].map(
@@ -74,15 +74,17 @@ async function keepWorkflow(
     return EXIT.ok;
   }
   await client.call('workflows.apply', { definition, dryRun: true }, { signal });
-  if (invocation.flag('dryRun'))
-    return sayWould(context, printable(`save the workflow ${definition.name}: ${planWords(steps)}`)) ?? EXIT.ok;
-  output.note(...lines.map(output.notePalette.dim));
-  await confirmed('schedule', id, invocation, context);
-  const { name, nextAt } = await client.call('workflows.apply', { definition }, { signal });
-  const answer = `Saved as the workflow ${name}${nextAt === null ? '' : `, next at ${localTime(nextAt)}`}. \`robonet workflow remove ${name}\` ends it.`;
-  output.document('sentence', { sentence, id, steps, answer });
-  output.line(answer);
-  return EXIT.ok;
+  const step = `save the workflow ${definition.name}: ${planWords(steps)}`;
+  const run = async (): Promise<ExitCode> => {
+    output.note(...lines.map(output.notePalette.dim));
+    await confirmed('schedule', id, invocation, context);
+    const { name, nextAt } = await client.call('workflows.apply', { definition }, { signal });
+    const answer = `Saved as the workflow ${name}${nextAt === null ? '' : `, next at ${localTime(nextAt)}`}. \`robonet workflow remove ${name}\` ends it.`;
+    output.document('sentence', { sentence, id, steps, answer });
+    output.line(answer);
+    return EXIT.ok;
+  };
+  return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
 
 /** More often than voters approve anything by themselves. */

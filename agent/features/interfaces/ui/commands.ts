@@ -1,4 +1,5 @@
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/cli/listen-options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -23,7 +24,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet ui disable', 'devices stay paired']],
     exits: [agentSilent, notApproved],
-    run: async (invocation, context) => (await import('./enable-command.ts')).disablePage(invocation, context),
+    run: changeCommand(
+      async () => (await import('./changes.ts')).disablePage,
+      () => ({}),
+      { document: 'ui-status' },
+    ),
   },
   {
     name: 'pair',
@@ -47,22 +52,28 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'confirm',
     summary: "give a manager that release 0.3 paired today's rights",
-    needsMethod: 'ui.add-device',
     arguments: [{ form: '<name>', text: "the device's name" }],
     options: [dryRunOption],
     examples: [['robonet ui confirm phone', 'it may then change apps that have passwords']],
     exits: [agentSilent, notApproved],
-    run: async (invocation, context) => (await import('./pair-command.ts')).confirmDevice(invocation, context),
+    run: changeCommand(
+      async () => (await import('./changes.ts')).confirmManager,
+      (invocation) => ({ name: invocation.argument(0) ?? '' }),
+      { document: 'ui-status' },
+    ),
   },
   {
     name: 'reserve',
     summary: 'keep managers from changing an app',
-    needsMethod: 'ui.reserve',
     arguments: [{ form: '<app>', text: "the app's name" }],
     options: [{ flags: '--off', text: 'end the reservation' }, dryRunOption],
     examples: [['robonet ui reserve vault', 'only admins may change, stop or restore it']],
     exits: [agentSilent, notApproved],
-    run: async (invocation, context) => (await import('./pair-command.ts')).reserveApp(invocation, context),
+    run: changeCommand(
+      async () => (await import('./apps/reservation.ts')).reserveApp,
+      (invocation) => ({ name: invocation.argument(0) ?? '', isOff: invocation.flag('off') }),
+      { document: 'ui-status' },
+    ),
   },
   {
     name: 'devices',

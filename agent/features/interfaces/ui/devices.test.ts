@@ -172,7 +172,7 @@ test("an admin's phone pairs a device by a typed code", async () => {
   expect(outcome).toEqual({ message: 'Kims-phone is paired.' });
   expect(await statusWith(await loginHeaders(keys, await challenge()))).toBe(200);
   expect(await manager.buttons({ panel: 'devices' })).toEqual([]);
-  expect((await attic.robonet(['operator', 'revoke', 'tablet', '--dry-run'])).err).toContain('revoke Kims-phone');
+  expect((await attic.robonet(['operator', 'revoke', 'tablet', '--dry-run'])).out).toContain('revoke Kims-phone');
   await attic.robonet(['operator', 'revoke', 'Kims-phone']);
 });
 

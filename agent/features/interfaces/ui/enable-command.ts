@@ -1,14 +1,14 @@
-/** `robonet ui enable` and `disable`. */
+/** `robonet ui enable`. The client makes the key of the mesh's certificate. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { noteHttpsEffects } from '#agent/features/deploy/ingress/public/https-effects.ts';
 import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
 import { bareName } from '#agent/features/deploy/ingress/public/publish-options.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
@@ -17,24 +17,26 @@ const SERVED_WITHIN_S = 30;
 /** A port that is taken, or another device with the name, shows only after the first attempt. */
 const STABLE_S = 3;
 
-export async function enablePage(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function enablePage(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const typed = invocation.text('name');
   const { name } = await client.call('ui.enable', { name: typed && bareName(typed), dryRun: true }, { signal });
   const url = `https://${name}.local`;
   await noteHttpsEffects(client, context, 'local');
-  if (invocation.flag('dryRun'))
-    return sayWould(context, `serve the web page at ${url}, with the mesh's own certificate`);
-  await ensureLocalAuthority(client, approvingCaller(client, context));
-  const { request } = await client.call('ui.enable', { name }, { signal });
-  await approved(client, { request, value: null }, context);
-  output.note(`Waiting for a node to answer for ${name}.local.`);
-  await untilServed(client, name, signal);
-  output.document('ui-status', await client.call('ui.status', {}, { signal }));
-  output.line(`The page is at ${url}`);
-  output.note('Sign a phone or browser in with `robonet ui pair`.');
-  return undefined;
+  const steps = [`serve the web page at ${url}, with the mesh's own certificate`];
+  const run = async (): Promise<undefined> => {
+    await ensureLocalAuthority(client, approvingCaller(client, context));
+    const { request } = await client.call('ui.enable', { name }, { signal });
+    await approved(client, { request, value: null }, context);
+    output.note(`Waiting for a node to answer for ${name}.local.`);
+    await untilServed(client, name, signal);
+    output.document('ui-status', await client.call('ui.status', {}, { signal }));
+    output.line(`The page is at ${url}`);
+    output.note('Sign a phone or browser in with `robonet ui pair`.');
+    return undefined;
+  };
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
 }
 
 async function untilServed(client: AgentClient, name: string, signal: AbortSignal): Promise<void> {
@@ -53,21 +55,4 @@ async function untilServed(client: AgentClient, name: string, signal: AbortSigna
         },
       );
   }
-}
-
-export async function disablePage(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const { request } = await client.call('ui.disable', { dryRun }, { signal });
-  if (dryRun) return sayWould(context, 'turn the web page off');
-  await approved(client, { request, value: null }, context);
-  const status = await client.call('ui.status', {}, { signal });
-  output.document('ui-status', status);
-  output.line('The page is off.');
-  if (status.devices.some(({ isSignedOut }) => !isSignedOut))
-    output.note(
-      'Its devices stay paired, and its name stays reserved. To free the name, revoke them and run this again.',
-    );
-  return undefined;
 }

@@ -41,6 +41,7 @@ export const ui: Feature = {
   ],
   commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   requestText: () => import('./request-text.ts'),
   vocabulary: () => import('./vocabulary.ts'),

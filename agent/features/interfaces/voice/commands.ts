@@ -147,7 +147,6 @@ const voiceCommand: VerbSpec = {
         {
           name: 'add',
           summary: 'add or replace a phrase',
-          needsMethod: 'voice.configure',
           arguments: [
             { form: '<phrase>', text: 'words or a sound that are easy for you, spelled as they sound' },
             { form: '<meaning...>', text: 'a voice command, or any sentence of `robonet do`' },
@@ -160,7 +159,6 @@ const voiceCommand: VerbSpec = {
         {
           name: 'remove',
           summary: 'remove a phrase',
-          needsMethod: 'voice.configure',
           arguments: [{ form: '<phrase...>', text: 'as `robonet voice settings` lists it' }],
           options: [user, dryRunOption],
           examples: [['robonet voice phrase remove bedtime', 'for your own user']],

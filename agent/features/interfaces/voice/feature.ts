@@ -5,9 +5,10 @@ import { announceSkills } from './engines/offer.ts';
 
 export const voice: Feature = {
   name: 'voice',
-  requires: ['actions', 'alerts', 'approvals', 'language', 'status', 'workflows'],
+  requires: ['actions', 'alerts', 'approvals', 'changes', 'language', 'status', 'workflows'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   panels: () => import('./panels.ts'),

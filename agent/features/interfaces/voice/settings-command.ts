@@ -1,12 +1,14 @@
 /** `robonet voice settings`, `voice phrase` and `voice audit`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { configureVoice } from './changes.ts';
 import { sentenceOf } from './client/resolve.ts';
 import { loadSurroundings, userOf } from './client/session.ts';
 import { errors } from './common/errors.ts';
@@ -25,17 +27,19 @@ const OPTIONS = {
   scanMs: 'scanTime',
 } as const;
 
-export async function settings(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function settings(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const given = Object.entries(OPTIONS).flatMap(([name, option]) =>
     invocation.value(option) === undefined ? [] : [[name, invocation.value(option)]],
   );
-  if (given.length > 0)
-    return configure(invocation, context, Object.fromEntries(given) as Partial<UserSettings>, 'change these settings');
+  if (given.length > 0) return configure(invocation, context, Object.fromEntries(given) as Partial<UserSettings>);
   const user = userOf(invocation);
-  show(user, await clientFor(invocation).call('voice.settings', { user }, { signal: context.signal }), context);
+  const current = await clientFor(invocation).call('voice.settings', { user }, { signal: context.signal });
+  context.output.document('voice-settings', { user, ...current });
+  show(user, current, context);
+  return EXIT.ok;
 }
 
-export async function addPhrase(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function addPhrase(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const [phrase = '', ...words] = invocation.arguments;
   const meaning = words.join(' ');
   const client = clientFor(invocation);
@@ -64,10 +68,10 @@ export async function addPhrase(invocation: Invocation, context: VerbContext): P
       `a user can have ${VOICE_LIMITS.phrasesMax} phrases`,
       'Remove one with `robonet voice phrase remove`.',
     );
-  return configure(invocation, context, { phrases }, `make "${phrase}" mean "${meaning}"`);
+  return configure(invocation, context, { phrases });
 }
 
-export async function removePhrase(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function removePhrase(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const phrase = invocation.arguments.join(' ');
   const current = await clientFor(invocation).call(
     'voice.settings',
@@ -79,7 +83,7 @@ export async function removePhrase(invocation: Invocation, context: VerbContext)
     throw new Fault(errors['RN-VOICE-006'], `there is no phrase "${phrase}"`, {
       next: '`robonet voice settings` lists them.',
     });
-  return configure(invocation, context, { phrases }, `remove the phrase "${phrase}"`);
+  return configure(invocation, context, { phrases });
 }
 
 export async function audit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -93,25 +97,16 @@ export async function audit(invocation: Invocation, { output, signal }: VerbCont
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
 }
 
-async function configure(
-  invocation: Invocation,
-  context: VerbContext,
-  changes: Partial<UserSettings>,
-  what: string,
-): Promise<undefined> {
-  const user = userOf(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const changed = await clientFor(invocation).call(
-    'voice.configure',
-    { user, changes, dryRun },
-    { signal: context.signal },
-  );
-  if (dryRun) return sayWould(context, `${what} for ${user}`);
-  show(user, changed, context);
+function configure(invocation: Invocation, context: VerbContext, changes: Partial<UserSettings>): Promise<ExitCode> {
+  return runChange(configureVoice, { user: userOf(invocation), changes }, invocation, context, {
+    document: 'voice-settings',
+    print({ result }) {
+      if (result !== undefined) show(result.user, result, context);
+    },
+  });
 }
 
 function show(user: string, current: UserSettings, { output }: VerbContext): void {
-  output.document('voice-settings', { user, ...current });
   const pairs = [
     ['user', user],
     ['language', current.language],

@@ -2,11 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { localClient } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { play, record } from './audio/alsa.ts';
@@ -29,8 +29,7 @@ interface Check {
   readonly detail: string;
 }
 
-export async function setup(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
-  const { output, signal } = context;
+export function setup(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = localClient(invocation);
   const hasEngines = !invocation.flag('microphoneOnly');
   const engines = {
@@ -42,15 +41,23 @@ export async function setup(invocation: Invocation, context: VerbContext): Promi
   const missing = Object.entries({ 'alsa-utils': hasProgram('arecord'), ...(hasEngines ? engines : {}) }).flatMap(
     ([name, isThere]) => (isThere ? [] : name),
   );
-  if (invocation.flag('dryRun')) {
-    const offer = hasEngines ? ['offer its engines to the mesh'] : [];
-    return sayWould(
-      context,
-      ...(missing.length > 0 ? [`install ${missing.join(', ')}`] : []),
-      'check this machine',
-      ...offer,
-    );
-  }
+  const steps = [
+    ...(missing.length > 0 ? [`install ${missing.join(', ')}`] : []),
+    'check this machine',
+    ...(hasEngines ? ['offer its engines to the mesh'] : []),
+  ];
+  const run = (): Promise<ExitCode> => installAndCheck(client, missing, invocation, context);
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
+}
+
+async function installAndCheck(
+  client: AgentClient,
+  missing: readonly string[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
+  const { output, signal } = context;
+  const hasEngines = !invocation.flag('microphoneOnly');
   if (missing.length > 0) await install(missing, context);
 
   const speech = await check('speech', () => checkSpeech(client, hasEngines, signal));

@@ -3,6 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { invalid, loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';
 import { changeRequestOf, previewChange } from '#agent/features/cluster/config/public/submit-change.ts';
@@ -21,26 +22,62 @@ import { digestOf, salted } from '#agent/platform/operations/signature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type Application, application, TASKS_LABEL } from './kind.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
-import { newReplacements, planMachines, upload, uploadManifests } from './machines.ts';
+import { type MachinePlans, newReplacements, planMachines, upload, uploadManifests } from './machines.ts';
 import { type MeshFile, readMeshFile } from './mesh-file.ts';
 import { linesOf } from './plan-lines.ts';
 import type { Task } from './tasks.ts';
-import { planWorkflows, readWorkflows } from './workflows.ts';
+import { planWorkflows, readWorkflows, type WorkflowChange } from './workflows.ts';
 
 const WORKFLOW_VERBS = { created: 'save', updated: 'save a new version', removed: 'remove' };
 
-export async function apply(
+interface ServiceDeployment {
+  readonly request: Extract<Task, { kind: 'deploy' }>['request'];
+  readonly plan: DeploymentPlan;
+  /** The removed services that hold its port. */
+  readonly displaced: readonly string[];
+}
+
+/** How the mesh differs from the file. */
+interface Difference {
+  readonly file: MeshFile;
+  /** One line for each change. */
+  readonly lines: readonly string[];
+  readonly settings: Awaited<ReturnType<typeof previewChange>>;
+  readonly machines: MachinePlans;
+  readonly installs: boolean;
+  readonly running: readonly { readonly name: string }[];
+  readonly deployments: readonly ServiceDeployment[];
+  readonly unchangedServices: readonly string[];
+  readonly apps: readonly CommandRequest[];
+  /** Undefined for an app that no node can run before the other changes. */
+  readonly appPlans: ReadonlyMap<string, DeploymentPlan | undefined>;
+  readonly workflows: readonly WorkflowChange[];
+  readonly removals: readonly string[];
+}
+
+export function apply(invocation: Invocation, context: VerbContext, features: readonly Feature[]): Promise<number> {
+  const plan = async (): Promise<LocalPlan> => {
+    const { lines } = await compare(invocation, context, features, 'dry-run');
+    return { steps: lines.length === 0 ? ['change nothing'] : lines.map((line) => `apply ${line}`) };
+  };
+  const run = async (): Promise<number> =>
+    applyDifference(await compare(invocation, context, features, true), invocation, context);
+  return runLocalChange({ plan, run }, invocation, context);
+}
+
+/** `build` says whether the images of apps are built, or only checked. */
+async function compare(
   invocation: Invocation,
   context: VerbContext,
   features: readonly Feature[],
-): Promise<number | undefined> {
+  build: true | 'dry-run',
+): Promise<Difference> {
   const { output, signal } = context;
   const path = invocation.argument(0) ?? '';
   const file = await load(path, features);
@@ -50,7 +87,6 @@ export async function apply(
   const apps: CommandRequest[] = [];
   for (const [name, { file: files, profiles, env_file: envFiles }] of file.apps) {
     const options = { workingDirectory: folder, files, environment: context.env, name, profiles, envFiles };
-    const build = invocation.flag('dryRun') ? 'dry-run' : true;
     apps.push({ ...(await composeRequest(client, options, context, { build })), reason });
   }
   const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
@@ -67,8 +103,8 @@ export async function apply(
   const removed = prune ? running.filter(({ name }) => !file.services.has(name) && !file.apps.has(name)) : [];
   const removals = removed.map(({ name }) => name);
   const replacements = await newReplacements(client, machines.plans);
-  const deployments = [];
-  const unchanged: string[] = [];
+  const deployments: ServiceDeployment[] = [];
+  const unchangedServices: string[] = [];
   for (const [name, { spec, envFiles }] of file.services) {
     const env = { ...readEnvFiles(envFiles.map((each) => resolve(folder, each))), ...spec.env };
     const current = running.find((service) => service.name === name)?.spec;
@@ -81,7 +117,7 @@ export async function apply(
       .map((other) => other.name);
     const skipPlacement = changesNodes || displaced.length > 0;
     const plan = await planDeployment(client, { ...request, skipPlacement }, context);
-    if (plan.change === 'unchanged') unchanged.push(name);
+    if (plan.change === 'unchanged') unchangedServices.push(name);
     else deployments.push({ request, plan, displaced });
   }
   const appPlans = new Map<string, DeploymentPlan | undefined>();
@@ -96,7 +132,7 @@ export async function apply(
     file.workflows === undefined
       ? []
       : await planWorkflows(client, workflowFiles, { prune, checksLater: changesNodes }, context);
-  const changes = [
+  const lines = [
     ...settings.lines,
     ...machines.plans.flatMap(({ node, lines }) => lines.map((line) => printable(`node ${node.name}: ${line}`))),
     ...deployments.flatMap(({ plan }) =>
@@ -108,8 +144,30 @@ export async function apply(
     ...workflows.map(({ name, change }) => printable(`workflow ${name}: ${WORKFLOW_VERBS[change]}`)),
     ...removals.map((name) => `service ${name}: stop and remove`),
   ];
-  if (invocation.flag('dryRun'))
-    return sayWould(context, ...(changes.length === 0 ? ['change nothing'] : changes.map((line) => `apply ${line}`)));
+  return {
+    file,
+    lines,
+    settings,
+    machines,
+    installs,
+    running,
+    deployments,
+    unchangedServices,
+    apps,
+    appPlans,
+    workflows,
+    removals,
+  };
+}
+
+async function applyDifference(difference: Difference, invocation: Invocation, context: VerbContext): Promise<number> {
+  const { file, settings, machines, installs, running, deployments, apps, appPlans, workflows, removals } = difference;
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const reason = invocation.text('reason');
+  const prune = invocation.flag('prune');
+  const changes = [...difference.lines];
+  const unchanged = [...difference.unchangedServices];
   output.line(
     ...(changes.length === 0
       ? [machines.unchecked.length === 0 ? 'The mesh matches the file.' : 'The rest of the mesh matches the file.']
@@ -147,7 +205,7 @@ export async function apply(
   tasks.push(...removals.filter((name) => !early.has(name)).map((name): Task => ({ kind: 'remove', name })));
   const plans = [...deployments.map(({ plan }) => plan), ...appPlans.values()].filter((plan) => plan !== undefined);
   const signed = {
-    file: basename(path),
+    file: basename(invocation.argument(0) ?? ''),
     settings: settings.digest ?? null,
     machines: uploaded,
     names: [...deployments.map(({ request }) => request.name), ...apps.map(({ name }) => name), ...removals],

@@ -41,6 +41,7 @@ export const apply: Feature = {
     'actions',
     'approvals',
     'apps',
+    'changes',
     'config',
     'files',
     'images',

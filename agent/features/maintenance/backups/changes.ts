@@ -1,3 +1,4 @@
+import { endBackups } from './public/changes.ts';
 import { replaceNode } from './public/replacement-change.ts';
 
-export const changes = [replaceNode];
+export const changes = [endBackups, replaceNode];

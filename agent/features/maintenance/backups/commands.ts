@@ -37,7 +37,6 @@ const bandwidth: OptionSpec = {
 const backup: VerbSpec = {
   name: 'backup',
   summary: 'write an encrypted copy of the whole mesh to a folder or a remote target, once or on a schedule',
-  needsMethod: 'backups.record',
   description:
     'A run copies what has changed into a new generation, and verifies and repairs earlier files. The first run saves the recovery key, which a restore on another mesh needs.',
   arguments: [
@@ -129,7 +128,6 @@ const list: VerbSpec = {
 const drill: VerbSpec = {
   name: 'drill',
   summary: 'prove that the apps start from a backup',
-  needsMethod: 'backups.record',
   description:
     'It starts a copy of each app with the data from the backup, without network, published ports or host paths, checks its health, and removes it. The apps keep running.',
   arguments: [{ form: '[target]', text: 'default: have a node run its scheduled backup, and then the drill' }],
@@ -151,7 +149,6 @@ const drill: VerbSpec = {
 const recoveryKey: VerbSpec = {
   name: 'recovery-key',
   summary: 'create, check or replace the one file that opens the backups',
-  needsMethod: 'backups.record',
   options: [
     { flags: '--key-file <file>', text: 'check this copy' },
     { flags: '--new', text: 'replace the key that opens the secrets', conflicts: ['keyFile'] },
@@ -216,7 +213,6 @@ const restoreOptions: readonly OptionSpec[] = [
 const restoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'bring back an app, or everything that the mesh lacks',
-  needsMethod: 'objects.restore',
   description:
     "It shows the backup's date and the plan, and asks once. A node then runs the restore, also after Ctrl-C or a power cut. An app's present data is kept as a snapshot.",
   arguments: [{ form: '[app]', text: 'the same as --app' }],
@@ -258,7 +254,6 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
 const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
   summary: 'undo changes of an object or a folder',
-  needsMethod: 'objects.restore',
   description:
     'For backups, see `robonet backup restore`. Its options, such as --from, --generation, --key-file, --missing, --on and --volume, still work here.',
   arguments: [{ form: '[name]', text: 'an object or a folder' }],

@@ -1,5 +1,7 @@
 /** Backups on the web page. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { backupDiskActions } from '#agent/features/maintenance/disks/public/actions.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
   Block,
   Action,
@@ -17,6 +19,7 @@ import type { AppBackup, Destination } from './model/schemas.ts';
 import { filesPanel } from './page/files-panel.ts';
 import { describePolicy } from './model/history.ts';
 import { scheduleByTime } from './reports/history-report.ts';
+import { endBackups } from './public/changes.ts';
 import { runNow } from './public/run-now.ts';
 import { restoreAppAction } from './page/restore-app-action.ts';
 import { restoreMeshAction, resumeAction } from './page/restore-actions.ts';
@@ -59,7 +62,7 @@ export const panels: readonly Panel[] = [
           kind: 'table',
           title: 'Targets',
           columns: ['Target', 'Last run', 'Last good run', 'Size', 'Every', 'Keeps', 'Made by', 'Note'],
-          rows: destinations.map(targetRow),
+          rows: destinations.map((backup) => targetRow(api, backup)),
           empty: 'Nothing is backed up. Schedule a backup under Set-up.',
         },
         {
@@ -109,7 +112,7 @@ function outcomeOf(backup: Destination): Cell {
   return hasProblem ? { text: 'needs attention', tone: 'warning', link } : { text: 'succeeded', tone: 'good' };
 }
 
-function targetRow(backup: Destination): Row {
+function targetRow(api: ApiCaller, backup: Destination): Row {
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const name = backup.disk ?? path;
   const start = (label: string, drill: boolean, confirm: string): Action => ({
@@ -120,7 +123,6 @@ function targetRow(backup: Destination): Row {
     run: (context) => runBackup(context, backup, drill),
   });
   const omitted = (lastGood?.omitted ?? []).join('; ');
-  const question = `End the backups to ${name}? Its files stay.`;
   return {
     cells: [
       name,
@@ -143,7 +145,7 @@ function targetRow(backup: Destination): Row {
               `Back up to ${name}, then start a copy of each app from that backup? The real apps keep running.`,
             ),
             ...(schedule.periods === undefined ? [keepByTimeAction(scheduleByTime(backup, schedule))] : []),
-            { label: 'End', method: 'backups.forget', input: { node: host, path }, confirm: question, danger: true },
+            changeAction(api, endBackups, { node: host, path }, { label: 'End', danger: true }),
           ],
   };
 }

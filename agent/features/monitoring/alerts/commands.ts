@@ -1,10 +1,13 @@
 /** The alerts commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
+import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 
 const unknown = [EXIT.badInput, 'no such alert, rule or silence'] as const;
 
@@ -47,7 +50,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet alerts acknowledge node-down', 'until it resolves or another node joins it']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./alerts-command.ts')).acknowledge(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).acknowledge,
+      (invocation) => ({ alert: invocation.argument(0) ?? '' }),
+      { document: 'alert', dryRunDocument: ({ resolved }) => ['alert', resolved] },
+    ),
   },
   {
     name: 'silence',
@@ -60,7 +67,19 @@ const verbs: readonly VerbSpec[] = [
     ],
     examples: [['robonet alerts silence --on attic --for 2h', 'during maintenance']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./alerts-command.ts')).silence(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).silence,
+      (invocation) => {
+        const forMs = invocation.number('for') ?? HOUR;
+        if (forMs < MINUTE || forMs > 365 * DAY) throw new Fault('RN-CLI-001', '--for must be between 1m and 365d');
+        return { rule: invocation.argument(0), node: invocation.text('on'), forMs };
+      },
+      {
+        document: 'alert-silence',
+        dryRunDocument: ({ resolved }) => ['alert-silence', resolved],
+        print: ({ result }, { output }) => result && output.line(`End it with: robonet alerts unsilence ${result.id}`),
+      },
+    ),
   },
   {
     name: 'unsilence',
@@ -69,7 +88,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet alerts unsilence 3fa85f64', 'alerts that still fire are sent']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./alerts-command.ts')).unsilence(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).unsilence,
+      (invocation) => ({ id: invocation.argument(0) ?? '' }),
+      { document: 'alert-silence', dryRunDocument: ({ resolved }) => ['alert-silence', resolved] },
+    ),
   },
   {
     name: 'rules',
@@ -87,7 +110,7 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet alerts apply alerts.yaml', 'for the whole mesh']],
     exits: [[EXIT.badInput, 'the file has a mistake'], agentSilent],
-    run: async (invocation, context) => (await import('./rules-command.ts')).applyRules(invocation, context),
+    run: async (invocation, context) => (await import('./rules-command.ts')).applyFile(invocation, context),
   },
   {
     name: 'restore',

@@ -4,10 +4,11 @@ import { commands } from './commands.ts';
 
 export const alerts: Feature = {
   name: 'alerts',
-  requires: ['approvals', 'metrics', 'plugins', 'secrets', 'status', 'tasks'],
+  requires: ['approvals', 'changes', 'metrics', 'plugins', 'secrets', 'status', 'tasks'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),

@@ -1,6 +1,6 @@
-/** `robonet alerts rules`, `apply` and `test`. */
+/** `robonet alerts rules`, `apply`, `restore`, `adopt` and `test`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -13,11 +13,25 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import { sendTest, settingsIn } from './operations.ts';
+import { adoptRules, applyRules, restoreRules, withoutRequest } from './public/changes.ts';
 import { conditionText } from './rules.ts';
+
+type Rules = OutputOf<Api['alerts.rules']>;
+
+const SHOWING_RULES: TerminalOptions<OutputOf<Api['alerts.apply']>, Rules> = {
+  document: 'alert-rules',
+  dryRunDocument: ({ resolved }) => ['alert-rules', withoutRequest(resolved)],
+  printPlan: ({ resolved }, { output }) => print(resolved, output),
+  print: ({ result }, { output }) => result && print(result, output),
+};
 
 export async function showRules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
-  if (!invocation.flag('source')) return print(await client.call('alerts.rules', {}, { signal }), output);
+  if (!invocation.flag('source')) {
+    const rules = await client.call('alerts.rules', {}, { signal });
+    output.document('alert-rules', rules);
+    return print(rules, output);
+  }
   const { source } = await client.call('alerts.source', {}, { signal });
   output.document('alert-source', { source });
   output.line(
@@ -29,37 +43,16 @@ export async function showRules(invocation: Invocation, { output, signal }: Verb
   return undefined;
 }
 
-export async function applyRules(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
+export async function applyFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const path = invocation.argument(0) ?? '';
-  const dryRun = invocation.flag('dryRun');
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
-  const settings = await settingsIn(client, path, file.text);
-  const { request = null, ...value } = await client.call('alerts.apply', { settings, dryRun }, { signal });
-  print(await approved(client, { request, value }, context), output);
-  output.note(
-    dryRun
-      ? 'The file is valid. Nothing was changed.'
-      : `Applied.${settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
-  );
-  return undefined;
+  const settings = await settingsIn(clientFor(invocation), path, file.text);
+  return runChange(applyRules, { settings }, invocation, context, SHOWING_RULES);
 }
 
-export async function takeOver(
-  how: 'adopt' | 'restore',
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const { request = null, ...value } = await client.call(`alerts.${how}`, { dryRun }, { signal: context.signal });
-  print(await approved(client, { request, value }, context), context.output);
-  context.output.note(
-    dryRun ? `Would ${how} these. Nothing was changed.` : 'These are in effect, with you as their author.',
-  );
-  return undefined;
+export function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return runChange(how === 'adopt' ? adoptRules : restoreRules, {}, invocation, context, SHOWING_RULES);
 }
 
 export async function testReceivers(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
@@ -75,8 +68,7 @@ export async function testReceivers(invocation: Invocation, { output, signal }: 
   return receivers.length > 0 && pending.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
-function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefined {
-  output.document('alert-rules', inEffect);
+function print(inEffect: Rules, output: Output): undefined {
   const rows = inEffect.rules.map((rule) => [
     printable(rule.name),
     conditionText(rule),

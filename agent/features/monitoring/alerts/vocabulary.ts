@@ -258,6 +258,7 @@ export const vocabulary: Vocabulary = {
       also: 'that, this, about, as seen, as read, as acknowledged, one',
       slots: { alert: { type: ALERT, isRequired: true, after: 'alert' } },
       input: ({ alert }) => ({ alert }),
+      change: ({ alert }) => ({ name: 'alerts.acknowledge', input: { alert } }),
       answer: ({ summary }) => ({ text: `Acknowledged: ${summary}.` }),
     }),
     frame({
@@ -270,6 +271,7 @@ export const vocabulary: Vocabulary = {
       also: 'me, all, from, about, next, all nodes, annoying, those, these, every, any, sending, coming, everywhere, temporarily',
       slots: { rule: { type: RULE }, node: { type: 'node' }, time: { type: 'duration', fallback: '1 hour' } },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
+      change: ({ rule, node, time }) => ({ name: 'alerts.silence', input: { rule, node, forMs: time } }),
       answer: ({ node, rule }, { time }) => ({
         text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.`,
       }),
@@ -283,6 +285,7 @@ export const vocabulary: Vocabulary = {
       also: 'next',
       slots: { time: { type: 'duration', isRequired: true } },
       input: ({ time }) => ({ forMs: time }),
+      change: ({ time }) => ({ name: 'alerts.silence', input: { forMs: time } }),
       answer: (_, { time }) => ({ text: `All alerts on all nodes are silenced for ${formatDuration(time)}.` }),
     }),
     frame({
@@ -293,6 +296,7 @@ export const vocabulary: Vocabulary = {
       also: 'next',
       slots: { node: { type: 'node', isRequired: true }, time: { type: 'duration', isRequired: true } },
       input: ({ node, time }) => ({ node, forMs: time }),
+      change: ({ node, time }) => ({ name: 'alerts.silence', input: { node, forMs: time } }),
       answer: (_, { node, time }) => ({ text: `All alerts on ${node} are silenced for ${formatDuration(time)}.` }),
     }),
 
@@ -308,6 +312,7 @@ export const vocabulary: Vocabulary = {
         time: { type: 'duration', isRequired: true },
       },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
+      change: ({ rule, node, time }) => ({ name: 'alerts.silence', input: { rule, node, forMs: time } }),
       answer: (_, { rule, node, time }) => ({
         text: `${rule} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.`,
       }),
@@ -319,6 +324,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'end',
       slots: { id: { type: SILENCE, isRequired: true } },
       input: ({ id }) => ({ id }),
+      change: ({ id }) => ({ name: 'alerts.unsilence', input: { id } }),
       answer: ({ rule, node }) => ({
         text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are no longer silenced.`,
       }),

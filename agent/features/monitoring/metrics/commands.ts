@@ -66,7 +66,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'enable',
             summary: 'open the endpoint on this node, also after restarts',
-            needsMethod: 'metrics.serve',
             options: [...listenOptions(LIMITS.port), dryRunOption],
             examples: [['robonet prometheus enable --listen :7419', 'for a Prometheus on another machine']],
             exits: [agentSilent],
@@ -83,7 +82,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'disable',
             summary: 'close the endpoint and revoke its token',
-            needsMethod: 'metrics.serve',
             options: [dryRunOption],
             examples: [['robonet prometheus disable', 'on this node']],
             exits: [agentSilent],

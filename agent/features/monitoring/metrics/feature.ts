@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const metrics: Feature = {
   name: 'metrics',
-  requires: ['hardware'],
+  requires: ['changes', 'hardware'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -1,49 +1,42 @@
 /** `robonet prometheus enable`, `status` and `disable`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
-import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
+import { isLoopback, type ListenSettings, securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { serveEndpoint } from './changes.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
 type Endpoint = OutputOf<Api['metrics.endpoint']>;
 
-export async function enable(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const listen = listenSettings(invocation, LIMITS.port);
-  if (invocation.flag('dryRun'))
-    return preview(
-      invocation,
-      context,
-      `serve ${listen.tls === 'off' ? 'HTTP' : 'HTTPS'} on ${listen.host}:${String(listen.port)}`,
-    );
-  return print(
-    await clientFor(invocation).call('metrics.serve', { listen }, { signal: context.signal }),
-    context.output,
-  );
+export function enable(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return serve(listenSettings(invocation, LIMITS.port), invocation, context);
 }
 
-export async function disable(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.flag('dryRun')) return preview(invocation, context, 'close the endpoint');
-  return print(
-    await clientFor(invocation).call('metrics.serve', { listen: null }, { signal: context.signal }),
-    context.output,
-  );
+export function disable(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  return serve(null, invocation, context);
+}
+
+function serve(settings: ListenSettings | null, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const listen = settings && { ...settings, allowedHosts: [...settings.allowedHosts] };
+  return runChange(serveEndpoint, { listen }, invocation, context, {
+    document: 'prometheus-endpoint',
+    dryRunDocument: ({ resolved }) => ['prometheus-endpoint', resolved],
+    print: ({ result }, { output }) => result && print(result, output),
+  });
 }
 
 export async function showEndpoint(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  return print(await clientFor(invocation).call('metrics.endpoint', {}, { signal }), output);
-}
-
-async function preview(invocation: Invocation, { output, signal }: VerbContext, what: string): Promise<undefined> {
-  output.document('prometheus-endpoint', await clientFor(invocation).call('metrics.endpoint', {}, { signal }));
-  output.line(`Would ${what}.`);
-  return undefined;
+  const endpoint = await clientFor(invocation).call('metrics.endpoint', {}, { signal });
+  output.document('prometheus-endpoint', endpoint);
+  return print(endpoint, output);
 }
 
 function print(endpoint: Endpoint, output: Output): undefined {
-  output.document('prometheus-endpoint', endpoint);
   const url = endpoint.urls.find((each) => !isLoopback(new URL(each).hostname)) ?? endpoint.urls[0];
   if (url === undefined) {
     output.line(

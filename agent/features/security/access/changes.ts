@@ -5,9 +5,12 @@ import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
+import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
+import { addOperator, revokeOperator } from './operator-changes.ts';
+import { drillApproval, setAdmission, setQuorum } from './policy-changes.ts';
 
 export const verifyNode = defineChange({
   name: 'access.verify',
@@ -84,7 +87,16 @@ export const setRightsPolicy = defineChange({
   },
 });
 
-export const changes = [verifyNode, allowNode, setRightsPolicy];
+export const changes = [
+  verifyNode,
+  allowNode,
+  setRightsPolicy,
+  setQuorum,
+  setAdmission,
+  drillApproval,
+  addOperator,
+  revokeOperator,
+];
 
 /** Reads a list such as `prompts,audio`, or the word `nothing`. */
 export function grantsIn(typed: string): (typeof GRANTS)[number][] {
@@ -93,6 +105,8 @@ export function grantsIn(typed: string): (typeof GRANTS)[number][] {
 }
 
 export const policyNamed = (typed: string): (typeof RIGHTS_POLICIES)[number] => oneOf(typed, RIGHTS_POLICIES);
+
+export const admissionNamed = (typed: string): (typeof ADMISSION_MODES)[number] => oneOf(typed, ADMISSION_MODES);
 
 function requireRightsEntries({ mesh }: Pick<StatusView, 'mesh'>): void {
   if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');

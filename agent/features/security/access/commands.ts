@@ -4,8 +4,10 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 import { GRANTS, RIGHTS_POLICIES } from '#mesh/wire/access-names.ts';
+import { approvalCommands } from './approval-commands.ts';
 
 export const commands: readonly CommandGroup[] = [
+  ...approvalCommands,
   {
     parent: 'node',
     commands: [

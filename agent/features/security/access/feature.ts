@@ -1,10 +1,10 @@
-/** What each member may do: verification, grants and the rights policy. */
+/** What members and operators may do: verification, grants, operators and the policy. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 
 export const access: Feature = {
   name: 'access',
-  requires: ['approvals', 'changes', 'members', 'status'],
+  requires: ['approvals', 'changes', 'members', 'operations', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   changes: () => import('./changes.ts'),

@@ -10,7 +10,6 @@ function drill(name: FaultName, summary: string): VerbSpec {
   return {
     name,
     summary,
-    needsMethod: 'approvals.request',
     description:
       'Shows what is affected and asks first. Afterwards it compares the promised times with the measured ones.',
     arguments: name === 'kill-leader' ? [] : [{ form: '[node]', text: 'default: the leader', complete: nodeNames }],

@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const drills: Feature = {
   name: 'drills',
-  requires: ['approvals', 'status'],
+  requires: ['approvals', 'changes', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   backup: 'it keeps only a history',

@@ -1,5 +1,6 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
 
@@ -51,12 +52,15 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'revoke',
             summary: 'delete a secret, so that nothing new starts with it',
-            needsMethod: 'secrets.revoke',
             arguments: [nameArgument],
             options: [dryRunOption],
             examples: [['robonet secret revoke db-password --dry-run', 'shows what depends on it']],
             exits: [agentSilent, notApproved],
-            run: async (invocation, context) => (await import('./secret-command.ts')).revoke(invocation, context),
+            run: changeCommand(
+              async () => (await import('./changes.ts')).revokeSecret,
+              (invocation) => ({ name: invocation.argument(0) ?? '' }),
+              { document: 'secret-revoked' },
+            ),
           },
         ],
       },

@@ -6,11 +6,12 @@ import { commands } from './commands.ts';
 
 export const secrets: Feature = {
   name: 'secrets',
-  requires: ['approvals', 'status'],
+  requires: ['approvals', 'changes', 'status'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   // A node masks its secrets from the start, not from their first use.

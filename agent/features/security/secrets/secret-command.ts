@@ -1,22 +1,20 @@
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
-import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
+import { findSecret } from './changes.ts';
 import type { SecretView } from './contract.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
-import { errors } from './errors.ts';
 import { appOfSecret, howToReplace } from './public/app-secrets.ts';
 import { readValue } from '#agent/lib/secrets/read-value.ts';
 
-export async function set(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
+export async function set(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { signal } = context;
   if (invocation.arguments.length > 1)
     throw new Fault('RN-CLI-001', 'the value of a secret cannot be an argument', {
       next: 'Remove it from your shell history. Type it at the prompt, pipe it, or use --file.',
@@ -33,12 +31,17 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
     { signal },
   );
   const envelope = seal(name, await readValue(invocation.text('file'), signal), readers);
-  if (invocation.flag('dryRun'))
-    return sayWould(context, `store the secret ${name} for ${readers.map((reader) => reader.name).join(', ')}`);
-  await approved(client, { ...(await client.call('secrets.set', { name, envelope })), value: null }, context);
-  const secret = await find(client, name);
+  const steps = [`store the secret ${name} for ${readers.map((reader) => reader.name).join(', ')}`];
+  const run = async (): Promise<undefined> => {
+    await approved(client, { ...(await client.call('secrets.set', { name, envelope })), value: null }, context);
+    return printStored(await findSecret(client, name), context);
+  };
+  return runLocalChange({ plan: { steps }, run }, invocation, context);
+}
+
+function printStored(secret: SecretView, { output }: VerbContext): undefined {
   output.document('secret-set', { secret });
-  output.line(`Stored ${name} for ${secret.nodes.join(', ')}.`);
+  output.line(`Stored ${secret.name} for ${secret.nodes.join(', ')}.`);
   const live = secret.dependants.filter((dependant) => /^(?:name|alerts|images|colonize) /.test(dependant));
   const started = secret.dependants.filter((dependant) => !live.includes(dependant));
   if (live.length > 0) output.line(printable(`These use the new value from now on: ${live.join(', ')}.`));
@@ -58,32 +61,4 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   if (rows.length === 0) output.line('No secrets. Store one with `robonet secret set NAME --on NODE`.');
   else output.table(['NAME', 'SET', 'NODES', 'USED BY'], rows);
   return undefined;
-}
-
-export async function revoke(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const secret = await find(client, invocation.argument(0) ?? '');
-  const { name } = secret;
-  const dependants = printable(secret.dependants.join(', '));
-  if (invocation.flag('dryRun')) return sayWould(context, `revoke ${name}, used by ${dependants || 'nothing'}`);
-  await approved(client, { ...(await client.call('secrets.revoke', { name })), value: null }, context);
-  context.output.document('secret-revoked', { secret });
-  context.output.line(
-    `Revoked ${name}. ${dependants === '' ? 'Nothing has used it.' : `It was used by ${dependants}. Services that need it stop, and running tasks keep the value.`}`,
-  );
-  return undefined;
-}
-
-async function find(client: AgentClient, name: string): Promise<SecretView> {
-  const secrets = await client.call('secrets.list', {});
-  const secret = secrets.find((each) => each.name === name);
-  if (secret !== undefined) return secret;
-  const suggestion = nearest(
-    name,
-    secrets.map((each) => each.name),
-  );
-  throw new Fault(
-    errors['RN-SECRET-001'],
-    `no secret is called '${printable(name)}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-  );
 }

@@ -1,12 +1,12 @@
-/** `store rm` and `store restore`. */
+/** `store rm`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
@@ -17,15 +17,25 @@ import { patient } from './public/transfer.ts';
 
 const DELETIONS_AT_ONCE = 16;
 
-export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
+export function remove(invocation: Invocation, context: VerbContext): Promise<number> {
+  const verb = invocation.flag('purge') ? 'purge all versions of' : 'delete';
+  return runLocalChange(
+    {
+      method: 'objects.remove',
+      plan: async () => ({ steps: (await namesToRemove(invocation, context)).map((name) => `${verb} ${name}`) }),
+      run: async () => removeAll(await namesToRemove(invocation, context), invocation, context),
+    },
+    invocation,
+    context,
+  );
+}
+
+async function namesToRemove(invocation: Invocation, { signal }: VerbContext): Promise<string[]> {
   const typed = invocation.argument(0) ?? '';
   const purge = invocation.flag('purge');
-  const acceptRisk = invocation.flag('acceptRisk');
   const isRecursive = invocation.flag('recursive');
   if (typed === '') throw new Fault('RN-CLI-001', 'the name is empty');
-  const found = (await latestUnder(client, typed, signal)).flatMap(({ name, deleted }) =>
+  const found = (await latestUnder(clientFor(invocation), typed, signal)).flatMap(({ name, deleted }) =>
     purge || !deleted ? [name] : [],
   );
   const inFolder = found.filter((name) => name.startsWith(asFolder(typed)));
@@ -35,12 +45,17 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
       next: 'Add -r to delete all of them.',
     });
   if (names.length === 0) throw notFound(typed);
+  return names;
+}
+
+async function removeAll(names: readonly string[], invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
+  const purge = invocation.flag('purge');
+  const acceptRisk = invocation.flag('acceptRisk');
+  const isRecursive = invocation.flag('recursive');
   const what = names.length === 1 ? names.join() : counted(names.length, 'object');
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      names.map((name) => `${purge ? 'purge all versions of' : 'delete'} ${name}`),
-    );
   let freeing: string | undefined;
   await forEachLimited(names, DELETIONS_AT_ONCE, async (name) => {
     ({ freeing } = await client.call('objects.remove', { name, purge, acceptRisk }, patient(context)));

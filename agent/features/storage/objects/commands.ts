@@ -23,7 +23,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'rm',
     summary: 'delete an object; it can be restored for 30 days',
-    needsMethod: 'objects.remove',
     arguments: [name],
     options: [
       recursive('delete a folder'),

@@ -5,10 +5,11 @@ import { isStoreInUse, KEY_RECORD } from './public/usage.ts';
 
 export const objects: Feature = {
   name: 'objects',
-  requires: ['approvals', 'hardware'],
+  requires: ['approvals', 'changes', 'hardware'],
   commands: () => commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -56,6 +56,8 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const [name = '', typed] = invocation.arguments;
   const client = clientFor(invocation);
+  const isDryRun = invocation.flag('dryRun');
+  if (isDryRun) await client.checkRole('objects.get', signal);
   const { object, objects, unknown = [] } = await select(client, name, invocation, context);
   collectBuffersEarly();
   // /dev/stdout is a link, which a download would replace.
@@ -64,7 +66,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
       throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', {
         next: 'Name a file or folder instead of -.',
       });
-    if (invocation.flag('dryRun')) {
+    if (isDryRun) {
       requireCopy(object);
       return sayWould(context, `write ${name} to standard output`);
     }
@@ -81,7 +83,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   const session: Session = {
     client,
     context,
-    isDryRun: invocation.flag('dryRun'),
+    isDryRun,
     isForced: invocation.flag('force'),
     content: new ContentCheck(client, context),
     readOnly: new ReadOnlyFolders(),

@@ -5,12 +5,12 @@ import { basename, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -31,12 +31,12 @@ import {
   nextSequence,
 } from './file-attributes.ts';
 import { isFolderMarker } from './public/file-attributes.ts';
-import { type LocalEntry, readTree } from './local-tree.ts';
+import { type LocalEntry, type LocalTree, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, replacedByOtherKind } from './mirror.ts';
 import { removeObjects } from './public/remove-objects.ts';
 import { asFolder, foldersOf, objectsUnder } from './public/names.ts';
 import { type Advance, patient, rethrowLocal, transfer, type TransferReport } from './public/transfer.ts';
-import { finish, finishDryRun } from './public/transfer-output.ts';
+import { finish, transferPlan } from './public/transfer-output.ts';
 
 const READ_BYTES = 256 * 1024;
 
@@ -55,6 +55,29 @@ interface Session {
   readonly note: (text: string) => void;
 }
 
+/** Returns the new version, or undefined if it has stored nothing. `same` is the stored version with the file's content. */
+type SendFile = (file: LocalEntry, advance: Advance, same: ObjectInfo | undefined) => Promise<ObjectInfo | undefined>;
+
+/** A local folder, and what the store has under its name. */
+interface Folder {
+  readonly name: string;
+  readonly tree: LocalTree;
+  readonly stored: readonly ObjectInfo[];
+  readonly isMirror: boolean;
+  /** The objects that a mirror deletes if no file fails. */
+  readonly missing: readonly ObjectInfo[];
+  readonly sequence: number;
+  readonly content: ContentCheck;
+}
+
+interface SentFolder {
+  readonly report: TransferReport;
+  /** The objects to delete. */
+  readonly gone: readonly ObjectInfo[];
+  /** The folder's objects after that deletion, by name. */
+  readonly objects: ReadonlyMap<string, ObjectInfo>;
+}
+
 export async function put(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [typedPath = '', typed = ''] = invocation.arguments;
   const stats = typedPath === '-' ? undefined : await stat(typedPath).catch(rethrowLocal);
@@ -71,12 +94,26 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   const name = isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)));
   validate(contract.api['objects.stat'].input, { name });
   collectBuffersEarly();
-  if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
-  if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
-  if (invocation.flag('dryRun')) {
-    if (stats !== undefined) await checkStorable({ path, name, stats }).catch(rethrowLocal);
-    return sayWould(context, `store ${path} as ${name}`);
+  if (stats?.isDirectory() === true) {
+    const read = (): Promise<Folder> => readFolder(invocation, context, session, { path, name, stats });
+    const plan = async (): Promise<LocalPlan> => planFolder(await read(), context, session);
+    const run = async (): Promise<number> => putFolder(await read(), context, session);
+    return runLocalChange({ method: 'objects.put', plan, run }, invocation, context);
   }
+  if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', `--mirror needs a folder, and ${path} is not one`);
+  const plan = async (): Promise<LocalPlan> => {
+    if (stats !== undefined) await checkStorable({ path, name, stats }).catch(rethrowLocal);
+    return { steps: [`store ${path} as ${name}`] };
+  };
+  const run = (): Promise<number> => putOne({ path, name, stats }, context, session);
+  return runLocalChange({ method: 'objects.put', plan, run }, invocation, context);
+}
+
+async function putOne(
+  { path, name, stats }: { readonly path: string; readonly name: string; readonly stats: Stats | undefined },
+  context: VerbContext,
+  session: Session,
+): Promise<number> {
   const { objects: namesakes } = await session.client.call(
     'objects.list',
     { prefix: asFolder(name), limit: 1 },
@@ -94,13 +131,13 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   return finishPut(context, report);
 }
 
-async function putFolder(
+async function readFolder(
   invocation: Invocation,
   context: VerbContext,
   session: Session,
   root: Parameters<typeof readTree>[0],
-): Promise<number | undefined> {
-  const { client, options, acceptRisk } = session;
+): Promise<Folder> {
+  const { client } = session;
   const [whole, stored] = await Promise.all([
     readTree(root),
     Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal)),
@@ -108,26 +145,30 @@ async function putFolder(
   const tree = { ...whole, files: whole.files.filter(({ path }) => versionOfPartial(basename(path)) === undefined) };
   for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
   const isMirror = invocation.flag('mirror');
-  const isDryRun = invocation.flag('dryRun');
   const missing = isMirror ? deletedLocally(tree, stored) : [];
   if (missing.length > 0 && !invocation.flag('force'))
     refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
-  const objects = new Map(stored.map((object) => [object.name, object]));
-  const sequence = nextSequence(stored, systemClock.wall());
   const content = new ContentCheck(client, context);
   await content.load(root.path, asFolder(root.name));
+  const sequence = nextSequence(stored, systemClock.wall());
+  return { name: root.name, tree, stored, isMirror, missing, sequence, content };
+}
+
+/** Calls `send` for each file that differs from the store. */
+async function sendChanged(
+  { name: rootName, tree, stored, isMirror, missing, content }: Folder,
+  context: VerbContext,
+  { client, options }: Session,
+  send: SendFile,
+): Promise<SentFolder> {
+  const objects = new Map(stored.map((object) => [object.name, object]));
   const withSameContent = async ({ path, name, stats }: LocalEntry): Promise<ObjectInfo | undefined> => {
     const object = objects.get(name);
     return object !== undefined && (await content.matches(path, stats, object)) ? object : undefined;
   };
-  const undescribed = (described: readonly Described[]): LocalEntry[] => {
-    const known = folderAttributes(described);
-    return tree.folders.filter(({ name, stats }) => !hasAttributes(known.get(name), stats));
-  };
   const filledFolders = foldersOf(
     isMirror ? [] : stored.flatMap((object) => (isFolderMarker(object) ? [] : [object.name])),
   );
-  const toSend = new Set<LocalEntry>();
   const report = await transfer(context, tree.files, false, async (file, advance) => {
     const same = await withSameContent(file);
     if (same !== undefined && same.copies > 0 && describesFile(same, file.stats)) return undefined;
@@ -136,20 +177,11 @@ async function putFolder(
         errors['RN-OBJECT-005'],
         'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror',
       );
-    if (isDryRun) {
-      await checkStorable(file);
-      return void toSend.add(file);
-    }
-    const object = await (file.stats.isSymbolicLink()
-      ? putLink(session, file, sequence)
-      : putFile(session, file, advance, sequence, await inheritedFrom(session, same)));
-    content.confirm(file.path, file.stats, object);
-    return object;
+    return send(file, advance, same);
   });
   report.failed.push(...tree.unreadable);
   const isWhole = report.failed.length === 0;
-  if (isMirror && !isWhole) session.note(`nothing ${isDryRun ? 'would be' : 'was'} deleted, because some files failed`);
-  const namesake = root.name.endsWith('/') ? null : await client.call('objects.stat', { name: root.name }, options);
+  const namesake = rootName.endsWith('/') ? null : await client.call('objects.stat', { name: rootName }, options);
   const replaced =
     isMirror && !isWhole
       ? []
@@ -157,22 +189,52 @@ async function putFolder(
   const gone = [...new Set([...(isWhole ? missing : []), ...replaced])];
   for (const object of report.done) objects.set(object.name, object);
   for (const { name } of gone) objects.delete(name);
-  if (isDryRun) {
-    const files = tree.files.filter((file) => toSend.has(file));
-    const described = new Map<string, Described>(objects);
-    for (const { name, stats, parents } of files)
-      described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
-    const would = [...files, ...undescribed([...described.values()])].map(
-      ({ path, name }) => `store ${path} as ${name}`,
-    );
-    const lines = [...would, ...gone.map(({ name }) => `delete ${name}`)];
-    return finishDryRun(context, lines.length === 0 && isWhole ? ['store nothing'] : lines, 'store', report.failed);
-  }
+  return { report, gone, objects };
+}
 
+/** The folders whose mode and date none of these objects records. */
+function undescribed(tree: LocalTree, described: readonly Described[]): LocalEntry[] {
+  const known = folderAttributes(described);
+  return tree.folders.filter(({ name, stats }) => !hasAttributes(known.get(name), stats));
+}
+
+async function planFolder(folder: Folder, context: VerbContext, session: Session): Promise<LocalPlan> {
+  const { tree, isMirror, sequence } = folder;
+  const toSend = new Set<LocalEntry>();
+  const { report, gone, objects } = await sendChanged(folder, context, session, async (file) => {
+    await checkStorable(file);
+    toSend.add(file);
+    return undefined;
+  });
+  const isWhole = report.failed.length === 0;
+  if (isMirror && !isWhole) session.note('nothing would be deleted, because some files failed');
+  const files = tree.files.filter((file) => toSend.has(file));
+  const described = new Map<string, Described>(objects);
+  for (const { name, stats, parents } of files)
+    described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
+  const steps = [
+    ...[...files, ...undescribed(tree, [...described.values()])].map(({ path, name }) => `store ${path} as ${name}`),
+    ...gone.map(({ name }) => `delete ${name}`),
+  ];
+  return transferPlan(steps.length === 0 && isWhole ? ['store nothing'] : steps, 'store', report.failed);
+}
+
+async function putFolder(folder: Folder, context: VerbContext, session: Session): Promise<number> {
+  const { tree, isMirror, sequence, content } = folder;
+  const { client, options, acceptRisk } = session;
+  const { report, gone, objects } = await sendChanged(folder, context, session, async (file, advance, same) => {
+    const object = await (file.stats.isSymbolicLink()
+      ? putLink(session, file, sequence)
+      : putFile(session, file, advance, sequence, await inheritedFrom(session, same)));
+    content.confirm(file.path, file.stats, object);
+    return object;
+  });
+  const isWhole = report.failed.length === 0;
+  if (isMirror && !isWhole) session.note('nothing was deleted, because some files failed');
   await content.save();
   await removeObjects(client, gone, acceptRisk, context);
   if ((isMirror && isWhole) || gone.length > 0) report.removed = gone.map(({ name }) => name);
-  const markers = await transfer(context, undescribed([...objects.values()]), false, ({ name, stats }) =>
+  const markers = await transfer(context, undescribed(tree, [...objects.values()]), false, ({ name, stats }) =>
     client.call(
       'objects.put',
       { name, metadata: metadataOf(stats, [], sequence + 1), acceptRisk },

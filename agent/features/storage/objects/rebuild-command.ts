@@ -1,28 +1,37 @@
 /** `store rebuild`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { patient } from './public/transfer.ts';
 
-export async function rebuild(invocation: Invocation, context: VerbContext): Promise<number> {
+type Progress = OutputOf<Api['objects.rebuild']>;
+
+export function rebuild(invocation: Invocation, context: VerbContext): Promise<number> {
+  const client = clientFor(invocation);
   const acceptLoss = invocation.flag('acceptLoss');
-  const dryRun = invocation.flag('dryRun');
-  const result = await clientFor(invocation).call(
-    'objects.rebuild',
-    { acceptLoss: acceptLoss && !dryRun },
-    patient(context),
+  return runLocalChange(
+    {
+      method: 'objects.rebuild',
+      async plan() {
+        // Without `acceptLoss`, the call only does what the node keeps trying by itself.
+        const { complete, objects } = await client.call('objects.rebuild', {}, patient(context));
+        return {
+          steps: [complete || !acceptLoss ? 'change nothing' : `declare the index complete with ${objects} objects`],
+        };
+      },
+      run: async () => printProgress(await client.call('objects.rebuild', { acceptLoss }, patient(context)), context),
+    },
+    invocation,
+    context,
   );
+}
+
+function printProgress(result: Progress, context: VerbContext): number {
   const { complete, waitingFor, objects } = result;
-  if (dryRun)
-    return (
-      sayWould(
-        context,
-        complete || !acceptLoss ? 'change nothing' : `declare the index complete with ${objects} objects`,
-      ) ?? EXIT.ok
-    );
   context.output.document('store-rebuild', result);
   const cause = waitingFor.length > 0 ? `it waits for ${waitingFor.join(', ')}` : 'no node has a complete copy';
   context.output.line(

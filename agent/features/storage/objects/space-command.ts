@@ -1,70 +1,65 @@
 /** `store prune`, `retention` and `purged`. */
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { approvingCaller } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { counted } from '#agent/platform/contract/answers.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit, formatRelative, parseDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
+import { freeSpace, setRetention } from './public/changes.ts';
 import { patient } from './public/transfer.ts';
 
 const KINDS = [
-  ['oldVersions', 'old-versions', 'old version'],
-  ['purged', 'purged', 'purged version'],
-  ['uploads', 'uploads', 'upload record'],
+  ['oldVersions', 'old-versions'],
+  ['purged', 'purged'],
+  ['uploads', 'uploads'],
 ] as const;
 
-export async function prune(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  const dryRun = invocation.flag('dryRun');
-  const kinds = KINDS.filter(([flag]) => invocation.flag(flag));
+export async function prune(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.flag('unreferenced')) return pruneUnreferenced(invocation, context);
+  const name = invocation.argument(0) ?? '';
+  const kinds = KINDS.flatMap(([flag, kind]) => (invocation.flag(flag) ? [kind] : []));
   if (kinds.length === 0)
     throw new Fault('RN-CLI-001', 'say what to free', {
       next: 'Add --old-versions, --purged, --uploads or --unreferenced. `robonet store status` shows their sizes.',
     });
-  const total = { versions: 0, bytes: 0 };
-  const lines: string[] = [];
-  for (const [, what, noun] of kinds) {
-    const input = { what, name: name === '/' ? '' : name, dryRun, reason: invocation.text('reason') };
-    const { request, versions, bytes } = await client.call('objects.free', input, patient(context));
-    await approved(client, { request, value: null }, context);
-    Object.assign(total, { versions: total.versions + versions, bytes: total.bytes + bytes });
-    lines.push(`${counted(versions, noun)} (${formatBytes(bytes)})`);
-  }
-  if (dryRun) return sayWould(context, ...lines.map((line) => `free ${line}`));
-  context.output.document('store-prune', total);
-  context.output.line(...lines.map((line) => `freed ${line}`));
+  const input = { kinds, name: name === '/' ? '' : name, reason: invocation.text('reason') };
+  return runChange(freeSpace, input, invocation, context, { document: 'store-prune' });
 }
 
-async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<undefined> {
+/** The client plans this, because `objects.status` also refreshes the index, which a plan in the agent must not do. */
+async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', 'unreferenced data belongs to no folder', { next: 'Leave the folder out.' });
-  const { nodes } = await clientFor(invocation).call('objects.status', {}, patient(context));
+  const client = clientFor(invocation);
+  const { nodes } = await client.call('objects.status', {}, patient(context));
   const holders = nodes.filter(({ state, unreferencedBytes }) => state !== 'offline' && unreferencedBytes > 0);
   const bytes = holders.reduce((sum, node) => sum + node.unreferencedBytes, 0);
-  const what = `delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`;
   const operation = {
     name: 'objects.free-unreferenced',
     input: {},
     nodes: holders.map(({ aid }) => aid),
-    what,
-  } as const;
-  if (holders.length === 0 && invocation.flag('dryRun')) return sayWould(context, 'free nothing');
-  if (holders.length > 0 && (await runOperation(invocation, context, operation)) === null) return;
-  context.output.document('store-prune', { versions: 0, bytes });
-  context.output.line(`freed ${formatBytes(bytes)} of unreferenced data`);
+    reason: invocation.text('reason'),
+  };
+  const step = `delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`;
+  const plan =
+    holders.length === 0
+      ? { steps: [] }
+      : { steps: [step], approval: await client.call('approvals.preview', { kind: 'operation', operation }) };
+  const run = async (): Promise<undefined> => {
+    if (holders.length > 0) await approvingCaller(client, context)('approvals.request', operation);
+    context.output.document('store-prune', { versions: 0, bytes });
+    context.output.line(`freed ${formatBytes(bytes)} of unreferenced data`);
+  };
+  const method = holders.length === 0 ? 'objects.free' : 'approvals.request';
+  return runLocalChange({ method, plan, asks: 'always', run }, invocation, context);
 }
 
-export async function retention(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output } = context;
-  const client = clientFor(invocation);
+export async function retention(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const typed = invocation.argument(0);
   const duration = invocation.argument(1);
   const folder = typed?.replace(/\/$/, '');
@@ -80,17 +75,23 @@ export async function retention(invocation: Invocation, context: VerbContext): P
       });
     const keep = duration === 'default' ? undefined : parseDuration(duration);
     if (keep?.kind === 'problem') throw new Fault('RN-CLI-001', keep.problem);
-    const what = `keep old versions in ${folder}/ for ${keep === undefined ? 'the default time' : formatLimit(keep.value)}`;
-    if (invocation.flag('dryRun')) return sayWould(context, what);
-    const { request } = await client.call('objects.set-retention', {
-      folder,
-      keepMs: keep?.value ?? null,
-      reason: invocation.text('reason'),
+    const input = { folder, keepMs: keep?.value ?? null, reason: invocation.text('reason') };
+    return runChange(setRetention, input, invocation, context, {
+      document: 'store-retention',
+      print: ({ result }) => result && printRetention(result, folder, context),
     });
-    await approved(client, { request, value: null }, context);
   }
-  const policy = await client.call('objects.retention', {});
-  output.document('store-retention', policy);
+  const policy = await clientFor(invocation).call('objects.retention', {});
+  context.output.document('store-retention', policy);
+  printRetention(policy, folder, context);
+  return undefined;
+}
+
+function printRetention(
+  policy: OutputOf<Api['objects.retention']>,
+  folder: string | undefined,
+  { output }: VerbContext,
+): void {
   const folders = policy.folders.filter((each) => folder === undefined || each.folder === folder);
   const rest =
     folder === undefined || folders.length === 0

@@ -15,7 +15,6 @@ export const spaceVerbs: readonly VerbSpec[] = [
   {
     name: 'prune',
     summary: 'free old versions, purged versions or unfinished uploads',
-    needsMethod: 'objects.free',
     description:
       "Current objects are never touched. All but --uploads need the voters' approval, which an admin's key gives in one step.",
     arguments: [{ form: '[folder]', text: 'a folder or one object; default: the whole store' }],
@@ -40,7 +39,6 @@ export const spaceVerbs: readonly VerbSpec[] = [
   {
     name: 'retention',
     summary: 'show or set how long a top-level folder keeps old versions',
-    needsMethod: 'objects.set-retention',
     description: "A change needs the voters' approval. Other folders use the setting objects.keep.",
     arguments: [
       { form: '[folder]', text: 'a top-level folder, which is a bucket in S3' },

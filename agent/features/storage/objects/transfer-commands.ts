@@ -9,7 +9,6 @@ export const transferVerbs: readonly VerbSpec[] = [
   {
     name: 'put',
     summary: 'store a file, a folder or standard input',
-    needsMethod: 'objects.put',
     description:
       'A folder keeps its links, empty folders, modes and dates. Run it again to resume: unchanged files and finished parts of a large file are skipped.',
     arguments: [
@@ -33,7 +32,6 @@ export const transferVerbs: readonly VerbSpec[] = [
   {
     name: 'get',
     summary: 'download an object or a folder',
-    needsMethod: 'objects.get',
     description:
       'A file appears only when it is complete. A local file that is newer, or whose content the store lacks, is kept as NAME.local-TIME. Run it again to resume.',
     arguments: [name, { form: '[file]', text: 'default: the last part of the name; - for standard output' }],

@@ -1,4 +1,5 @@
 import { agentSilent } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/cli/listen-options.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
@@ -11,7 +12,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 's3',
         summary: 'serve the store over S3 on this node, and print the address and credentials',
-        needsMethod: 's3.enable',
         description:
           'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes; `robonet store s3-key` makes limited ones. The endpoint stays on after a restart.',
         options: [
@@ -75,7 +75,11 @@ export const commands: readonly CommandGroup[] = [
             options: [dryRunOption],
             examples: [['robonet store s3-key remove frame', 'the objects stay']],
             exits: [agentSilent],
-            run: async (invocation, context) => (await import('./key-command.ts')).remove(invocation, context),
+            run: changeCommand(
+              async () => (await import('./public/changes.ts')).removeKey,
+              (invocation) => ({ name: invocation.argument(0) ?? '' }),
+              { document: 'store-s3-key' },
+            ),
           },
         ],
       },

@@ -5,10 +5,11 @@ import { commands } from './commands.ts';
 
 export const s3: Feature = {
   name: 's3',
-  requires: ['objects'],
+  requires: ['changes', 'objects'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   undoable: [{ prefix: 'trusted/', what: 'S3 keys', hasRoutineWrites: true, rules: () => import('./undo.ts') }],
   service: () => import('./service.ts'),

@@ -1,13 +1,14 @@
-import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { formatHostPort } from '#core/terminal/address.ts';
 import { renderPairs } from '#core/terminal/table.ts';
 import { type Credentials, REGION } from './credentials.ts';
+import { disableEndpoint, enableEndpoint } from './public/changes.ts';
 import { S3_PORT } from './public/limits.ts';
 
 /** For AWS tools, restic and rclone. */
@@ -26,46 +27,35 @@ export function shellVariables(url: string | undefined, { accessKeyId, secretAcc
   );
 }
 
-export async function s3(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const isDryRun = invocation.flag('dryRun');
-  const rotate = invocation.flag('rotate');
-  if (invocation.flag('off')) {
-    if (isDryRun) return sayWould({ output }, 'stop the S3 endpoint');
-    output.document('store-s3', await client.call('s3.disable', {}, { signal }));
-    output.line('the S3 endpoint is off');
-    return;
-  }
+export function s3(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  if (invocation.flag('off')) return runChange(disableEndpoint, {}, invocation, context, { document: 'store-s3' });
   const wanted = listenSettings(invocation, S3_PORT);
   const isGiven =
     (['listen', 'tls', 'tlsCert'] as const).some((name) => invocation.value(name) !== undefined) ||
     wanted.allowedHosts.length > 0;
-  if (isDryRun) {
-    const { enabled, ended } = await client.call('s3.status', {}, { signal });
-    const endpoint =
-      enabled && !isGiven
-        ? 'leave the S3 endpoint as it is'
-        : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
-    return sayWould(
-      { output },
-      endpoint,
-      ...(rotate || ended !== undefined ? ['replace the credentials on all nodes'] : []),
-    );
-  }
-  const access = await client.call(
-    's3.enable',
-    { listen: isGiven ? wanted : undefined, rotate },
-    { signal, timeoutMs: 0 },
-  );
+  const listen = isGiven ? { ...wanted, allowedHosts: [...wanted.allowedHosts] } : undefined;
+  const change: typeof enableEndpoint = {
+    ...enableEndpoint,
+    async run(resolved, runner) {
+      const outcome = await enableEndpoint.run(resolved, runner);
+      if (invocation.flag('printCert') && outcome.result?.certificate === null)
+        throw new Fault('RN-CLI-001', 'the S3 endpoint does not use TLS, so it has no certificate', {
+          effect: 'The endpoint is on.',
+          next: `Add --tls or --listen :${S3_PORT}.`,
+        });
+      return outcome;
+    },
+  };
+  return runChange(change, { listen, rotate: invocation.flag('rotate') }, invocation, context, {
+    document: 'store-s3',
+    print: ({ result }) => result && printAccess(result, invocation, context),
+  });
+}
+
+function printAccess(access: OutputOf<Api['s3.enable']>, invocation: Invocation, { output }: VerbContext): void {
   const { urls, region, accessKeyId, secretAccessKey, certificate } = access;
   const [url = ''] = urls;
   const printsCertificate = invocation.flag('printCert');
-  if (printsCertificate && certificate === null)
-    throw new Fault('RN-CLI-001', 'the S3 endpoint does not use TLS, so it has no certificate', {
-      effect: 'The endpoint is on.',
-      next: `Add --tls or --listen :${S3_PORT}.`,
-    });
-  output.document('store-s3', access);
   if (printsCertificate) output.line(certificate?.trimEnd() ?? '');
   else if (invocation.flag('env')) output.line(...shellVariables(url, access));
   else

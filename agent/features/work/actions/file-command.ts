@@ -2,16 +2,18 @@
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { pushFile } from './public/push-file.ts';
 import { placeOf, unusable } from '#agent/features/work/files/public/command-support.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { ExitCode } from '#core/errors/exit-codes.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { writeBundle } from './public/bundle.ts';
+import { orderOf, stepsOf } from './public/perform-action.ts';
+import { type Push, withPlannedPush } from './public/push-file.ts';
+import { showPlan } from './public/run-action.ts';
 
-export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function putFile(invocation: Invocation, context: VerbContext): Promise<number> {
   const { node, path } = placeOf(invocation.arguments.at(-1));
   if (node !== null && invocation.flag('all'))
     throw new Fault('RN-CLI-001', `both a node (${node}) and a selection of nodes were given; use one or the other`);
@@ -19,8 +21,7 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
     throw new Fault('RN-CLI-001', 'no target node: use NODE:/ABSOLUTE/PATH, --on NODE, --needs LIST or --all');
-  const push = { needs, on, reason: invocation.text('reason') ?? '', dryRun: invocation.flag('dryRun') };
-  const client = clientFor(invocation);
+  const push = { needs, on, reason: invocation.text('reason') ?? '' };
   const paths = invocation.arguments.slice(0, -1);
   const [from = ''] = paths;
   let isBundle = paths.length > 1;
@@ -29,7 +30,7 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
     if (!invocation.flag('recursive')) throw new Fault('RN-FILE-004', `${source} is a folder; add -r to copy it`);
     isBundle = true;
   }
-  if (!isBundle) return pushFile(client, { ...push, from, path }, context);
+  if (!isBundle) return put({ ...push, from, path }, invocation, context);
   const nameOf = (source: string): string => (['', '.', '..'].includes(basename(source)) ? '' : basename(source));
   const sources = paths.map((source) => ({
     path: source,
@@ -40,8 +41,23 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
     const bundle = join(folder, 'bundle');
     await writeBundle(sources, bundle, context.signal);
     const unpack = paths.length === 1 ? `folder:${nameOf(from)}` : 'files';
-    return await pushFile(client, { ...push, from: bundle, path: path.replace(/(?<=.)\/$/, ''), unpack }, context);
+    return await put({ ...push, from: bundle, path: path.replace(/(?<=.)\/$/, ''), unpack }, invocation, context);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+function put(push: Push, invocation: Invocation, context: VerbContext): Promise<number> {
+  const client = clientFor(invocation);
+  return withPlannedPush(client, push, context, ({ plan: answer, words, send }) => {
+    const plan = async () => ({
+      steps: stepsOf(answer),
+      approval: await client.call('approvals.preview', orderOf(answer, words), { signal: context.signal }),
+    });
+    const run = (): Promise<number> => {
+      showPlan(answer, context);
+      return send();
+    };
+    return runLocalChange({ method: 'files.upload', plan, run }, invocation, context);
+  });
 }

@@ -5,7 +5,6 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 export const putVerb: VerbSpec = {
   name: 'put',
   summary: 'copy files or folders to one or more nodes; needs approval',
-  needsMethod: 'files.upload',
   description:
     'Each file is checked against its SHA-256 and replaced in one step. An existing file keeps its owner and mode. Files are written as root, so an admin must approve.',
   arguments: [

@@ -1,6 +1,7 @@
 /** The federation commands. Their handlers load only when they run. */
 import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -37,6 +38,9 @@ function parseDoor(text: string): Parsed<string> {
     : parsed(formatHostPort(place.value.host, place.value.port ?? BORDER_PORT_DEFAULT));
 }
 
+const rightsOf = async (typed = ''): Promise<readonly string[]> =>
+  (await import('./rights.ts')).rightsOf(typed, RIGHTS);
+
 const federationVerb: VerbSpec = {
   name: 'federation',
   summary: 'list and manage federated meshes',
@@ -53,7 +57,6 @@ const federationVerb: VerbSpec = {
     {
       name: 'card',
       summary: "print this mesh's card for the owner of another mesh",
-      needsMethod: 'federation-card',
       description:
         'The card contains no secret. One of the two meshes needs an address (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
       options: [doorOption, dryRunOption],
@@ -62,7 +65,11 @@ const federationVerb: VerbSpec = {
         ['robonet federation card --door home.example.net', 'the other mesh can also connect to this one'],
       ],
       exits: [agentSilent, [EXIT.tryAgain, 'not all voters are online to sign for the mesh']],
-      run: async (invocation, context) => (await import('./federation-command.ts')).showCard(invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).createCard,
+        (invocation) => ({ doors: invocation.texts('door') }),
+        { document: 'federation-card' },
+      ),
     },
     {
       name: 'add',
@@ -83,8 +90,15 @@ const federationVerb: VerbSpec = {
         ],
       ],
       exits: [agentSilent, notApproved, [EXIT.badInput, 'the card cannot be read, or the name is taken']],
-      run: async (invocation, context) =>
-        (await import('./federation-command.ts')).addMesh(invocation, context, RIGHTS),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).addMesh,
+        async (invocation) => ({
+          card: invocation.argument(0) ?? '',
+          name: invocation.text('name'),
+          rights: await rightsOf(invocation.text('allow')),
+        }),
+        { document: 'federation-set' },
+      ),
     },
     {
       name: 'allow',
@@ -99,8 +113,11 @@ const federationVerb: VerbSpec = {
         ['robonet federation allow workshop command,tasks=4,minutes=60', 'four tasks at once, for an hour each'],
       ],
       exits: [agentSilent, notApproved, unknown],
-      run: async (invocation, context) =>
-        (await import('./federation-command.ts')).allowMesh(invocation, context, RIGHTS),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).allowMesh,
+        async (invocation) => ({ mesh: invocation.argument(0) ?? '', rights: await rightsOf(invocation.argument(1)) }),
+        { document: 'federation-set' },
+      ),
     },
     {
       name: 'remove',
@@ -109,12 +126,15 @@ const federationVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet federation remove workshop', 'closes the link and drops queued messages']],
       exits: [agentSilent, notApproved, unknown],
-      run: async (invocation, context) => (await import('./federation-command.ts')).removeMesh(invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).removeMesh,
+        (invocation) => ({ mesh: invocation.argument(0) ?? '' }),
+        { document: 'federation-set' },
+      ),
     },
     {
       name: 'run',
       summary: 'queue a small job for another mesh, also while its link is down',
-      needsMethod: 'federation-run',
       description:
         'This mesh queues the request until it is delivered, and the other mesh runs it once. Ctrl-C stops waiting but does not cancel it.',
       arguments: [

@@ -4,9 +4,10 @@ import { commands } from './commands.ts';
 
 export const federation: Feature = {
   name: 'federation',
-  requires: ['approvals', 'status', 'tasks'],
+  requires: ['approvals', 'changes', 'status', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),

@@ -105,7 +105,7 @@ describe('federation', () => {
     expect((await agent.robonet(['federation', 'add', fingerprint])).err).toBe('');
     const dry = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--dry-run']);
     expect(dry.out).toBe(
-      `Would federate with "workshop" (${fingerprint}) and give it no rights in this mesh. No further approval is needed.\n`,
+      `would federate with "workshop" (${fingerprint}) and give it no rights in this mesh\nNo further approval is needed.\n`,
     );
   });
 

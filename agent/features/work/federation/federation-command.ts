@@ -1,19 +1,15 @@
 /** `robonet federation`: other meshes, their rights here, and requests to them. */
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { dryRun } from '#agent/features/cluster/approvals/public/dry-run-output.ts';
-import { SITE_LIMIT } from '#agent/features/work/tasks/public/sites.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { AskedAnswer, FederationAnswer } from './contract.ts';
+import { rightsWords } from './rights.ts';
 
 const POLL_MS = 200;
 const QUIET_MS = 1_500;
@@ -57,10 +53,6 @@ function siteRow({ name, live, exports, waiting }: Site): readonly string[] {
   return [printable(name), linkWords(live), trust, capacity, rightsWords(exports) || 'nothing', String(waiting)];
 }
 
-function rightsWords(rights: readonly string[]): string {
-  return rights.map((right) => right.replace(SITE_LIMIT, '$1=$2')).join(', ');
-}
-
 function linkWords(live: Site['live']): string {
   if (live === null) return "unknown: this mesh's gateway node is unreachable";
   if (live.up) return `up${live.rttMs === null ? '' : `, ${live.rttMs.toFixed(0)} ms`}`;
@@ -73,142 +65,29 @@ function capabilityWords(capability: NonNullable<Site['live']>['capability']): s
   return `${String(cores)} cores, ${formatBytes(memoryBytes)}${gpus === 0 ? '' : `, ${String(gpus)} GPU`}`;
 }
 
-export async function showCard(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const doors = invocation.texts('door');
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      "print this mesh's card; the first card creates its federation identity and makes every node listen for other meshes",
-    );
-  const answer = await clientFor(invocation).call('federation-card', { doors }, { signal });
-  output.document('federation-card', answer);
-  output.line(answer.card);
-  output.note(`fingerprint ${answer.fingerprint}; on the other mesh, run \`robonet federation add\` with this card`);
-  if (doors.length === 0)
-    output.note(
-      'The card has no address, so this mesh must connect to the other one. To include an address, add --door.',
-    );
-  return undefined;
-}
-
-function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
-  const named = typed === 'nothing' || typed === '' ? [] : typed.split(',').map((right) => right.trim());
-  const wrong = named.find((right) => !rights.includes(right) && !SITE_LIMIT.test(right));
-  // The last value of a limit counts.
-  const stored = new Map(named.map((right) => [right.replace(SITE_LIMIT, '$1'), right.replace('=', '-')]));
-  if (wrong === undefined) return [...stored.values()].toSorted();
-  const suggestion = nearest(wrong, rights);
-  throw new Fault(
-    'RN-CLI-001',
-    `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-  );
-}
-
-export async function addMesh(
-  invocation: Invocation,
-  context: VerbContext,
-  rights: readonly string[],
-): Promise<undefined> {
-  const exports = rightsOf(invocation.text('allow') ?? '', rights);
-  const client = clientFor(invocation);
-  const card = await client.call('federation-read', { site: invocation.argument(0) ?? '' }, { signal: context.signal });
-  await change(client, { ...card, name: invocation.text('name') ?? card.name, exports }, invocation, context);
-  const isRequest = invocation.argument(0)?.toUpperCase() === card.fingerprint;
-  if (!isRequest && !invocation.flag('dryRun'))
-    context.output.note(await otherOwnersStep(client, card.doors, context.signal));
-  return undefined;
-}
-
-async function otherOwnersStep(client: AgentClient, doors: readonly string[], signal: AbortSignal): Promise<string> {
-  const { self } = await client.call('federation', {}, { signal });
-  const step =
-    doors.length > 0 && self !== null
-      ? `runs \`robonet federation add ${self.fingerprint}\``
-      : "adds this mesh's card, which `robonet federation card --door HOST` prints";
-  return `The meshes connect once both have added each other: the other owner ${step}.`;
-}
-
-export async function allowMesh(
-  invocation: Invocation,
-  context: VerbContext,
-  rights: readonly string[],
-): Promise<undefined> {
-  const exports = rightsOf(invocation.argument(1) ?? '', rights);
-  const client = clientFor(invocation);
-  const site = await knownSite(client, invocation.argument(0) ?? '', context.signal);
-  return change(
-    client,
-    { aid: site.aid, fingerprint: site.fingerprint, name: site.name, doors: site.doors, exports },
-    invocation,
-    context,
-  );
-}
-
-async function change(
-  client: AgentClient,
-  { fingerprint, ...site }: Pick<Site, 'aid' | 'fingerprint' | 'name' | 'doors' | 'exports'>,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const rights =
-    site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${rightsWords(site.exports)}`;
-  if (invocation.flag('dryRun'))
-    return dryRun(
-      client,
-      { kind: 'act', operation: 'federation-create', targets: [] },
-      context,
-      printable(`federate with "${site.name}" (${fingerprint}) and give it ${rights}`),
-    );
-  await approved(client, await client.call('federation-add', site), context);
-  context.output.document('federation-set', { name: site.name, fingerprint, exports: site.exports });
-  context.output.line(printable(`The mesh "${site.name}" (${fingerprint}) has ${rights}.`));
-  return undefined;
-}
-
-async function knownSite(client: AgentClient, name: string, signal: AbortSignal): Promise<Site> {
-  const { sites } = await client.call('federation', {}, { signal });
-  const site =
-    sites.find((known) => known.fingerprint === name.toUpperCase()) ??
-    sites.find((known) => known.name.toLowerCase() === name.toLowerCase());
-  if (site !== undefined) return site;
-  const suggestion = nearest(name, sites.map((known) => known.name)); // oxfmt-ignore
-  throw new Fault(
-    'RN-MESH-082',
-    `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
-  );
-}
-
-export async function removeMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const { name, fingerprint, waiting } = await knownSite(client, invocation.argument(0) ?? '', context.signal);
-  const dropped = waiting === 0 ? '' : `; ${String(waiting)} queued messages are dropped`;
-  if (invocation.flag('dryRun'))
-    return dryRun(
-      client,
-      { kind: 'act', operation: 'federation-delete', targets: [] },
-      context,
-      printable(`end the federation with "${name}" (${fingerprint})${dropped}`),
-    );
-  await approved(client, await client.call('federation-remove', { site: name }), context);
-  context.output.document('federation-set', { name, fingerprint, exports: null });
-  context.output.line(printable(`The federation with "${name}" has ended${dropped}.`));
-  return undefined;
-}
-
 /** `robonet federation run MESH JOB`. */
-export async function runJob(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export function runJob(invocation: Invocation, context: VerbContext): Promise<number> {
   const [site = '', job = '', ...command] = invocation.arguments;
   if ((job === 'command') !== command.length > 0)
     throw new Fault(
       'RN-CLI-001',
       job === 'command' ? 'no command given: put it after --' : `${printable(job)} takes no arguments`,
     );
+  const plan = { steps: [`ask the mesh "${site}" for ${[job, ...command].join(' ')}`] };
+  const run = async (): Promise<number | undefined> => {
+    const { id } = await clientFor(invocation).call(
+      'federation-run',
+      { site, job, command },
+      { signal: context.signal },
+    );
+    return followJob(id, invocation, context);
+  };
+  return runLocalChange({ method: 'federation-run', plan, run }, invocation, context);
+}
+
+async function followJob(id: string, invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
-  if (invocation.flag('dryRun'))
-    return sayWould(context, printable(`ask the mesh "${site}" for ${[job, ...command].join(' ')}`));
   const client = clientFor(invocation);
-  const { id } = await client.call('federation-run', { site, job, command }, { signal });
   let asked = await client.call('federation-result', { request: id });
   const beganAt = systemClock.mono();
   let isTold = false;

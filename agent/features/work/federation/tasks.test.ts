@@ -111,3 +111,9 @@ test('it is listed beside the nodes, and sentences know it', async () => {
   expect(await ok(desk, 'do', '--plan', 'run ./check.sh on valley')).toContain('run --on valley --script ./check.sh');
   expect(await ok(desk, 'do', '--plan', 'run "uname -m" on valley')).toContain('uname -m');
 }, 60_000);
+
+test('a federation ends only without --dry-run', async () => {
+  expect(await ok(barn, 'federation', 'remove', 'hill', '--dry-run')).toContain('would end the federation with "hill"');
+  expect(await ok(barn, 'federation', 'remove', 'hill')).toContain('The federation with "hill" has ended');
+  expect((await barn.client.call('federation', {})).sites).toEqual([]);
+});

@@ -6,7 +6,6 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 const get: VerbSpec = {
   name: 'get',
   summary: 'copy world-readable files or a folder from a node',
-  needsMethod: 'files.download',
   arguments: [
     { form: '<node:path>', text: 'an absolute path; its last part may contain * and ?' },
     { form: '[to]', text: 'a local file or folder; - for standard output (default: this folder)' },

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const files: Feature = {
   name: 'files',
-  requires: [],
+  requires: ['changes'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
   contract: () => import('./contract.ts'),

@@ -3,10 +3,10 @@ import { lstat, mkdir, realpath, stat } from 'node:fs/promises';
 import { join, posix, sep } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type Copy, type Saved, fetchFile, save } from './public/fetch-file.ts';
@@ -18,7 +18,7 @@ import { Retry } from './public/retry.ts';
 
 const WILDCARD = /[*?][^/]*$/;
 
-export async function getFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function getFile(invocation: Invocation, context: VerbContext): Promise<number> {
   const { node, path } = placeOf(invocation.argument(0));
   if (node === null) throw new Fault('RN-CLI-001', 'no source node: use NODE:/ABSOLUTE/PATH');
   const { output, signal } = context;
@@ -34,28 +34,26 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   if (first === undefined) throw notServed(node, `${node}: ${skipped[0] ?? `no file matches ${path}`}`);
   const targetOf = await targets(typed, entries);
   for (const why of skipped) output.note(printable(`skipped: ${why}`));
-  if (invocation.flag('dryRun')) {
-    sayWould(
-      context,
-      `fetch ${path} from ${node} into ${entries.length === 1 ? targetOf(first) : `${typed} (${String(entries.length)} files and folders)`}`,
-    );
-    return EXIT.ok;
-  }
+  const into = entries.length === 1 ? targetOf(first) : `${typed} (${String(entries.length)} files and folders)`;
   const copyOf = (entry: Entry): Copy => ({ node, path: entry.detail, to: targetOf(entry), mode: entry.mode });
-  if (!recursive && !WILDCARD.test(path)) return fetchFile(client, copyOf(first), context);
-  const files: Saved[] = [];
-  for (const entry of entries) {
-    try {
-      if (entry.kind === 'folder') await mkdir(targetOf(entry), { recursive: true }).catch(unusable);
-      else files.push(await save(client, copyOf(entry), context));
-    } catch (error) {
-      if (!isFault(error, 'RN-FILE-001') && !isFault(error, 'RN-FILE-003')) throw error;
-      skipped.push(error.message);
-      output.note(printable(`skipped: ${error.message}`));
+  const run = async (): Promise<ExitCode> => {
+    if (!recursive && !WILDCARD.test(path)) return fetchFile(client, copyOf(first), context);
+    const files: Saved[] = [];
+    for (const entry of entries) {
+      try {
+        if (entry.kind === 'folder') await mkdir(targetOf(entry), { recursive: true }).catch(unusable);
+        else files.push(await save(client, copyOf(entry), context));
+      } catch (error) {
+        if (!isFault(error, 'RN-FILE-001') && !isFault(error, 'RN-FILE-003')) throw error;
+        skipped.push(error.message);
+        output.note(printable(`skipped: ${error.message}`));
+      }
     }
-  }
-  if (typed !== '-') output.document('files', { node, path, files, skipped });
-  return skipped.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+    if (typed !== '-') output.document('files', { node, path, files, skipped });
+    return skipped.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+  };
+  const plan = { steps: [`fetch ${path} from ${node} into ${into}`] };
+  return runLocalChange({ method: 'files.download', plan, run }, invocation, context);
 }
 
 /** A listing reports its causes as text, so the text decides the next step. */

@@ -1,5 +1,6 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, parseCount } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { listenOptions } from '#agent/cli/listen-options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -50,7 +51,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'add',
     summary: 'register a running OpenAI-compatible server, such as Ollama or llama-server',
-    needsMethod: 'forge.add',
     arguments: [{ form: '<url>', text: 'as the node reaches it' }],
     options: [
       { flags: '--key-file <file>', text: "the server's API key; - for standard input" },
@@ -69,7 +69,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'serve',
     summary: 'store a model file and run llama-server with it as a mesh service',
-    needsMethod: 'forge.add',
     description:
       "The node needs llama.cpp's llama-server on its PATH. A file that is already in the store under models/ need not exist here.",
     arguments: [
@@ -98,12 +97,15 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'remove',
     summary: 'remove a striker, and stop its server if `forge serve` started it',
-    needsMethod: 'forge.remove',
     arguments: [{ form: '<name>', text: 'from `robonet forge list`' }],
     options: [on('the node, if several have this name'), dryRunOption],
     examples: [['robonet forge remove localhost-11434 --on nas', 'Ollama itself keeps running']],
     exits: [[EXIT.badInput, 'no such striker'], agentSilent],
-    run: async (invocation, context) => (await import('./striker-command.ts')).remove(invocation, context),
+    run: changeCommand(
+      async () => (await import('./changes.ts')).removeStriker,
+      (invocation) => ({ name: invocation.argument(0) ?? '', on: invocation.text('on') }),
+      { document: 'striker' },
+    ),
   },
   {
     name: 'ask',
@@ -152,7 +154,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'api',
     summary: 'start an OpenAI-compatible endpoint, and print its address and key',
-    needsMethod: 'forge.endpoint',
     options: [
       { flags: '--user <name>', text: 'print the key of this user, whose usage is counted separately' },
       { flags: '--off', text: 'stop the endpoint and revoke all its keys' },

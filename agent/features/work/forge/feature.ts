@@ -6,9 +6,10 @@ import { ENDPOINT_NAME, STRIKERS_FILE } from './public/names.ts';
 
 export const forge: Feature = {
   name: 'forge',
-  requires: ['objects', 'pools', 'services', 'status'],
+  requires: ['changes', 'objects', 'pools', 'services', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   panels: () => import('./panels.ts'),

@@ -6,11 +6,11 @@ import { crc32 } from 'node:zlib';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ObjectInfo } from '#agent/features/storage/objects/public/object-info.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -27,7 +27,7 @@ const PORTS = { first: 7_500, count: 500 };
 const LAUNCH = `command -v llama-server >/dev/null || { echo "llama-server is not installed on this node" >&2; exit 127; }
 robonet forge fetch-model "$1" "$2" || exit; file=$1.gguf; shift 2; exec llama-server --model "$file" "$@"`;
 
-export async function serve(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function serve(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [path = '', ...extra] = invocation.arguments;
@@ -54,48 +54,47 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
     throw new Fault(errors['RN-FORGE-007'], `${node.name} may not read the store`, {
       next: `Run \`robonet node verify ${node.name}\`.`,
     });
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      ...(isStored ? [] : [`store ${path} as ${objectName}`]),
-      `run llama-server on ${node.name} as the service ${serviceOf(name)}`,
-    );
-
-  const { version, size } = isStored
-    ? stored
-    : await upload(client, { path, name: objectName, size: local?.size ?? 0, mtime: local?.mtime ?? '' }, context);
-  const slots = invocation.number('slots') ?? 1;
-  const contextTokens = slots * (invocation.number('contextSize') ?? LIMITS.contextTokensDefault);
-  const options = [
-    '--alias',
-    model,
-    '--host',
-    '127.0.0.1',
-    '--port',
-    port,
-    '--offline',
-    '--ctx-size',
-    String(contextTokens),
-    '--parallel',
-    String(slots),
+  const steps = [
+    ...(isStored ? [] : [`store ${path} as ${objectName}`]),
+    `run llama-server on ${node.name} as the service ${serviceOf(name)}`,
   ];
-  const command = ['sh', '-c', LAUNCH, 'sh', version, String(size), ...options, ...extra];
-  await client.call(
-    'forge.add',
-    { node: node.aid, config: { ...config, file: { name: objectName, version, size } } },
-    { signal },
-  );
-  const memoryBytes = node.capabilities === null ? undefined : Math.floor(0.9 * node.capabilities.memoryBytes);
-  const applied = await client.call(
-    'services.apply',
-    { name: serviceOf(name), spec: { command, on: [node.aid], memoryBytes } },
-    { signal },
-  );
-  output.note(printable(`Waiting for ${node.name} to copy and load the model. It continues if you press Ctrl-C.`));
-  const striker = await awaitReady(client, { name, aid: node.aid, version: applied.version }, context);
-  output.document('striker', striker);
-  printStrikers([striker], context);
-  return undefined;
+  const run = async (): Promise<undefined> => {
+    const { version, size } = isStored
+      ? stored
+      : await upload(client, { path, name: objectName, size: local?.size ?? 0, mtime: local?.mtime ?? '' }, context);
+    const slots = invocation.number('slots') ?? 1;
+    const contextTokens = slots * (invocation.number('contextSize') ?? LIMITS.contextTokensDefault);
+    const options = [
+      '--alias',
+      model,
+      '--host',
+      '127.0.0.1',
+      '--port',
+      port,
+      '--offline',
+      '--ctx-size',
+      String(contextTokens),
+      '--parallel',
+      String(slots),
+    ];
+    const command = ['sh', '-c', LAUNCH, 'sh', version, String(size), ...options, ...extra];
+    await client.call(
+      'forge.add',
+      { node: node.aid, config: { ...config, file: { name: objectName, version, size } } },
+      { signal },
+    );
+    const memoryBytes = node.capabilities === null ? undefined : Math.floor(0.9 * node.capabilities.memoryBytes);
+    const applied = await client.call(
+      'services.apply',
+      { name: serviceOf(name), spec: { command, on: [node.aid], memoryBytes } },
+      { signal },
+    );
+    output.note(printable(`Waiting for ${node.name} to copy and load the model. It continues if you press Ctrl-C.`));
+    const striker = await awaitReady(client, { name, aid: node.aid, version: applied.version }, context);
+    output.document('striker', striker);
+    printStrikers([striker], context);
+  };
+  return runLocalChange({ method: 'forge.add', plan: { steps }, run }, invocation, context);
 }
 
 /** Undefined if the file is only in the store. */

@@ -1,18 +1,17 @@
-/** `robonet forge add`, `list`, `remove` and `usage`. */
+/** `robonet forge add`, `list` and `usage`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { MINUTE } from '#core/time/time.ts';
+import { addStriker } from './changes.ts';
 import { nameFrom, readText } from './command-input.ts';
 import type { StrikerView } from './contract.ts';
-import { errors } from './public/errors.ts';
 import { STRIKER_COLUMNS, strikerRows, USAGE_COLUMNS, usageRow } from './tables.ts';
 
-export async function add(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function add(invocation: Invocation, context: VerbContext): Promise<number> {
   const url = serverUrl(invocation.argument(0) ?? '');
   const keyFile = invocation.text('keyFile');
   const config = {
@@ -25,20 +24,10 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
     watts: invocation.number('watts'),
     defaults: { chat: invocation.text('model'), embedding: invocation.text('embeddingModel') },
   };
-  const dryRun = invocation.flag('dryRun');
-  const striker = await clientFor(invocation).call(
-    'forge.add',
-    { node: invocation.text('on'), config, dryRun },
-    { signal: context.signal, timeoutMs: MINUTE },
-  );
-  if (dryRun)
-    return sayWould(
-      context,
-      `add ${striker.name} on ${striker.node} with ${striker.models.map(({ id }) => id).join(', ') || 'a model that is loading'}`,
-    );
-  context.output.document('striker', striker);
-  printStrikers([striker], context);
-  return undefined;
+  return runChange(addStriker, { node: invocation.text('on'), config }, invocation, context, {
+    document: 'striker',
+    print: ({ result }) => printStrikers(result === undefined ? [] : [result], context),
+  });
 }
 
 /** Accepts `host:port`, and a URL with or without `/v1`. */
@@ -66,30 +55,6 @@ export function printStrikers(strikers: readonly StrikerView[], context: VerbCon
   context.output.line(
     ...strikers.flatMap(({ name, node, notes }) => notes.map((note) => printable(`${name} on ${node}: ${note}`))),
   );
-}
-
-export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  const on = invocation.text('on');
-  const { strikers } = await client.call('forge.list', {}, { signal });
-  const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
-  if (striker === undefined)
-    throw new Fault(errors['RN-FORGE-002'], printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
-  if (others.length > 0)
-    throw new Fault('RN-CLI-001', `several nodes have a striker '${name}'`, {
-      next: `Choose one, as in --on ${striker.node}.`,
-    });
-  const what = `${name} on ${striker.node}${striker.service === null ? '' : ` and its service ${striker.service}`}`;
-  if (invocation.flag('dryRun')) {
-    await client.call('forge.remove', { node: striker.aid, name, dryRun: true }, { signal });
-    return sayWould(context, `remove ${what}`);
-  }
-  await client.call('forge.remove', { node: striker.aid, name }, { signal, timeoutMs: MINUTE });
-  output.document('striker', striker);
-  output.line(printable(`Removed ${what}.`));
-  return undefined;
 }
 
 export async function usage(invocation: Invocation, context: VerbContext): Promise<number> {

@@ -1,6 +1,7 @@
 /** The plugin commands. Their handlers load only when they run. */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, operationOptions, parseCount } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import {
@@ -140,7 +141,11 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     options: [onOption('only from this node'), dryRunOption],
     examples: [['robonet plugin remove greet', 'from all nodes']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./cli/install-command.ts')).removePlugin(invocation, context),
+    run: changeCommand(
+      async () => (await import('./public/changes.ts')).removePlugin,
+      (invocation) => ({ name: invocation.argument(0) ?? '', on: invocation.texts('on') }),
+      { document: 'plugin-remove' },
+    ),
   },
   {
     name: 'list',
@@ -175,7 +180,6 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
   {
     name: 'script',
     summary: 'run a raw script at tier 4',
-    needsMethod: 'run',
     description:
       'It runs for at most 30 s, with no network and nothing writable, on nodes with the setting plugins.scripts. More than one node needs approval. `robonet tasks` keeps its text and output.',
     arguments: [{ form: '[file]', text: 'the script; default: standard input' }],
@@ -206,7 +210,6 @@ const authors: readonly VerbSpec[] = [
   {
     name: 'trust',
     summary: "accept an author's plugins at tiers 1 and 2",
-    needsMethod: 'plugins.set-author',
     arguments: [
       { form: '<author>', text: 'your name for the author' },
       { form: '<key>', text: 'the public key, as `plugin sign` prints it' },
@@ -214,17 +217,16 @@ const authors: readonly VerbSpec[] = [
     options: operationOptions,
     examples: [['robonet plugin trust acme rnop1.KEY', 'permissions still need approval']],
     exits: [notApproved],
-    run: async (invocation, context) => (await import('./cli/trust-command.ts')).trustAuthor(invocation, context),
+    run: async (invocation, context) => (await import('./cli/trust-command.ts')).trust(invocation, context),
   },
   {
     name: 'revoke',
     summary: "refuse an author's plugins, and stop those that run",
-    needsMethod: 'plugins.set-author',
     arguments: [{ form: '<author>', text: 'a name or key from `plugin authors`' }],
     options: operationOptions,
     examples: [['robonet plugin revoke acme', 'after the key was stolen']],
     exits: [notApproved],
-    run: async (invocation, context) => (await import('./cli/trust-command.ts')).revokeAuthor(invocation, context),
+    run: async (invocation, context) => (await import('./cli/trust-command.ts')).revoke(invocation, context),
   },
 ];
 

@@ -5,10 +5,11 @@ import { commands } from './commands.ts';
 
 export const plugins: Feature = {
   name: 'plugins',
-  requires: ['approvals', 'queries', 'status', 'tasks'],
+  requires: ['approvals', 'changes', 'queries', 'status', 'tasks'],
   commands,
   requestText: () => import('./request-text.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   panels: () => import('./panels.ts'),

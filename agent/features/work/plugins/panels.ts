@@ -1,7 +1,10 @@
 /** Plugins on the web page. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Block, Panel } from '#agent/platform/contract/panel.ts';
 import type { PluginView } from './model/schemas.ts';
 import { describePlugin } from './model/describe.ts';
+import { removePlugin, resumePlugin, rollBackPlugin } from './public/changes.ts';
 
 export const panels: readonly Panel[] = [
   {
@@ -14,7 +17,7 @@ export const panels: readonly Panel[] = [
           kind: 'details',
           title: item,
           entries: describePlugin(view),
-          actions: actionsOf(view),
+          actions: actionsOf(api, view),
         }));
       const rows = plugins.map(({ manifest: { name, version, tier }, signer, rating, nodes }) => {
         const running = nodes.filter(({ state }) => state === 'running').length;
@@ -47,25 +50,11 @@ export const panels: readonly Panel[] = [
   },
 ];
 
-function actionsOf({ manifest: { name }, previous: [previous], nodes }: PluginView): readonly Action[] {
-  const input = { name, on: [] };
-  const actions: Action[] = [
-    {
-      label: 'Remove',
-      method: 'plugins.remove',
-      input,
-      confirm: `Remove ${name} and its data from all nodes?`,
-      danger: true,
-    },
+function actionsOf(api: ApiCaller, { manifest: { name }, previous, nodes }: PluginView): readonly Action[] {
+  const isStopped = nodes.some(({ state }) => state === 'disabled' || state === 'suspended');
+  return [
+    ...(isStopped ? [changeAction(api, resumePlugin, { name }, { label: 'Resume' })] : []),
+    ...(previous.length > 0 ? [changeAction(api, rollBackPlugin, { name }, { label: 'Roll back' })] : []),
+    changeAction(api, removePlugin, { name, on: [] }, { label: 'Remove', danger: true }),
   ];
-  if (previous !== undefined)
-    actions.unshift({
-      label: 'Roll back',
-      method: 'plugins.rollback',
-      input: { name },
-      confirm: `Return ${name} to ${previous}?`,
-    });
-  if (nodes.some(({ state }) => state === 'disabled' || state === 'suspended'))
-    actions.unshift({ label: 'Resume', method: 'plugins.resume', input: { name } });
-  return actions;
 }

@@ -134,6 +134,7 @@ export const vocabulary: Vocabulary = {
       also: EARLIER_WORDS,
       slots: { name },
       input: ({ name }) => ({ name }),
+      change: ({ name }) => ({ name: 'plugins.rollback', input: { name } }),
       answer: ({ manifest }) => ({ text: `${manifest.name} returns to version ${manifest.version}.` }),
     }),
     frame({
@@ -145,6 +146,7 @@ export const vocabulary: Vocabulary = {
       also: 'again, back, up, crashed, suspended, on, running',
       slots: { name },
       input: ({ name }) => ({ name }),
+      change: ({ name }) => ({ name: 'plugins.resume', input: { name } }),
       answer: ({ manifest }) => ({ text: `${manifest.name} starts again.` }),
     }),
     frame({
@@ -167,6 +169,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'remove, uninstall, delete, get rid of, drop, take off, rm, throw out, deinstall',
       also: 'from, all nodes, every node, everywhere, completely',
       slots: { name, node: { type: 'node' } },
+      change: ({ name, node }) => ({ name: 'plugins.remove', input: { name, on: node === undefined ? [] : [node] } }),
       command: ({ name, node }) => ['plugin', 'remove', name, ...optionWords('--on', node)],
     }),
     commandFrame({

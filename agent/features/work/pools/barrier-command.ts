@@ -1,28 +1,31 @@
 /** `robonet barrier wait` and `list`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { CALL_MS_MAX } from './command-input.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
-export async function wait(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function wait(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const [name = '', count = ''] = invocation.arguments;
   const parties = Number(count);
   const timeoutMs = invocation.number('timeout') ?? 0;
   if (!/^\d+$/.test(count) || parties < 1 || parties > LIMITS.partiesMax)
     throw new Fault('RN-CLI-001', `'${count}' is not a number of parties from 1 to ${String(LIMITS.partiesMax)}`);
-  if (invocation.flag('dryRun')) return sayWould(context, `wait at barrier ${name} for ${count} parties`);
-  output.note(printable(`waiting at barrier ${name} for ${count} parties`));
-  await clientFor(invocation).call(
-    'pools.barrier',
-    { name, parties, timeoutMs },
-    { signal, timeoutMs: timeoutMs + CALL_MS_MAX },
-  );
-  output.document('barrier-passed', { name, parties });
+  const run = async (): Promise<undefined> => {
+    output.note(printable(`waiting at barrier ${name} for ${count} parties`));
+    await clientFor(invocation).call(
+      'pools.barrier',
+      { name, parties, timeoutMs },
+      { signal, timeoutMs: timeoutMs + CALL_MS_MAX },
+    );
+    output.document('barrier-passed', { name, parties });
+  };
+  const plan = { steps: [`wait at barrier ${name} for ${count} parties`] };
+  return runLocalChange({ method: 'pools.barrier', plan, run }, invocation, context);
 }
 
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {

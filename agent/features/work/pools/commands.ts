@@ -2,6 +2,7 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, noSuitableNode, parseCount } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -52,7 +53,6 @@ const jobExits: NonNullable<VerbSpec['exits']> = [
 const map: VerbSpec = {
   name: 'map',
   summary: 'run a command for each line of input, spread over the mesh',
-  needsMethod: 'pools.map',
   description:
     'The line replaces {} in the arguments, or becomes the last one; no shell reads it. {.}, {/}, {//}, {/.}, {1} and {#} work as in GNU parallel. ' +
     'Output comes in input order, at most 40 KiB for each line. Commands run in the sandbox of `robonet run`, at least once.',
@@ -106,7 +106,6 @@ const worker: VerbSpec = {
     {
       name: 'start',
       summary: 'take jobs from a pool',
-      needsMethod: 'pools.work',
       description:
         "The command runs once for each job. The job's input replaces {} or becomes the last argument, and standard output is the result. " +
         'With --json-lines it runs once, reads {"id","input"} lines, and writes {"id","output"} or {"id","error"} lines.\n\n' +
@@ -141,12 +140,15 @@ const worker: VerbSpec = {
     {
       name: 'stop',
       summary: 'drain and remove the workers that the agents run',
-      needsMethod: 'pools.undeploy',
       arguments: [poolArgument],
       options: [dryRunOption],
       examples: [['robonet worker stop primes', 'running jobs finish; waiting jobs stay']],
       exits: [unknown, agentSilent, noQuorum],
-      run: async (invocation, context) => (await import('./worker-command.ts')).stopWorkers(invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).stopWorkers,
+        (invocation) => ({ pool: invocation.argument(0) ?? '' }),
+        { document: 'workers-stopped' },
+      ),
     },
   ],
 };
@@ -161,7 +163,6 @@ const pool: VerbSpec = {
     {
       name: 'submit',
       summary: 'add jobs to a pool',
-      needsMethod: 'pools.submit',
       arguments: [
         poolArgument,
         { form: '[input...]', text: 'one job each, at most 16 KiB; if omitted, one for each line of standard input' },
@@ -213,7 +214,6 @@ const pool: VerbSpec = {
     {
       name: 'drain',
       summary: 'let workers finish their jobs and leave',
-      needsMethod: 'pools.drain',
       arguments: [poolArgument, { form: '[worker]', text: 'a worker or a node; all workers if omitted' }],
       options: [{ flags: '--detach', text: 'do not wait until they have left' }, dryRunOption],
       examples: [['robonet pool drain primes shed', 'the workers on one node']],
@@ -249,7 +249,6 @@ const semaphore: VerbSpec = {
     {
       name: 'run',
       summary: 'wait for a slot, and run a command on this computer',
-      needsMethod: 'pools.acquire',
       description:
         'Slots are given in order of arrival. If the slot is lost, the command is killed before another can start. It gets ROBONET_FENCING_TOKEN.',
       arguments: [
@@ -283,7 +282,6 @@ const barrier: VerbSpec = {
     {
       name: 'wait',
       summary: 'arrive, and wait for the others',
-      needsMethod: 'pools.barrier',
       description:
         'All parties pass together, or all fail when the first timeout ends. Another party can replace one that dies while waiting.',
       arguments: [

@@ -4,12 +4,13 @@ import { commands } from './commands.ts';
 
 export const pools: Feature = {
   name: 'pools',
-  requires: ['status', 'approvals', 'secrets', 'tasks'],
+  requires: ['approvals', 'changes', 'secrets', 'status', 'tasks'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   panels: () => import('./panels.ts'),
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   undoable: [{ prefix: 'trusted/deployments/', what: 'pool workers' }],
   service: () => import('./service.ts'),
   // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.

@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import { filesAt } from '#agent/features/work/tasks/public/task-input.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { checkReplacements, checkTemplate, commandFor, expand, hasNumber, withoutPositions } from './arguments.ts';
 import { CALL_MS_MAX, deploymentOf, inputLines, requirePipedInput } from './command-input.ts';
@@ -22,7 +22,7 @@ import { ResumeFile } from './resume-file.ts';
 
 const PREVIEWS_MAX = 5;
 
-export async function map(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export async function map(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const command = invocation.arguments.map(withoutPositions);
@@ -82,7 +82,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
       );
   };
 
-  if (invocation.flag('dryRun')) {
+  const plan = async () => {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
     const left: FileItem[] = [];
     for await (const batch of items())
@@ -90,40 +90,43 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
     const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
       const files = (verb: string, paths: readonly string[] = []): string[] =>
         pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
-      const run = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
+      const line = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
       return [
         ...files('send', job?.transfers),
-        `run ${run.map(quote).join(' ')}`,
+        `run ${line.map(quote).join(' ')}`,
         ...files('return', job?.returns),
       ].join(', ');
     });
     warnOfOutdated();
-    return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
-  }
+    return { steps: [`spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews] };
+  };
 
-  resume?.append([]);
-  const request = { workers, retries: invocation.number('retries'), timeoutMs: invocation.number('timeout') };
-  const slots = job === undefined ? [] : await slotsOf(client, workers, signal);
-  const { total, failed, skipped } = await runInOrder(
-    {
-      items: items(),
-      window: LIMITS.mapWindow,
-      isLine: false,
-      open: (body) =>
-        job === undefined
-          ? client.stream('pools.map', request, { body, signal })
-          : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
-      onResults: (done) => resume?.append(done.flatMap(recordsOf)),
-    },
-    context,
-  );
-  if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
-  warnOfOutdated();
-  if (failed > 0)
-    output.note(
-      `${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`,
+  const run = async (): Promise<number | undefined> => {
+    resume?.append([]);
+    const request = { workers, retries: invocation.number('retries'), timeoutMs: invocation.number('timeout') };
+    const slots = job === undefined ? [] : await slotsOf(client, workers, signal);
+    const { total, failed, skipped } = await runInOrder(
+      {
+        items: items(),
+        window: LIMITS.mapWindow,
+        isLine: false,
+        open: (body) =>
+          job === undefined
+            ? client.stream('pools.map', request, { body, signal })
+            : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
+        onResults: (done) => resume?.append(done.flatMap(recordsOf)),
+      },
+      context,
     );
-  return exitCodeOf(failed, total);
+    if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
+    warnOfOutdated();
+    if (failed > 0)
+      output.note(
+        `${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`,
+      );
+    return exitCodeOf(failed, total);
+  };
+  return runLocalChange({ method: 'pools.map', plan, run }, invocation, context);
 }
 
 /** Undefined if no file goes with the items. */

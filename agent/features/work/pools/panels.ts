@@ -1,6 +1,8 @@
 /** Pools on the web page. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Block, Panel, Table, Tone } from '#agent/platform/contract/panel.ts';
+import { drainWorkers, retryJobs } from './changes.ts';
 import type { JobView, PoolView, WorkerView } from './contract.ts';
 import { JOB_STATES } from './job-states.ts';
 import { describeFailure, preview } from './job-text.ts';
@@ -78,14 +80,7 @@ async function detailsOf(api: ApiCaller, { name: pool, jobs, workers }: PoolView
           { value: heartbeatAgoMs, unit: 'ms' },
           reason,
         ],
-        actions: [
-          {
-            label: 'Drain',
-            method: 'pools.drain',
-            input: { pool, worker: name },
-            confirm: `Let ${name} finish its jobs and leave?`,
-          },
-        ],
+        actions: [changeAction(api, drainWorkers, { pool, worker: name }, { label: 'Drain' })],
       })),
       empty: `No workers. Start one with \`robonet worker start ${pool} -- COMMAND\`.`,
     },
@@ -95,7 +90,7 @@ async function detailsOf(api: ApiCaller, { name: pool, jobs, workers }: PoolView
       columns: ['Job', 'State', 'Input', 'Reason'],
       rows: stuck.slice(0, JOBS_MAX).map((job) => ({
         cells: [job.id, { text: job.state, tone: 'critical' }, preview(job.input), describeFailure(job)],
-        actions: [{ label: 'Retry', method: 'pools.retry', input: { pool, ids: [job.id] } }],
+        actions: [changeAction(api, retryJobs, { pool, ids: [job.id] }, { label: 'Retry' })],
       })),
       empty: 'None.',
     },

@@ -1,18 +1,19 @@
 /** `robonet pool status`, `jobs`, `drain`, `retry` and `cancel`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { type Column, printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { cancelJobs, drainWorkers, retryJobs, workerNames } from './changes.ts';
 import { CALL_MS_MAX as timeoutMs } from './command-input.ts';
 import type { JobView, WorkerView } from './contract.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES, type JobState } from './job-states.ts';
-import { countOf, describeFailure, preview, textOf } from './job-text.ts';
+import { describeFailure, preview, textOf } from './job-text.ts';
 
 const DRAIN_POLL_MS = 250;
 
@@ -112,55 +113,38 @@ function detailsOf({ id, state, worker, input, output, stderr, failures = [] }: 
   );
 }
 
-export async function drain(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
+/** Unlike the button, the command waits until the workers have left. */
+export function drain(invocation: Invocation, context: VerbContext): Promise<number> {
   const [pool = '', worker] = invocation.arguments;
-  const dryRun = invocation.flag('dryRun');
-  const { workers } = await client.call('pools.drain', { pool, worker, dryRun }, { signal, timeoutMs });
-  const names = workers.join(', ') || 'no workers';
-  if (dryRun) return sayWould(context, `drain ${names}`);
-  if (!invocation.flag('detach')) {
-    output.note(printable(`waiting for the running jobs of ${names}`));
+  const run: typeof drainWorkers.run = async (resolved, runContext) => {
+    const outcome = await drainWorkers.run(resolved, runContext);
+    if (invocation.flag('detach')) return outcome;
+    const { api, output, signal } = runContext;
+    const workers = outcome.result?.workers ?? [];
+    output.note(`waiting for the running jobs of ${workerNames(workers)}`);
     const isBusy = async (): Promise<boolean> =>
-      (await client.call('pools.status', {}, { signal, timeoutMs })).pools.some(
+      (await api.call('pools.status', {})).pools.some(
         (view) =>
           view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)),
       );
     while (await isBusy()) await systemClock.sleep(DRAIN_POLL_MS, { signal });
-  }
-  output.document('pool-drained', { pool, workers });
-  output.line(printable(`${invocation.flag('detach') ? 'draining' : 'drained'} ${names}`));
+    return { ...outcome, message: `drained ${workerNames(workers)}` };
+  };
+  return runChange({ ...drainWorkers, run }, { pool, worker }, invocation, context, { document: 'pool-drained' });
 }
 
-export function retry(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  return change(invocation, context, 'pools.retry', { verb: 'retry', done: 'queued', applies: 'failed or parked' });
+export function retry(invocation: Invocation, context: VerbContext): Promise<number> {
+  return changeJobs(retryJobs, invocation, context);
 }
 
-export function cancel(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function cancel(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.flag('all') === invocation.arguments.length > 1)
     throw new Fault('RN-CLI-001', 'name the jobs to cancel, or give --all');
-  return change(invocation, context, 'pools.cancel', {
-    verb: 'cancel',
-    done: 'cancelled',
-    applies: 'waiting, running or parked',
-  });
+  return changeJobs(cancelJobs, invocation, context);
 }
 
-async function change(
-  invocation: Invocation,
-  context: VerbContext,
-  method: 'pools.retry' | 'pools.cancel',
-  words: Readonly<Record<'verb' | 'done' | 'applies', string>>,
-): Promise<undefined> {
+function changeJobs(change: typeof retryJobs, invocation: Invocation, context: VerbContext): Promise<number> {
   const [pool = '', ...ids] = invocation.arguments;
-  const selection = { pool, ids: ids.length === 0 ? undefined : ids, dryRun: invocation.flag('dryRun') };
-  const { count } = await clientFor(invocation).call(method, selection, { signal: context.signal, timeoutMs });
-  if (count === 0 && ids.length > 0)
-    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no ${words.applies} job ${ids.join(', ')}`, {
-      next: `Run \`robonet pool jobs ${pool}\`.`,
-    });
-  if (selection.dryRun) return sayWould(context, `${words.verb} ${countOf(count, 'job')}`);
-  context.output.document('pool-changed', { pool, count });
-  context.output.line(`${words.done} ${countOf(count, 'job')}`);
+  const selection = { pool, ids: ids.length === 0 ? undefined : ids };
+  return runChange(change, selection, invocation, context, { document: 'pool-changed' });
 }

@@ -4,13 +4,14 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { signalGroup } from '#agent/platform/sandbox/become.ts';
 import { withWatchdog } from '#agent/platform/sandbox/watchdog.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { errors } from './errors.ts';
@@ -23,15 +24,22 @@ interface Running {
   kill(signal: NodeJS.Signals): void;
 }
 
-export async function runWithSlot(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output, signal } = context;
+export function runWithSlot(invocation: Invocation, context: VerbContext): Promise<number> {
   const [name = '', ...command] = invocation.arguments;
   const request = { name, limit: invocation.number('limit') ?? 1, timeoutMs: invocation.number('timeout') };
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      `wait for one of the ${String(request.limit)} slots of ${name}, and run ${command.join(' ')}`,
-    );
+  const steps = [`wait for one of the ${String(request.limit)} slots of ${name}, and run ${command.join(' ')}`];
+  const run = (): Promise<number | undefined> => holdSlot(request, command, invocation, context);
+  return runLocalChange({ method: 'pools.acquire', plan: () => Promise.resolve({ steps }), run }, invocation, context);
+}
+
+async function holdSlot(
+  request: InputOf<Api['pools.acquire']>,
+  command: readonly string[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { output, signal } = context;
+  const { name } = request;
   // Ending the body releases the slot.
   const body = new PassThrough();
   const cutOff = new AbortController();

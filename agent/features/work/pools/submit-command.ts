@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -24,7 +24,7 @@ const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 const COMPARED_PER_CALL = 400;
 const UNCHANGED = { effect: 'No job was submitted.', changedNothing: true };
 
-export async function submit(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export async function submit(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [pool = '', ...inputs] = invocation.arguments;
@@ -47,37 +47,40 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
     duplicates === 0
       ? ''
       : `${duplicates === null ? 'duplicates' : countOf(duplicates, 'duplicate')} that the pool already has`;
-  if (invocation.flag('dryRun')) return sayWould(context, `submit ${counted}${repeated && `, and skip ${repeated}`}`);
-  if (!pools.some(({ name, workers }) => name === pool && workers.length > 0))
-    output.note(
-      printable(`pool ${pool} has no workers yet; jobs wait for \`robonet worker start ${pool} -- COMMAND\``),
-    );
+  const run = async (): Promise<number | undefined> => {
+    if (!pools.some(({ name, workers }) => name === pool && workers.length > 0))
+      output.note(
+        printable(`pool ${pool} has no workers yet; jobs wait for \`robonet worker start ${pool} -- COMMAND\``),
+      );
 
-  if (invocation.flag('wait')) {
-    if (repeated !== '') output.note(`not running again: ${repeated}`);
-    const open = (body: AsyncIterable<Uint8Array>) => client.stream('pools.run', options, { body, signal });
-    const { failed, total } = await runInOrder({ items: [jobs], window: Infinity, isLine: true, open }, context);
-    return exitCodeOf(failed, total);
-  }
-  let submitted = 0;
-  try {
-    for (const batch of batchesOf<JobRequest>(jobs, (job) => JSON.stringify(job).length)) {
-      await client.call('pools.submit', { ...options, jobs: batch }, { signal, timeoutMs: CALL_MS_MAX });
-      submitted += batch.length;
+    if (invocation.flag('wait')) {
+      if (repeated !== '') output.note(`not running again: ${repeated}`);
+      const open = (body: AsyncIterable<Uint8Array>) => client.stream('pools.run', options, { body, signal });
+      const { failed, total } = await runInOrder({ items: [jobs], window: Infinity, isLine: true, open }, context);
+      return exitCodeOf(failed, total);
     }
-  } catch (error) {
-    if (!isFault(error) || (submitted === 0 && error.retry === 'never')) throw error;
-    const effect = `At least ${String(submitted)} of ${countOf(jobs.length, 'job')} were accepted. Repeating this with \`--id ${prefix}\` adds only the others.`;
-    throw new Fault(error, error.message, { effect, cause: error });
-  }
-  const ids = jobs.map(({ id }) => id);
-  output.document('pool-submitted', { pool, ids, duplicates });
-  output.line(
-    printable(
-      `submitted ${counted}${repeated && `, and skipped ${repeated}`}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`,
-    ),
-  );
-  return undefined;
+    let submitted = 0;
+    try {
+      for (const batch of batchesOf<JobRequest>(jobs, (job) => JSON.stringify(job).length)) {
+        await client.call('pools.submit', { ...options, jobs: batch }, { signal, timeoutMs: CALL_MS_MAX });
+        submitted += batch.length;
+      }
+    } catch (error) {
+      if (!isFault(error) || (submitted === 0 && error.retry === 'never')) throw error;
+      const effect = `At least ${String(submitted)} of ${countOf(jobs.length, 'job')} were accepted. Repeating this with \`--id ${prefix}\` adds only the others.`;
+      throw new Fault(error, error.message, { effect, cause: error });
+    }
+    const ids = jobs.map(({ id }) => id);
+    output.document('pool-submitted', { pool, ids, duplicates });
+    output.line(
+      printable(
+        `submitted ${counted}${repeated && `, and skipped ${repeated}`}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`,
+      ),
+    );
+    return undefined;
+  };
+  const plan = { steps: [`submit ${counted}${repeated && `, and skip ${repeated}`}`] };
+  return runLocalChange({ method: 'pools.submit', plan, run }, invocation, context);
 }
 
 /** Throws if an id has other input. Null if an agent of an earlier release cannot say. */

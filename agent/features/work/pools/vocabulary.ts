@@ -134,6 +134,7 @@ export const vocabulary: Vocabulary = {
       also: FAILED_JOBS,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
+      change: ({ pool }) => ({ name: 'pools.retry', input: { pool } }),
       answer: retried,
     }),
     frame({
@@ -147,6 +148,7 @@ export const vocabulary: Vocabulary = {
       also: FAILED_JOBS,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
+      change: ({ pool }) => ({ name: 'pools.retry', input: { pool } }),
       answer: retried,
     }),
     frame({
@@ -157,6 +159,7 @@ export const vocabulary: Vocabulary = {
       also: '=jobs, every job, backlog, all, everything, remaining, unfinished, outstanding, rest, left, whole, entire, work, from, that is left, what is left',
       slots: { pool },
       input: ({ pool }) => ({ pool }),
+      change: ({ pool }) => ({ name: 'pools.cancel', input: { pool } }),
       answer: ({ count }) => ({ text: `Cancelled ${counted(count, 'job')}.` }),
     }),
     restatedFrame({
@@ -186,6 +189,7 @@ export const vocabulary: Vocabulary = {
       also: '=workers, every worker, worker on, all',
       slots: { pool, node: { type: 'node' } },
       input: ({ pool, node }) => ({ pool, worker: node }),
+      change: ({ pool, node }) => ({ name: 'pools.drain', input: { pool, worker: node } }),
       answer: ({ workers }) => ({ text: `Draining ${counted(workers.length, 'worker')}.` }),
     }),
     frame({
@@ -222,6 +226,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['=workers, every worker'],
       also: 'all',
       slots: { pool },
+      change: ({ pool }) => ({ name: 'pools.undeploy', input: { pool } }),
       command: ({ pool }) => ['worker', 'stop', pool],
     }),
     commandFrame({

@@ -1,15 +1,19 @@
-/** `robonet worker start` and `stop`. */
+/** `robonet worker start`. */
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import {
+  approveOperation,
+  type NeededOperation,
+  planOperation,
+} from '#agent/features/cluster/changes/public/operation.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
@@ -25,35 +29,31 @@ import { launchLocally } from './processes.ts';
 import { digestOf } from './records.ts';
 import { Worker, type WorkerNotice } from './worker.ts';
 
-export function startWorker(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function startWorker(invocation: Invocation, context: VerbContext): Promise<number> {
   const isOnNodes = invocation.flag('all') || invocation.texts('on').length > 0 || invocation.texts('needs').length > 0;
   return isOnNodes ? deploy(invocation, context) : workHere(invocation, context);
 }
 
-export async function stopWorkers(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [pool = ''] = invocation.arguments;
-  const dryRun = invocation.flag('dryRun');
-  await clientFor(invocation).call('pools.undeploy', { pool, dryRun }, { signal: context.signal, timeoutMs });
-  if (dryRun) return sayWould(context, `drain and remove the workers that the agents run for pool ${pool}`);
-  context.output.document('workers-stopped', { pool });
-  context.output.line(`the workers of pool ${pool} finish their jobs and leave`);
-}
-
-async function deploy(invocation: Invocation, context: VerbContext): Promise<undefined> {
+async function deploy(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [pool = '', ...command] = invocation.arguments;
   const plain = await deploymentOf(invocation, command, invocation.number('concurrency'));
-  const workers = asksForGrant(invocation) ? await withGrant(invocation, context, pool, plain) : plain;
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      `run a worker of pool ${pool} on ${(await client.call('pools.place', workers, { signal, timeoutMs })).nodes.join(', ')}`,
-    );
-  const { nodes } = await client.call('pools.deploy', { pool, workers }, { signal, timeoutMs });
-  output.document('workers-started', { pool, nodes });
-  output.line(printable(`starting a worker of pool ${pool} on ${nodes.join(', ')}`));
-  output.note(`add jobs with \`robonet pool submit ${pool}\`; \`robonet worker stop ${pool}\` removes the workers`);
+  const granted = asksForGrant(invocation) ? await withGrant(invocation, context, pool, plain) : undefined;
+  const workers = granted?.workers ?? plain;
+  const plan = async () => {
+    const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs });
+    const steps = [`run a worker of pool ${pool} on ${nodes.join(', ')}`];
+    return granted === undefined ? { steps } : planOperation(granted.operation, invocation, context, steps);
+  };
+  const run = async (): Promise<undefined> => {
+    if (granted !== undefined) await approveOperation(granted.operation, invocation, context);
+    const { nodes } = await client.call('pools.deploy', { pool, workers }, { signal, timeoutMs });
+    output.document('workers-started', { pool, nodes });
+    output.line(printable(`starting a worker of pool ${pool} on ${nodes.join(', ')}`));
+    output.note(`add jobs with \`robonet pool submit ${pool}\`; \`robonet worker stop ${pool}\` removes the workers`);
+  };
+  return runLocalChange({ method: 'pools.deploy', plan, run }, invocation, context);
 }
 
 function asksForGrant(invocation: Invocation): boolean {
@@ -66,7 +66,7 @@ async function withGrant(
   context: VerbContext,
   pool: string,
   plain: Deployment,
-): Promise<Deployment> {
+): Promise<{ readonly workers: Deployment; readonly operation: NeededOperation<'pools.grant'> }> {
   const { nodes } = await clientFor(invocation).call('pools.place', plain, { signal: context.signal, timeoutMs });
   const workers = { ...plain, on: nodes, grantToken: randomBytes(16).toString('hex') };
   const command = plain.command.join(' ').slice(0, SHOWN_CHARACTERS.command);
@@ -77,12 +77,11 @@ async function withGrant(
     grant: grantOf(invocation) ?? {},
     secrets: variablesOf(invocation, 'secret'),
   };
-  const what = `run \`${command}\` for every job of pool ${pool} on ${nodes.join(', ')} with ${describeGrant(input.grant, input.secrets)}`;
-  await runOperation(invocation, context, { name: 'pools.grant', input, nodes, what });
-  return workers;
+  const step = `run \`${command}\` for every job of pool ${pool} on ${nodes.join(', ')} with ${describeGrant(input.grant, input.secrets)}`;
+  return { workers, operation: { name: 'pools.grant', input, nodes, step } };
 }
 
-async function workHere(invocation: Invocation, context: VerbContext): Promise<undefined> {
+async function workHere(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const [pool = '', ...command] = invocation.arguments;
@@ -113,36 +112,39 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
   });
   // Fails early without an agent or a mesh. Later failures only make the worker reconnect.
   await client.call('pools.status', {}, { signal, timeoutMs });
-  if (invocation.flag('dryRun'))
-    return sayWould(context, `run ${command.join(' ')} on this computer for the jobs of pool ${pool}`);
-
-  const failed = new AbortController();
-  const launch = launchLocally(env, (chunk) => output.passOn('stderr', chunk));
-  const executor = isLongLived
-    ? new LineExecutor(launch, command, {
-        stray: (line) => output.note(printable(`ignored a line that is not the reply to a job: ${line.slice(0, 200)}`)),
-        failedAtStart: (reason) =>
-          failed.abort(
-            new Fault(errors['RN-POOL-002'], `the program ${reason}`, {
-              next: 'With --json-lines it must keep reading standard input.',
-            }),
-          ),
-      })
-    : commandExecutor(launch, command);
-  const worker = new Worker({
-    ...identity,
-    executor,
-    connect: (hello, upload, stopped) => client.stream('pools.work', hello, { body: encode(upload), signal: stopped }),
-    notify: (notice) => {
-      const text = describe(notice, pool);
-      output.document('worker-event', { kind: notice.kind, text });
-      output.note(printable(text));
-    },
-  });
-  if (signal.aborted) worker.drain();
-  signal.addEventListener('abort', () => worker.drain());
-  await worker.run(failed.signal);
-  failed.signal.throwIfAborted();
+  const run = async (): Promise<undefined> => {
+    const failed = new AbortController();
+    const launch = launchLocally(env, (chunk) => output.passOn('stderr', chunk));
+    const executor = isLongLived
+      ? new LineExecutor(launch, command, {
+          stray: (line) =>
+            output.note(printable(`ignored a line that is not the reply to a job: ${line.slice(0, 200)}`)),
+          failedAtStart: (reason) =>
+            failed.abort(
+              new Fault(errors['RN-POOL-002'], `the program ${reason}`, {
+                next: 'With --json-lines it must keep reading standard input.',
+              }),
+            ),
+        })
+      : commandExecutor(launch, command);
+    const worker = new Worker({
+      ...identity,
+      executor,
+      connect: (hello, upload, stopped) =>
+        client.stream('pools.work', hello, { body: encode(upload), signal: stopped }),
+      notify: (notice) => {
+        const text = describe(notice, pool);
+        output.document('worker-event', { kind: notice.kind, text });
+        output.note(printable(text));
+      },
+    });
+    if (signal.aborted) worker.drain();
+    signal.addEventListener('abort', () => worker.drain());
+    await worker.run(failed.signal);
+    failed.signal.throwIfAborted();
+  };
+  const plan = { steps: [`run ${command.join(' ')} on this computer for the jobs of pool ${pool}`] };
+  return runLocalChange({ method: 'pools.work', plan, run }, invocation, context);
 }
 
 function requireProgram(program: string, env: NodeJS.ProcessEnv): void {

@@ -3,9 +3,11 @@ import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, nodeArgument, notApproved, operationOptions, refused } from '#agent/cli/options.ts';
-import { grantOptions } from '#agent/cli/workload-options.ts';
+import { grantOf, grantOptions, variablesOf } from '#agent/cli/workload-options.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, under } from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
@@ -37,6 +39,16 @@ const outputOptions: readonly OptionSpec[] = [
 ];
 const unknown = [EXIT.unavailable, 'the outcome is unknown, or the agent is not running'] as const;
 
+const skillOnNodes = (invocation: Invocation) => ({
+  skill: invocation.argument(0) ?? '',
+  on: invocation.texts('on'),
+  reason: invocation.text('reason'),
+});
+
+/** These changes skip only unreachable nodes. */
+const tryAgainIfSkipped = (outcome: Outcome | undefined): ExitCode | undefined =>
+  (outcome?.skipped ?? []).length > 0 ? EXIT.tryAgain : undefined;
+
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
@@ -44,7 +56,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'run',
         summary: 'run a command on the best available node',
-        needsMethod: 'run',
         description:
           'Standard input is forwarded (with --all, a pipe or file goes to every node), and output, errors and the exit code come back. The command runs unprivileged in a sandbox with resource limits and its own working directory; its child processes end with it. --needs takes minimums (cores=4, memory=2G, disk=10G, trust=0.6), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not yet trusted get work only if --on names them or --needs sets a trust level.',
         arguments: [
@@ -210,7 +221,6 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'cancel',
             summary: 'stop a task on any node; its output so far is kept',
-            needsMethod: 'task-cancel',
             arguments: [taskArgument],
             options: [dryRunOption],
             examples: [['robonet task cancel 3fa9c2d10b6e77a4', 'from any node']],
@@ -219,12 +229,15 @@ export const commands: readonly CommandGroup[] = [
               [EXIT.badInput, 'no such task'],
               agentSilent,
             ],
-            run: async (invocation, context) => (await import('./run-command.ts')).cancelTask(invocation, context),
+            run: changeCommand(
+              async () => (await import('./changes.ts')).cancelTask,
+              (invocation) => ({ task: invocation.argument(0) ?? '' }),
+              { document: 'task', exitCode: tryAgainIfSkipped },
+            ),
           },
           {
             name: 'grant',
             summary: 'give a skill a user, devices, folders or secrets',
-            needsMethod: 'approvals.request',
             description:
               'It replaces an earlier grant, and applies on the online nodes that have the skill. Whoever may run the skill chooses its arguments.',
             arguments: [skillArgument],
@@ -236,17 +249,28 @@ export const commands: readonly CommandGroup[] = [
               ],
             ],
             exits: [notApproved, agentSilent],
-            run: async (invocation, context) => (await import('./grant-command.ts')).grantSkill(invocation, context),
+            run: changeCommand(
+              async () => (await import('./changes.ts')).grantSkill,
+              (invocation) => ({
+                ...skillOnNodes(invocation),
+                grant: grantOf(invocation) ?? {},
+                secrets: variablesOf(invocation, 'secret'),
+              }),
+              { asks: 'always', document: 'task-grant' },
+            ),
           },
           {
             name: 'revoke',
             summary: 'remove the grant of a skill',
-            needsMethod: 'approvals.request',
             arguments: [skillArgument],
             options: [skillNodesOption, ...operationOptions],
             examples: [['robonet task revoke snap', 'later runs use the default sandbox']],
             exits: [notApproved, agentSilent],
-            run: async (invocation, context) => (await import('./grant-command.ts')).revokeSkill(invocation, context),
+            run: changeCommand(async () => (await import('./changes.ts')).revokeSkill, skillOnNodes, {
+              asks: 'always',
+              document: 'task-grant',
+              exitCode: tryAgainIfSkipped,
+            }),
           },
           {
             name: 'grants',

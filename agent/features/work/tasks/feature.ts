@@ -7,7 +7,7 @@ export const tasks: Feature = {
   requires: ['approvals', 'changes', 'images', 'members', 'objects', 'operations', 'secrets', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  changes: () => import('./public/changes.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   operationKinds: () => import('./retirement-steps.ts'),

@@ -1,8 +1,12 @@
 /** `robonet run`, `task` and `tasks`. */
 import { userInfo } from 'node:os';
 import type { AgentClient } from '#agent/api/client.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { ShownPlan } from '#agent/features/cluster/changes/public/wording.ts';
+import type { ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { RunAnswer, RunRequest } from './tasks.ts';
+import type { RunGrant } from './grant-command.ts';
 import type { PlacementView } from './placement.ts';
 import { isInterrupted, isOver, type TaskView } from './public/task.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
@@ -10,12 +14,12 @@ import type { Share } from './public/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { endNow, exitOf } from './public/collect.ts';
 import { replay, waitWords } from './replay.ts';
-import { filesAt, given, interpreterOf, isNullDevice, sendInput } from './public/task-input.ts';
+import { filesAt, given, interpreterOf, isNullDevice, type LocalFile, sendInput } from './public/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { assert } from '#core/errors/assert.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
@@ -27,7 +31,48 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 const START_MS_MAX = 30 * SECOND;
 
-export async function runCommand(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+/** A run whose options are checked. Nothing has been requested or started yet. */
+interface PreparedRun {
+  readonly grant: RunGrant | undefined;
+  /** Completes "would". */
+  describe(): Promise<string>;
+  start(): Promise<number>;
+}
+
+/** The code of images and grants loads only when it is needed, so that a plain run starts quickly. */
+export function runCommand(invocation: Invocation, context: VerbContext): Promise<number> {
+  const client = clientFor(invocation);
+  const plan = async (): Promise<ShownPlan> => {
+    const prepared = await prepareRun(invocation, context, (image) =>
+      client.call(
+        'images.resolve',
+        { image, refresh: false, replace: false },
+        { signal: context.signal, timeoutMs: 0 },
+      ),
+    );
+    if (prepared.grant === undefined) return { steps: [await prepared.describe()] };
+    const { planOperation } = await import('#agent/features/cluster/changes/public/operation.ts');
+    return planOperation(prepared.grant, invocation, context);
+  };
+  const run = async (): Promise<number> => {
+    const prepared = await prepareRun(invocation, context, async (image) => {
+      const { pullImage } = await import('#agent/features/deploy/images/public/pull-progress.ts');
+      return pullImage(client, image, context);
+    });
+    if (prepared.grant !== undefined) {
+      const { approveOperation } = await import('#agent/features/cluster/changes/public/operation.ts');
+      await approveOperation(prepared.grant, invocation, context);
+    }
+    return prepared.start();
+  };
+  return runLocalChange({ method: 'run', plan, run }, invocation, context);
+}
+
+async function prepareRun(
+  invocation: Invocation,
+  context: VerbContext,
+  pinOf: (image: string) => Promise<ImagePin>,
+): Promise<PreparedRun> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const repeatable = invocation.flag('repeatable');
@@ -47,7 +92,7 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
     throw new Fault('RN-CLI-001', 'no command given: use `robonet run -- COMMAND` or --script FILE');
   const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
-  const { needs: imageNeeds = [], ...inImage } = await imageFields(client, invocation, context);
+  const { needs: imageNeeds = [], ...inImage } = await imageFields(invocation.text('image'), pinOf);
   const order = {
     ...inImage,
     command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
@@ -79,26 +124,22 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
         : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
     if (set !== null && invocation.flag('why'))
       output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
+    const { careOf, runEverywhere, stepEverywhere } = await import('./public/run-all.ts');
     const options = {
       files,
       stdin: reads ? process.stdin : undefined,
-      dryRun: invocation.flag('dryRun'),
       live: invocation.flag('follow'),
+      outputFolder: invocation.text('outputDir'),
+      care: careOf(invocation),
     };
-    const { careOf, runEverywhere } = await import('./public/run-all.ts');
     const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
-    const grantToken = await granting?.grantRun(invocation, context, order, nodes);
-    if (grantToken === null) return EXIT.ok;
-    return runEverywhere(
-      client,
-      { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null },
-      context,
-      {
-        ...options,
-        outputFolder: invocation.text('outputDir'),
-        care: careOf(invocation),
-      },
-    );
+    const grant = await granting?.grantOfRun(invocation, order, nodes);
+    const request = { ...order, ...(grant && { grantToken: grant.grantToken }), on: nodes, among: null };
+    return {
+      grant,
+      describe: () => stepEverywhere(client, request, options.care, signal),
+      start: () => runEverywhere(client, request, context, options),
+    };
   }
   const [careful] = Object.entries({
     '--canary': 'canary',
@@ -115,25 +156,48 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     owner: process.env['SUDO_USER'] ?? userInfo().username,
     priority: PRIORITIES.find((priority) => priority === invocation.text('priority')) ?? 'normal',
     repeatable,
-    dryRun: invocation.flag('dryRun'),
+    dryRun: false,
   };
+  let grant: RunGrant | undefined;
   if (granting !== undefined) {
     const { placement } = await client.call('run', { ...request, dryRun: true }, { signal, timeoutMs: START_MS_MAX });
     const node = await granting.chooseNode(invocation, context, placement, order.needs);
-    const grantToken = await granting.grantRun(invocation, context, order, [node]);
-    if (grantToken === null) return EXIT.ok;
-    request = { ...request, on: node, grantToken };
+    grant = await granting.grantOfRun(invocation, order, [node]);
+    request = { ...request, on: node, grantToken: grant.grantToken };
   }
-  const answer = await submit(client, request, invocation.flag('federated') ? 'any' : 'offload', signal);
+  return {
+    grant,
+    async describe() {
+      const { placement } = await submitAndExplain({ ...request, dryRun: true }, invocation, context);
+      return `run ${request.command.join(' ')} on ${placement.candidates[0]?.name ?? '-'}: ${placement.deciding}`;
+    },
+    start: () => runOnOne(request, { files, stdin: reads ? process.stdin : null }, invocation, context),
+  };
+}
+
+async function submitAndExplain(
+  request: RunRequest,
+  invocation: Invocation,
+  { output, signal }: VerbContext,
+): Promise<RunAnswer> {
+  const answer = await submit(clientFor(invocation), request, invocation.flag('federated') ? 'any' : 'offload', signal);
   if (invocation.flag('why')) output.note(...whyLines(answer.placement, output.notePalette.dim));
+  return answer;
+}
+
+async function runOnOne(
+  request: RunRequest,
+  { files, stdin }: { readonly files: readonly LocalFile[]; readonly stdin: NodeJS.ReadStream | null },
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const answer = await submitAndExplain(request, invocation, context);
   const { task } = answer;
-  if (task === null)
-    return sayWould(
-      context,
-      `run ${printable(request.command.join(' '))} on ${printable(answer.placement.candidates[0]?.name ?? '-')}: ${answer.placement.deciding}`,
-    );
-  const sending = order.input
-    ? sendInput(client, task.id, files, reads ? process.stdin : null, (text) => output.complain(text))
+  assert(task !== null, 'only a dry run starts no task');
+  const sending = request.input
+    ? sendInput(client, task.id, files, stdin, (text) => output.complain(text))
     : Promise.resolve();
   if (invocation.flag('detach')) {
     await sending;
@@ -171,14 +235,11 @@ async function refuseOtherMeshes(client: AgentClient, on: readonly string[], sig
 }
 
 async function imageFields(
-  client: AgentClient,
-  invocation: Invocation,
-  context: VerbContext,
+  image: string | undefined,
+  pinOf: (image: string) => Promise<ImagePin>,
 ): Promise<{ image?: string; needs?: readonly string[] }> {
-  const image = invocation.text('image');
   if (image === undefined) return {};
-  const { pullImage } = await import('#agent/features/deploy/images/public/pull-progress.ts');
-  const { digest, architectures } = await pullImage(client, image, context, { dryRun: invocation.flag('dryRun') });
+  const { digest, architectures } = await pinOf(image);
   return {
     image: `${image.replace(/@.*/, '')}@${digest}`,
     needs: [CONTAINERS_SKILL, ...(architectures.length === 1 ? [`arch=${architectures.join()}`] : [])],
@@ -269,30 +330,6 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
     extra: {},
     files: await resultFilesOf(task, invocation),
   });
-}
-
-export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const client = clientFor(invocation);
-  const id = invocation.argument(0) ?? '';
-  const { task: before } = await client.call(
-    'task-read',
-    { task: id, offset: 0, waitMs: 0 },
-    { signal: context.signal },
-  );
-  const what = `${printable(before.command.join(' '))} on ${printable(before.node.name)}`;
-  if (invocation.flag('dryRun')) {
-    sayWould(context, `stop ${what} and its child processes`);
-    return EXIT.ok;
-  }
-  const { task, unreached } = await client.call('task-cancel', { task: before.id }, { signal: context.signal });
-  context.output.document('task', { ...task, unreached });
-  context.output.line(task.state === 'cancelled' ? `cancelled: ${what}` : `already ended (${task.state}): ${what}`);
-  if (unreached.length === 0) return EXIT.ok;
-  const names = unreached.map(({ name }) => printable(name)).join(', ');
-  context.output.complain(
-    `unreachable: ${names}; a task still running there is stopped on reconnect, and its result is discarded`,
-  );
-  return EXIT.tryAgain;
 }
 
 export async function listTasks(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {

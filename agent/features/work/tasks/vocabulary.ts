@@ -71,6 +71,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'cancel, stop, kill, abort',
       nouns: ['task'],
       slots: { task: { type: 'word', isRequired: true, after: 'task' } },
+      change: ({ task }) => ({ name: 'tasks.cancel', input: { task } }),
       input: ({ task }) => ({ task }),
       answer: (_, { task }) => ({ text: `Task ${task} is told to stop.` }),
     }),

@@ -11,7 +11,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'shell',
         summary: 'open a terminal on a node',
-        needsMethod: 'terminal.open',
         description:
           'It runs in the task sandbox. With --user it runs as that account, which needs approval. The exit code is that of the shell.',
         arguments: [
@@ -30,7 +29,6 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'forward',
         summary: 'bring a TCP port of a node or a service to this computer',
-        needsMethod: 'terminal.forward',
         description: 'It listens on 127.0.0.1 until Ctrl-C. Each connection to a service goes to a healthy replica.',
         arguments: [
           { form: '<target>', text: 'a node or a service; write service/NAME if a node has the same name' },

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const terminal: Feature = {
   name: 'terminal',
-  requires: ['approvals', 'services', 'status'],
+  requires: ['approvals', 'changes', 'services', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -2,21 +2,31 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { didYouMean } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './contract.ts';
 
-export async function forward(invocation: Invocation, context: VerbContext): Promise<undefined> {
+interface Forwarding {
+  readonly target: string;
+  /** The local port, or 0 for any free one. */
+  readonly wanted: number;
+  readonly port: number;
+  /** The node that gets the next connection. */
+  readonly nodeNow: () => Promise<string>;
+}
+
+export async function forward(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const target = invocation.argument(0) ?? '';
@@ -35,9 +45,16 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   };
   const isListening = await client.call('terminal.probe', { node: await nodeNow(), port }, { signal });
   if (!isListening) output.complain(printable(`Nothing listens on port ${String(port)} of ${target} yet.`));
-  if (invocation.flag('dryRun'))
-    return sayWould(context, printable(`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`));
+  const plan = { steps: [`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`] };
+  const run = (): Promise<undefined> => listen(client, { target, wanted, port, nodeNow }, context);
+  return runLocalChange({ method: 'terminal.forward', plan, run }, invocation, context);
+}
 
+async function listen(
+  client: AgentClient,
+  { target, wanted, port, nodeNow }: Forwarding,
+  { output, signal }: VerbContext,
+): Promise<undefined> {
   const carry = async (socket: Socket): Promise<void> => {
     const closed = new AbortController();
     socket.on('error', () => socket.destroy()).once('close', () => closed.abort());

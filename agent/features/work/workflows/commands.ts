@@ -1,6 +1,7 @@
 /** The workflow commands. Their handlers load only when they run. */
 import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent, operationOptions } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
@@ -37,8 +38,11 @@ const answer = (name: 'approve' | 'reject', summary: string): VerbSpec => ({
     ],
   ],
   exits: [unknown, agentSilent],
-  run: async (invocation, context) =>
-    (await import('./run-command.ts')).answerApproval(name === 'approve', invocation, context),
+  run: changeCommand(
+    async () => (await import('./changes.ts')).decideStep,
+    (invocation) => ({ run: invocation.argument(0) ?? '', step: invocation.argument(1), approved: name === 'approve' }),
+    { document: 'workflow-approval' },
+  ),
 });
 
 const verbs: readonly VerbSpec[] = [
@@ -54,7 +58,6 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'run',
     summary: 'run a file or a saved workflow, and show its live graph',
-    needsMethod: 'workflows.run',
     arguments: [{ form: '<workflow>', text: 'a file, or the name of a saved workflow' }],
     options: [inputOption, detachOption, ...operationOptions],
     examples: [
@@ -105,7 +108,7 @@ const verbs: readonly VerbSpec[] = [
     options: [detachOption, dryRunOption],
     examples: [['robonet workflow cancel 3fa9c2d1', 'reports what was undone and what was not']],
     exits: [[EXIT.partlyFailed, 'a compensation failed'], unknown, agentSilent],
-    run: async (invocation, context) => (await import('./run-command.ts')).cancelRun(invocation, context),
+    run: async (invocation, context) => (await import('./run-command.ts')).cancel(invocation, context),
   },
   {
     name: 'retry',
@@ -123,7 +126,7 @@ const verbs: readonly VerbSpec[] = [
       ['robonet workflow retry 3fa9c2d1 --from verify --file backup.yaml', 'after correcting the file'],
     ],
     exits: [failed, unknown, agentSilent],
-    run: async (invocation, context) => (await import('./file-command.ts')).retryRun(invocation, context),
+    run: async (invocation, context) => (await import('./file-command.ts')).retry(invocation, context),
   },
   answer('approve', 'let a waiting step succeed'),
   answer('reject', 'let a waiting step fail'),
@@ -134,7 +137,11 @@ const verbs: readonly VerbSpec[] = [
     options: [dryRunOption],
     examples: [['robonet workflow remove backup', 'unfinished runs continue']],
     exits: [[EXIT.badInput, 'no such workflow'], agentSilent],
-    run: async (invocation, context) => (await import('./run-command.ts')).removeWorkflow(invocation, context),
+    run: changeCommand(
+      async () => (await import('./changes.ts')).removeWorkflow,
+      (invocation) => ({ name: invocation.argument(0) ?? '' }),
+      { document: 'workflow' },
+    ),
   },
   {
     name: 'restore',

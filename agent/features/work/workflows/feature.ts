@@ -6,9 +6,10 @@ import { commands } from './commands.ts';
 
 export const workflows: Feature = {
   name: 'workflows',
-  requires: ['actions', 'alerts', 'approvals', 'objects', 'pools', 'queries', 'secrets', 'tasks'],
+  requires: ['actions', 'alerts', 'approvals', 'changes', 'objects', 'pools', 'queries', 'secrets', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
+  changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -2,21 +2,20 @@
 import { statSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import type { TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { systemTimeZone, zoneOffset } from '#core/node/time-zone.ts';
+import { retryRun, saveWorkflow, startRun } from './changes.ts';
 import { checkInputs } from './public/check.ts';
-import type { RunView, WorkflowView } from './contract.ts';
+import type { RunView } from './contract.ts';
 import type { Workflow } from './public/definition.ts';
 import { errors } from './public/errors.ts';
-import { followRun, printRun } from './follow-run.ts';
-import { approveGrants } from './grant-command.ts';
+import { exitCodeOfRun, following, printRun } from './follow-run.ts';
+import { runWithGrant } from './grant-command.ts';
 import { graphOf } from './public/graph.ts';
-import { zonedTime } from './schedule-command.ts';
 import { isTimed, nextTimes } from './public/timing.ts';
 import { describeTrigger } from './views.ts';
 import { readWorkflowFile, workflowJsonSchema } from './public/workflow-file.ts';
@@ -66,60 +65,43 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
   return undefined;
 }
 
-export async function runWorkflow(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function runWorkflow(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const given = invocation.argument(0) ?? '';
   const inputs = inputsOf(invocation);
   const isFile = /[./]/.test(given) || statSync(given, { throwIfNoEntry: false })?.isFile() === true;
   const workflow = isFile ? await load(given, client, context, inputs) : given;
-  const start = (dryRun: boolean): Promise<RunView> =>
-    client.call('workflows.run', { workflow, inputs, dryRun }, { signal: context.signal });
-  const definition = typeof workflow === 'string' ? (await start(true)).version : workflow;
-  await approveGrants(invocation, context, { workflow: definition, inputs, isSaved: false }, () => start(true));
-  const run = await start(invocation.flag('dryRun'));
-  return started(run, `run ${run.workflow}`, client, invocation, context);
+  const input = { workflow, inputs };
+  const definition =
+    typeof workflow === 'string'
+      ? (await client.call('workflows.run', { ...input, dryRun: true }, { signal: context.signal })).version
+      : workflow;
+  const change = following(startRun, invocation, context);
+  const wanted = { workflow: definition, inputs, isSaved: false };
+  return runWithGrant({ change, input, wanted, options: optionsOfRun(invocation) }, invocation, context);
 }
 
-export async function retryRun(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function retry(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const path = invocation.text('file');
-  const from = invocation.text('from');
   const definition = path === undefined ? undefined : await load(path, client, context);
   const input = {
     run: invocation.argument(0) ?? '',
-    from,
+    from: invocation.text('from'),
     definition,
     inputs: inputsOf(invocation),
-    dryRun: invocation.flag('dryRun'),
   };
   const preview = await client.call('workflows.retry', { ...input, dryRun: true }, { signal: context.signal });
-  await approveGrants(invocation, context, {
-    workflow: definition ?? preview.version,
-    inputs: preview.inputs,
-    isSaved: false,
-  });
-  const run = await client.call('workflows.retry', input, { signal: context.signal });
-  const what = `retry run ${run.retry?.of ?? ''}${from === undefined ? '' : ` from ${from}`} with version ${run.version}, reusing unchanged results`;
-  return started(run, what, client, invocation, context);
+  const change = following(retryRun, invocation, context);
+  const wanted = { workflow: definition ?? preview.version, inputs: preview.inputs, isSaved: false };
+  return runWithGrant({ change, input, wanted, options: optionsOfRun(invocation) }, invocation, context);
 }
 
-export async function applyFile(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const definition = await load(invocation.argument(0) ?? '', client, context, {}, false);
-  const save = (isDry: boolean): Promise<WorkflowView> =>
-    client.call('workflows.apply', { definition, dryRun: isDry }, { signal: context.signal });
-  await approveGrants(invocation, context, { workflow: definition, isSaved: true }, () => save(true));
-  const saved = await save(dryRun);
-  const next = saved.nextAt === null ? '' : `; next run ${zonedTime(saved.nextAt)}`;
-  const when =
-    saved.triggers.length === 0
-      ? `it has no triggers, so start it with \`robonet workflow run ${saved.name}\``
-      : `triggers: ${saved.triggers.join(', ')}${next}`;
-  if (dryRun) return sayWould(context, `save ${saved.name}; ${when}`);
-  context.output.document('workflow', saved);
-  context.output.line(`saved ${saved.name}, version ${saved.version}; ${when}`);
-  return undefined;
+export async function applyFile(invocation: Invocation, context: VerbContext): Promise<number> {
+  const definition = await load(invocation.argument(0) ?? '', clientFor(invocation), context, {}, false);
+  const wanted = { workflow: definition, isSaved: true };
+  const options = { document: 'workflow' };
+  return runWithGrant({ change: saveWorkflow, input: { definition }, wanted, options }, invocation, context);
 }
 
 export function printSchema({ output }: VerbContext): undefined {
@@ -141,22 +123,22 @@ async function load(
   return workflow;
 }
 
-async function started(
-  run: RunView,
-  what: string,
-  client: AgentClient,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<ExitCode> {
-  const { output } = context;
-  if (invocation.flag('dryRun')) sayWould(context, `${what}: ${run.steps.map(({ name }) => name).join(', ')}`);
-  else if (!invocation.flag('detach')) return printRun(await followRun(client, run.id, context), output);
-  else {
-    output.document('workflow-run', run);
-    output.line(run.id);
-    output.note(`follow it with \`robonet workflow show ${run.id} --watch\``);
-  }
-  return EXIT.ok;
+function optionsOfRun(invocation: Invocation): TerminalOptions<RunView, RunView> {
+  const document = 'workflow-run';
+  if (!invocation.flag('detach'))
+    return {
+      document,
+      print: ({ result }, { output }) => result && printRun(result, output),
+      exitCode: (outcome) => outcome?.result && exitCodeOfRun(outcome.result),
+    };
+  return {
+    document,
+    print({ result }, { output }) {
+      const id = result?.id ?? '';
+      output.line(id);
+      output.note(`follow it with \`robonet workflow show ${id} --watch\``);
+    },
+  };
 }
 
 /** "Fri 2026-12-25 03:00 Europe/Berlin". */

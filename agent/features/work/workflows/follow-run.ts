@@ -1,6 +1,10 @@
 /** Shows a run in the terminal, once or until it ends. */
 import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import type { Change } from '#agent/platform/changes/change.ts';
+import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -11,15 +15,34 @@ const WRAP_OFF = '\u001B[?7l';
 const WRAP_ON = '\u001B[?7h';
 const CLEAR_BELOW = '\u001B[J';
 
-export function printRun(run: RunView, output: Output): ExitCode {
+export function printRun(run: RunView, output: Output): void {
   const report = reportLines(run);
-  output.document('workflow-run', run);
   output.line(
     headline(run),
     ...graphLines(run, output.palette, output.interactive ? output.columns : 160),
     ...(report.length === 0 ? [] : ['', ...report]),
   );
-  return run.state === 'failed' || run.state === 'cancelled' ? EXIT.failed : EXIT.ok;
+}
+
+export function exitCodeOfRun({ state }: RunView): ExitCode {
+  return state === 'failed' || state === 'cancelled' ? EXIT.failed : EXIT.ok;
+}
+
+/** Unlike a button, a command follows the run to its end, unless it has `--detach`. The command prints the run itself. */
+export function following<Input>(
+  change: Change<Input, Input, RunView, RunView>,
+  invocation: Invocation,
+  context: VerbContext,
+): Change<Input, Input, RunView, RunView> {
+  return {
+    ...change,
+    async run(resolved, runContext) {
+      const { result: run } = await change.run(resolved, runContext);
+      assert(run !== undefined, 'the method returns the run');
+      const result = invocation.flag('detach') ? run : await followRun(clientFor(invocation), run.id, context);
+      return { message: '', result };
+    },
+  };
 }
 
 export async function followRun(client: AgentClient, id: string, { output, signal }: VerbContext): Promise<RunView> {

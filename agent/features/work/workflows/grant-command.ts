@@ -1,28 +1,56 @@
 /** Asks the voters for the grants and secrets of a workflow's steps, with the admin's confirmation and signature, as `robonet run` does. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import {
+  approveOperation,
+  type NeededOperation,
+  planOperation,
+} from '#agent/features/cluster/changes/public/operation.ts';
+import { planChange } from '#agent/features/cluster/changes/public/plan.ts';
+import { runChange, runLocalChange, type TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
+import type { Change } from '#agent/platform/changes/change.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** `check` runs first if a grant is needed, so that nothing is approved for a command that would be refused. */
-export async function approveGrants(
+type Wanted = InputOf<Api['workflows.grant-request']>;
+
+interface GrantedChange<Input, Resolved, Result> {
+  readonly change: Change<Input, Input, Resolved, Result>;
+  readonly input: NoInfer<Input>;
+  readonly wanted: Wanted;
+  readonly options: NoInfer<TerminalOptions<Resolved, Result>>;
+}
+
+/** Undefined if no step needs a grant. */
+export async function grantFor(
+  wanted: Wanted,
+  invocation: Invocation,
+  { signal }: VerbContext,
+): Promise<NeededOperation<'workflows.grant'> | undefined> {
+  // An older agent has no such method, and no steps with grants.
+  const request = await clientFor(invocation)
+    .call('workflows.grant-request', wanted, { signal })
+    .catch(ifUnsupported(null));
+  if (request === null) return undefined;
+  const { input, nodes } = request;
+  const step = `let ${input.isSaved ? 'every' : 'one'} run of ${input.workflow} on ${nodes.join(', ')} use: ${input.steps}`;
+  return { name: 'workflows.grant', input, nodes, step };
+}
+
+/** Runs the change after its grant is approved, if it needs one. */
+export async function runWithGrant<Input, Resolved, Result>(
+  { change, input, wanted, options }: GrantedChange<Input, Resolved, Result>,
   invocation: Invocation,
   context: VerbContext,
-  wanted: InputOf<Api['workflows.grant-request']>,
-  check?: () => Promise<unknown>,
-): Promise<void> {
-  const request = await clientFor(invocation)
-    .call('workflows.grant-request', wanted, { signal: context.signal })
-    .catch((error: unknown) => {
-      // An older agent has no such method, and no steps with grants.
-      if (!isUnsupportedByPeer(error)) throw error;
-      return null;
-    });
-  if (request === null) return;
-  await check?.();
-  const { input, nodes } = request;
-  const what = `let ${input.isSaved ? 'every' : 'one'} run of ${input.workflow} on ${nodes.join(', ')} use: ${input.steps}`;
-  await runOperation(invocation, context, { name: 'workflows.grant', input, nodes, what });
+): Promise<number> {
+  const grant = await grantFor(wanted, invocation, context);
+  if (grant === undefined) return runChange(change, input, invocation, context, options);
+  // The plan comes first, so that nothing is approved for a change that would be refused.
+  const { steps } = await planChange(clientFor(invocation), change, input, context.signal);
+  const run = async (): Promise<number> => {
+    await approveOperation(grant, invocation, context);
+    return runChange(change, input, invocation, context, options);
+  };
+  return runLocalChange({ plan: () => planOperation(grant, invocation, context, steps), run }, invocation, context);
 }

@@ -1,5 +1,8 @@
 /** The workflows page: saved workflows and runs, and the live graph of one run. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Block, Cell, Panel, PanelRequest, Tone } from '#agent/platform/contract/panel.ts';
+import { cancelRun, decideStep, retryRun, startRun } from './changes.ts';
 import type { ApprovalView, RunView, StepView } from './contract.ts';
 import { detailOf, isItem, reportLines, stateOf } from './run-text.ts';
 
@@ -16,16 +19,10 @@ const DETAIL_CHARACTERS = 200;
 
 const runLink = (id: string): Cell => ({ text: id, code: true, link: { panel: 'workflows', item: id } });
 
-function answers({ run, step, message }: Omit<ApprovalView, 'workflow'>): readonly Action[] {
+function answers(api: ApiCaller, { run, step }: Pick<ApprovalView, 'run' | 'step'>): readonly Action[] {
   return [
-    { label: 'Approve', method: 'workflows.approve', input: { run, step, approved: true }, confirm: message },
-    {
-      label: 'Reject',
-      method: 'workflows.approve',
-      input: { run, step, approved: false },
-      confirm: `Reject ${step}?`,
-      danger: true,
-    },
+    changeAction(api, decideStep, { run, step, approved: true }, { label: 'Approve' }),
+    changeAction(api, decideStep, { run, step, approved: false }, { label: 'Reject', danger: true }),
   ];
 }
 
@@ -40,7 +37,7 @@ async function overview({ api }: PanelRequest): Promise<readonly Block[]> {
     columns: ['Run', 'Workflow', 'Step', 'Question'],
     rows: approvals.map((one) => ({
       cells: [runLink(one.run), one.workflow, one.step, one.message],
-      actions: answers(one),
+      actions: answers(api, one),
     })),
     empty: '',
   };
@@ -52,7 +49,7 @@ async function overview({ api }: PanelRequest): Promise<readonly Block[]> {
       columns: ['Workflow', 'Description', 'Triggers', 'Next run'],
       rows: workflows.map(({ name, description, triggers, nextAt }) => ({
         cells: [name, description, triggers.join(', ') || null, { value: nextAt, unit: 'time' }],
-        actions: [{ label: 'Run', method: 'workflows.run', input: { workflow: name }, confirm: `Run ${name} now?` }],
+        actions: [changeAction(api, startRun, { workflow: name }, { label: 'Run' })],
       })),
       empty: 'No saved workflows. Add one with `robonet workflow apply FILE`.',
     },
@@ -75,7 +72,7 @@ async function overview({ api }: PanelRequest): Promise<readonly Block[]> {
   ];
 }
 
-function details(run: RunView): readonly Block[] {
+function details(api: ApiCaller, run: RunView): readonly Block[] {
   const { id, workflow, state, version, trigger, startedAt, coordinator, steps } = run;
   const report = reportLines(run);
   const detail = (step: StepView): string => detailOf(step, run).slice(0, DETAIL_CHARACTERS);
@@ -85,19 +82,12 @@ function details(run: RunView): readonly Block[] {
   });
   const action: Action =
     state === 'running'
-      ? {
-          label: 'Cancel',
-          method: 'workflows.cancel',
-          input: { run: id },
-          confirm: 'Stop this run and undo its finished steps?',
-          danger: true,
-        }
-      : {
+      ? changeAction(api, cancelRun, { run: id }, { label: 'Cancel', danger: true })
+      : changeAction(api, retryRun, ({ from = '' }) => ({ run: id, from: from === '' ? undefined : from }), {
           label: 'Retry',
-          method: 'workflows.retry',
-          input: { run: id },
+          subject: id,
           fields: [{ name: 'from', label: 'From step', optional: true }],
-        };
+        });
   return [
     {
       kind: 'details',
@@ -130,7 +120,7 @@ function details(run: RunView): readonly Block[] {
       columns: ['Step', 'State', 'Node', 'Attempts', 'Result'],
       rows: steps.map((step) => ({
         cells: [step.name, stateCell(step), step.attempts.at(-1)?.node ?? null, step.attempts.length, detail(step)],
-        actions: step.question === undefined ? [] : answers({ run: id, step: step.name, message: step.question }),
+        actions: step.question === undefined ? [] : answers(api, { run: id, step: step.name }),
       })),
       empty: '',
     },
@@ -145,6 +135,6 @@ export const panels: readonly Panel[] = [
     load: async (request) =>
       request.item === undefined
         ? overview(request)
-        : details(await request.api.call('workflows.show', { run: request.item })),
+        : details(request.api, await request.api.call('workflows.show', { run: request.item })),
   },
 ];

@@ -1,15 +1,17 @@
 /** The commands that read or steer runs and saved workflows. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { approveOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { type ExitCode, EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { followRun, printRun } from './follow-run.ts';
-import { approveGrants } from './grant-command.ts';
-import { zonedTime } from './schedule-command.ts';
+import { adoptWorkflow, cancelRun, restoreWorkflow } from './changes.ts';
+import { exitCodeOfRun, following, followRun, printRun } from './follow-run.ts';
+import { grantFor } from './grant-command.ts';
+import { zonedTime } from './public/schedule-words.ts';
 
 const RUNS_SHOWN = 20;
 
@@ -69,7 +71,10 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
 export async function showRun(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const run = await client.call('workflows.show', { run: invocation.argument(0) ?? '' }, { signal: context.signal });
-  return printRun(invocation.flag('watch') ? await followRun(client, run.id, context) : run, context.output);
+  const shown = invocation.flag('watch') ? await followRun(client, run.id, context) : run;
+  context.output.document('workflow-run', shown);
+  printRun(shown, context.output);
+  return exitCodeOfRun(shown);
 }
 
 export async function printLogs(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -94,67 +99,27 @@ export async function printLogs(invocation: Invocation, { output, signal }: Verb
   return undefined;
 }
 
-export async function cancelRun(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
-  const run = await client.call(
-    'workflows.cancel',
-    { run: invocation.argument(0) ?? '', dryRun },
-    { signal: context.signal },
-  );
-  if (dryRun)
-    sayWould(context, `stop run ${run.id} of ${run.workflow}, and run the compensations of its finished steps`);
-  else {
-    const ended = invocation.flag('detach') ? run : await followRun(client, run.id, context);
-    printRun(ended, context.output);
-    if (ended.steps.some(({ compensation }) => compensation?.state === 'failed')) return EXIT.partlyFailed;
-  }
-  return EXIT.ok;
+export function cancel(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const input = { run: invocation.argument(0) ?? '' };
+  return runChange(following(cancelRun, invocation, context), input, invocation, context, {
+    document: 'workflow-run',
+    print: ({ result }) => result && printRun(result, context.output),
+    exitCode(outcome) {
+      const steps = outcome?.result?.steps ?? [];
+      return steps.some(({ compensation }) => compensation?.state === 'failed') ? EXIT.partlyFailed : EXIT.ok;
+    },
+  });
 }
 
-export async function answerApproval(
-  approved: boolean,
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const dryRun = invocation.flag('dryRun');
-  const input = { run: invocation.argument(0) ?? '', step: invocation.argument(1), approved, dryRun };
-  const answered = await clientFor(invocation).call('workflows.approve', input, { signal: context.signal });
-  const what = printable(`step ${answered.step} of run ${answered.run}: ${answered.message}`);
-  if (dryRun) return sayWould(context, `${approved ? 'approve' : 'reject'} ${what}`);
-  context.output.document('workflow-approval', { ...answered, approved });
-  context.output.line(`${approved ? 'approved' : 'rejected'} ${what}`);
-  return undefined;
-}
-
-export async function takeOver(
-  how: 'adopt' | 'restore',
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const dryRun = invocation.flag('dryRun');
-  const saved = await clientFor(invocation).call(
-    `workflows.${how}`,
-    { name: invocation.argument(0) ?? '', dryRun },
-    { signal: context.signal },
-  );
-  const what = `${saved.name}, version ${saved.version}; its author is ${saved.author ?? ''}`;
-  if (dryRun) return sayWould(context, `${how} ${what}`);
-  await approveGrants(invocation, context, { workflow: saved.version, isSaved: true });
-  context.output.document('workflow', saved);
-  context.output.line(`${how === 'adopt' ? 'adopted' : 'restored'} ${what}`);
-  return undefined;
-}
-
-export async function removeWorkflow(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const dryRun = invocation.flag('dryRun');
-  const removed = await clientFor(invocation).call(
-    'workflows.remove',
-    { name: invocation.argument(0) ?? '', dryRun },
-    { signal: context.signal },
-  );
-  if (dryRun) return sayWould(context, `remove ${removed.name} and its triggers`);
-  context.output.document('workflow', removed);
-  context.output.line(`removed ${removed.name}; its unfinished runs continue`);
-  return undefined;
+/** The grant is for the saved version, so it is requested after the change. */
+export function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const change = how === 'adopt' ? adoptWorkflow : restoreWorkflow;
+  const run: typeof change.run = async (resolved, runContext) => {
+    const outcome = await change.run(resolved, runContext);
+    const grant = await grantFor({ workflow: outcome.result?.version ?? '', isSaved: true }, invocation, context);
+    if (grant !== undefined) await approveOperation(grant, invocation, context);
+    return outcome;
+  };
+  const input = { name: invocation.argument(0) ?? '' };
+  return runChange({ ...change, run }, input, invocation, context, { document: 'workflow' });
 }

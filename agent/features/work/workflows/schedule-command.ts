@@ -1,5 +1,5 @@
-/** `robonet schedule`: lists, shows, runs and removes schedules. */
-import { localTime, planWords } from './public/schedule-words.ts';
+/** `robonet schedule`: lists, shows and runs schedules. */
+import { localTime } from './public/schedule-words.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { LastRun, ScheduleView } from './schedule.ts';
 import { concludeFrom } from './public/plans/conclusion.ts';
@@ -7,23 +7,17 @@ import { stepWords } from './public/plans/graph.ts';
 import { conclusionDocument, printConclusion } from './public/plans/print-conclusion.ts';
 import { graphFault } from './public/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
-import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
 import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
-import type { Millis } from '#core/time/time.ts';
-import { isScheduledSentence, nextRuns } from './next-runs.ts';
+import { findSchedule, runScheduleNow } from './changes.ts';
+import { nextRuns } from './next-runs.ts';
 import { installedVerbs } from './run-query.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 const POLL_MS = 250;
-
-/** With the zone's name, because a workflow's trigger can have another `timezone`. */
-export function zonedTime(at: Millis): string {
-  return `${localTime(at)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
-}
 
 export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
@@ -66,13 +60,14 @@ const STATES = { well: 'well', told: 'notification', failed: 'failed' } as const
 
 /** `robonet schedule show`. */
 export async function showSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  return tell(await read(invocation, context), context);
+  const shown = await read(invocation, context);
+  context.output.document('schedule', shown.fields);
+  printSchedule(shown, context);
+  return exitCodeOf(shown.schedule);
 }
 
-function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, context: VerbContext): ExitCode {
+function printSchedule({ schedule, conclusion, verbs }: Awaited<ReturnType<typeof read>>, context: VerbContext): void {
   const { output } = context;
-  const conclusion = answers === null ? null : concludeFrom(schedule.steps, new Map(answers), verbs);
-  output.document('schedule', { ...schedule, ...(conclusion === null ? {} : conclusionDocument(conclusion, verbs)) });
   output.line(
     ...renderPairs([
       ['schedule', schedule.id],
@@ -89,7 +84,10 @@ function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, co
     output.line('');
     printConclusion(schedule.steps, conclusion, context, verbs);
   }
-  return schedule.last === null || schedule.last.state === 'well' ? EXIT.ok : EXIT.failed;
+}
+
+function exitCodeOf({ last }: ScheduleView): ExitCode {
+  return last === null || last.state === 'well' ? EXIT.ok : EXIT.failed;
 }
 
 function lastWords(last: LastRun | null): string {
@@ -100,53 +98,31 @@ function lastWords(last: LastRun | null): string {
 
 async function read(invocation: Invocation, { signal }: VerbContext) {
   const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  if (isScheduledSentence(name))
-    throw new Fault('RN-CLI-001', `${name} is a workflow`, {
-      next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.`,
-    });
-  const { schedule, answers } = await client.call('schedule', { schedule: name }, { signal });
+  const { schedule, answers } = await findSchedule(client, invocation.argument(0) ?? '', { signal });
   const verbs = await installedVerbs(client, schedule.steps);
   // The plugin of its query may have been removed.
-  return { schedule, verbs, answers: graphFault(schedule.steps, verbs) === undefined ? answers : null };
+  const isReadable = answers !== null && graphFault(schedule.steps, verbs) === undefined;
+  const conclusion = isReadable ? concludeFrom(schedule.steps, new Map(answers), verbs) : null;
+  const fields = { ...schedule, ...(conclusion === null ? {} : conclusionDocument(conclusion, verbs)) };
+  return { schedule, verbs, conclusion, fields };
 }
 
 /** `robonet schedule run`: now, and to its end. */
-export async function runSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  const { schedule } = await read(invocation, context);
-  if (invocation.flag('dryRun')) {
-    sayWould(context, `run this now: ${planWords(schedule.steps)}`);
-    return EXIT.ok;
-  }
-  await clientFor(invocation).call('schedule-run', { schedule: schedule.id }, { signal: context.signal });
-  if (schedule.steps.some(({ kind }) => kind === 'act'))
-    context.output.note('approval requested; `robonet requests` shows whether it needs a manual approval');
-  for (;;) {
-    const now = await read(invocation, context);
-    if (!now.schedule.running) return tell(now, context);
-    await systemClock.sleep(POLL_MS);
-  }
-}
-
-/** `robonet schedule remove`, `robonet schedule dismiss`. */
-export async function changeSchedule(
-  how: 'remove' | 'dismiss',
-  invocation: Invocation,
-  context: VerbContext,
-): Promise<undefined> {
-  const { schedule } = await read(invocation, context);
-  const { id, sentence } = schedule;
-  if (invocation.flag('dryRun'))
-    return sayWould(
-      context,
-      how === 'remove'
-        ? `remove schedule ${id.slice(0, 8)}, "${sentence}"`
-        : `clear the notification of schedule ${id.slice(0, 8)} from the status`,
-    );
-  const changed = await clientFor(invocation).call(`schedule-${how}`, { schedule: id }, { signal: context.signal });
-  context.output.document('schedule', changed);
-  context.output.line(
-    printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed; it returns if a later run finds the same'),
-  );
-  return undefined;
+export function runSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  let ended: Awaited<ReturnType<typeof read>> | undefined;
+  const run: typeof runScheduleNow.run = async (schedule, runContext) => {
+    const { hints = [] } = await runScheduleNow.run(schedule, runContext);
+    runContext.output.note(...hints);
+    ended = await read(invocation, context);
+    while (ended.schedule.running) {
+      await systemClock.sleep(POLL_MS);
+      ended = await read(invocation, context);
+    }
+    return { message: '', result: ended.fields };
+  };
+  return runChange({ ...runScheduleNow, run }, { schedule: invocation.argument(0) ?? '' }, invocation, context, {
+    document: 'schedule',
+    print: () => ended && printSchedule(ended, context),
+    exitCode: () => ended && exitCodeOf(ended.schedule),
+  });
 }

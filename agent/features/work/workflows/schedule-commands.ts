@@ -1,6 +1,7 @@
 /** The schedule commands. Their handlers load only when they run. */
 import { completer, COMPLETION } from '#agent/cli/connection.ts';
 import { agentSilent } from '#agent/cli/options.ts';
+import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
@@ -38,7 +39,6 @@ export const scheduleVerb: VerbSpec = {
     {
       name: 'run',
       summary: 'run it now and show the result',
-      needsMethod: 'schedule-run',
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule run 3fa9c2d1', 'its own times stay as they are; Ctrl-C leaves it running']],
@@ -48,24 +48,28 @@ export const scheduleVerb: VerbSpec = {
     {
       name: 'dismiss',
       summary: 'clear its message from `robonet status`',
-      needsMethod: 'schedule-dismiss',
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule dismiss 3fa9c2d1', 'the message returns if the next run finds the same']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) =>
-        (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).dismissSchedule,
+        (invocation) => ({ schedule: invocation.argument(0) ?? '' }),
+        { document: 'schedule' },
+      ),
     },
     {
       name: 'remove',
       summary: 'remove it; an action that has begun finishes',
-      needsMethod: 'schedule-remove',
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence recreates it with the same ID']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) =>
-        (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
+      run: changeCommand(
+        async () => (await import('./changes.ts')).removeSchedule,
+        (invocation) => ({ schedule: invocation.argument(0) ?? '' }),
+        { document: 'schedule' },
+      ),
     },
   ],
   run: async (invocation, context) => (await import('./schedule-command.ts')).listSchedules(invocation, context),

@@ -87,6 +87,7 @@ const decision = (verbs: string, approved: boolean): AnyFrame =>
     also: 'run, step, waiting, pending',
     slots: { name },
     input: ({ name }) => ({ run: name, approved }),
+    change: ({ name }) => ({ name: 'workflows.approve', input: { run: name, approved } }),
     answer: ({ workflow, step }) => ({ text: `Step ${step} of ${workflow} is ${approved ? 'approved' : 'rejected'}.` }),
   });
 
@@ -313,6 +314,7 @@ export const vocabulary: Vocabulary = {
       also: 'again, manually, manual, once, by hand, run, new, fresh, another, one more time, from scratch, extra, one, early, straight, ad hoc',
       slots: { name },
       input: ({ name }) => ({ workflow: name }),
+      change: ({ name }) => ({ name: 'workflows.run', input: { workflow: name } }),
       answer: ({ workflow }) => ({ text: `${workflow} has started.` }),
     }),
     frame({
@@ -325,6 +327,7 @@ export const vocabulary: Vocabulary = {
         one more time, steps, most recent`,
       slots: { name },
       input: ({ name }) => ({ run: name }),
+      change: ({ name }) => ({ name: 'workflows.retry', input: { run: name } }),
       answer: ({ workflow }) => ({
         text: `${workflow} has started again, and reuses the results of its finished steps.`,
       }),
@@ -337,6 +340,7 @@ export const vocabulary: Vocabulary = {
       also: 'running, current, active, ongoing, run, that is running, in progress, that, this, stuck, currently, which is running, execution, latest',
       slots: { name },
       input: ({ name }) => ({ run: name }),
+      change: ({ name }) => ({ name: 'workflows.cancel', input: { run: name } }),
       answer: ({ workflow }) => ({ text: `${workflow} is being cancelled.` }),
     }),
     decision('approve, sign off', true),
@@ -350,6 +354,7 @@ export const vocabulary: Vocabulary = {
       also: 'saved',
       slots: { name },
       input: ({ name }) => ({ name }),
+      change: ({ name }) => ({ name: 'workflows.remove', input: { name } }),
       answer: ({ name }) => ({ text: `${name} is removed; \`robonet workflow restore ${name}\` brings it back.` }),
     }),
     restatedFrame({

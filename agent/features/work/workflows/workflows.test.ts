@@ -332,6 +332,12 @@ steps:
     await mesh.agents[0].robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);
     const step = '{ run: "echo ${#T} $T ${{ item }} ${{ inputs.n }}", for_each: [x], on: shed, secrets: { T: token } }';
     const path = file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`);
+    expect((await json('run', path, '--dry-run')).would).toEqual([
+      expect.stringMatching(/^let one run of granted on shed/),
+      'run granted: a',
+    ]);
+    expect((await workflow('run', path)).err).toContain('needs confirmation');
+    expect((await json('list', 'granted')).runs).toEqual([]);
     const run = await json('run', path, '--yes');
     expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({
       output: '12 ************ x 1',
@@ -391,6 +397,21 @@ steps:
       await approvals.request({ name: 'workflows.grant', input, nodes: ['shed'] }),
     );
     expect([phase, await claim()], 'the approvers read other rights').toEqual(['done', null]);
+  });
+
+  it('shows the plan of a button, and runs only that plan', async () => {
+    const { id } = await json('run', file('pressed', 'steps:\n  ask: { approval: Go? }\n'), '--detach');
+    const api = mesh.agents[0].client;
+    const approve = await eventually(async () => {
+      const [, , steps] = await panels[0].load({ api, item: id });
+      expect(steps.rows[0].actions).toHaveLength(2);
+      return steps.rows[0].actions[0];
+    });
+    const preview = await approve.preview({});
+    expect(preview.steps).toEqual([expect.stringContaining(`This will approve step ask of run ${id}: Go?`)]);
+    expect(await approve.run({ api, values: {}, plan: 'another' })).toMatchObject({ tone: 'warning' });
+    await approve.run({ api, values: {}, plan: preview.id });
+    expect((await json('show', id, '--watch')).state).toBe('succeeded');
   });
 
   it('previews the times of a trigger', async () => {

@@ -101,7 +101,7 @@ export const scenarios: Record<string, Scenario> = {
     const [kept] = /\S+-unreplicated/.exec(await world.must('volume snapshots app1'));
     assert.match(await world.must(`volume restore app1 --snapshot ${kept} --dry-run`), /set aside.*since the failover/);
     const sentence = `restore app1 to the snapshot "${kept}"`;
-    assert.match((await holder.api('language.plan', { sentence })).summary, /sets aside.*since the failover/);
+    assert.match((await holder.api('language.plan', { sentence })).summary, /set aside.*since the failover/);
     const retire = `node retire ${holder.name} --dry-run`;
     await assert.rejects(world.must(retire, world.terminal(holder)), /unreplicated changes of app1/);
     await world.must('volume dismiss app1');

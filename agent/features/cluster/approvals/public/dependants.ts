@@ -1,9 +1,8 @@
-/** Tells the owner what ends with an operator's or a node's rights, and what they must still change. */
+/** Lists what ends with an operator's or a node's rights, and what the owner must still change. */
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { Dependant, Holder } from '#agent/platform/authority/dependants.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
-import { printable } from '#core/terminal/table.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 
 /** The agent may have to start several features first. */
@@ -19,14 +18,4 @@ export async function dependantsOf(
     if (!isFault(error) || signal.aborted) throw error;
     return [{ what: `what depends on it is unknown (${error.message})`, ends: false, next: 'robonet status' }];
   });
-}
-
-export function noteDependants(dependants: readonly Dependant[], { output }: WorkContext): void {
-  for (const [ends, heading] of [
-    [true, 'This stops, until an admin takes it over:'],
-    [false, 'You must still change this:'],
-  ] as const) {
-    const listed = dependants.filter((dependant) => dependant.ends === ends);
-    if (listed.length > 0) output.note(heading, ...listed.map(({ what, next }) => printable(`  ${what}: ${next}`)));
-  }
 }

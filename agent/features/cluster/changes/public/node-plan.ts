@@ -4,6 +4,7 @@ import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { type Consequence, type NodeChange, unknownConsequence } from '#agent/platform/health/consequence.ts';
+import { fact } from '#agent/platform/health/obligation.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
@@ -29,10 +30,27 @@ export function consequencesOf(
   });
 }
 
-/** A sentence for each definition that ends with the rights of a node or an operator, and for each key to replace. */
-export function dependantWarnings(dependants: readonly Dependant[]): string[] {
-  return dependants.map(({ what, ends, next }) => {
-    const heading = ends ? 'This stops, until an admin takes it over' : 'You must still change this';
-    return `${heading}: ${what}: ${next}`;
-  });
+/**
+ * A sentence for each definition that ends with the rights of a node or an operator, and for each key to replace.
+ * A backup or an added name is left out if one of the plan's `consequences` already names it.
+ */
+export function dependantWarnings(
+  dependants: readonly Dependant[],
+  consequences: readonly Consequence[] = [],
+): string[] {
+  return dependants
+    .filter((dependant) => !consequences.some((consequence) => isNamedBy(dependant, consequence)))
+    .map(({ what, ends, next }) => {
+      const heading = ends ? 'This stops, until an admin takes it over' : 'You must still change this';
+      return `${heading}: ${what}: ${next}`;
+    });
+}
+
+/** Dependants are released API and have no kind, so their `what` is compared with the facts that become false. */
+function isNamedBy({ what }: Dependant, { kind, text, facts = [] }: Consequence): boolean {
+  if (kind === 'backup') return facts.includes(fact('on-schedule', what));
+  const name = /^name (.+)$/.exec(what)?.[1];
+  if (kind !== 'name' || name === undefined) return false;
+  // The text of a long list leaves out its last names.
+  return facts.includes(fact('reachable', name)) && text.includes(` ${name}.local`);
 }

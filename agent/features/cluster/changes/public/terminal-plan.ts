@@ -23,6 +23,8 @@ interface Question<Plan> {
   readonly client: AgentClient;
   readonly asks: Asking<Plan> | undefined;
   readonly lossError?: DeclaredError | undefined;
+  /** Printed in place of the steps and the warnings. */
+  readonly lines?: readonly string[] | undefined;
 }
 
 export async function printDryRun(
@@ -30,12 +32,15 @@ export async function printDryRun(
   client: AgentClient,
   context: VerbContext,
   [type, fields]: readonly [string, object] = ['dry-run', dryRunFields(plan)],
+  lines?: readonly string[],
 ): Promise<ExitCode> {
   const { output } = context;
   const steps = plan.steps.length === 0 ? ['nothing to do'] : plan.steps.map((step) => `would ${step}`);
-  output.line(...steps.map(printable));
+  // A folder can have more files than a call can have arguments.
+  for (const step of lines ?? steps) output.line(printable(step));
   printLosses(plan, context);
-  output.line(...[...warningsOf(plan), ...(await approvalLines(plan, client, context))].map(printable));
+  const warnings = lines === undefined ? warningsOf(plan) : [];
+  output.line(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
   output.document(type, fields);
   return EXIT.ok;
 }
@@ -49,12 +54,12 @@ function dryRunFields(plan: ShownPlan): object {
 /** Throws unless the plan may run. A plan without a question, a warning or a loss is not printed. */
 export async function confirmPlan<Plan extends ShownPlan>(
   plan: Plan,
-  { client, asks, lossError }: Question<Plan>,
+  { client, asks, lossError, lines }: Question<Plan>,
   invocation: Invocation,
   context: VerbContext,
 ): Promise<void> {
   const { output, signal } = context;
-  const warnings = warningsOf(plan);
+  const warnings = lines === undefined ? warningsOf(plan) : [];
   const lossText = lossTextOf(plan);
   const isConfirmed = invocation.flag('yes');
   const asksAboutLosses = lossText !== undefined && !isConfirmed && typeof asks !== 'function';
@@ -65,7 +70,8 @@ export async function confirmPlan<Plan extends ShownPlan>(
     });
   const hasQuestion = plan.steps.length > 0 && asks !== undefined && asks !== 'if-warned';
   if (!hasQuestion && warnings.length === 0 && lossText === undefined) return;
-  output.note(...plan.steps.map((step) => printable(`About to ${step}.`)));
+  if (lines === undefined) output.note(...plan.steps.map((step) => printable(`About to ${step}.`)));
+  else output.line(...lines.map(printable));
   printLosses(plan, context);
   output.note(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));
   if (plan.steps.length === 0) return;

@@ -4,6 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import type { Change, Outcome, Plan, Runner } from '#agent/platform/changes/change.ts';
 import type { ApiMethod } from '#agent/platform/contract/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -19,10 +20,16 @@ export interface TerminalOptions<Resolved, Result> {
   readonly document?: string;
   /** For a released command whose dry run prints another document than `dry-run`. */
   readonly dryRunDocument?: (plan: Plan<Resolved>) => readonly [type: string, fields: object];
+  /** For a released command whose plan has a layout that scripts read. The lines replace the steps and the warnings. */
+  readonly planLines?: (plan: Plan<Resolved>) => readonly string[];
   /** Prints what text cannot hold, such as a table, after the outcome's message. */
   readonly print?: (outcome: Outcome<Result>, context: VerbContext) => void;
+  /** The same for a dry run, after the plan. */
+  readonly printPlan?: (plan: Plan<Resolved>, context: VerbContext) => void;
   /** For a released command with an exit code of its own. The outcome is undefined in a dry run. */
   readonly exitCode?: (outcome: Outcome<Result> | undefined, plan: Plan<Resolved>) => ExitCode | undefined;
+  /** Harmless work that the plan depends on, such as taking a snapshot. A dry run skips it. */
+  readonly prepare?: (client: AgentClient) => Promise<void>;
   /** Replaces `clientFor`, for example with `localClient` or `clientOfOtherMember`. */
   readonly connect?: (invocation: Invocation, signal: AbortSignal) => AgentClient | Promise<AgentClient>;
 }
@@ -39,16 +46,19 @@ export async function runChange<Given, Input, Resolved, Result>(
   const { asks, connect = clientFor } = options;
   const client = await connect(invocation, signal);
   const isDryRun = invocation.flag('dryRun');
+  if (!isDryRun) await options.prepare?.(client);
   const needsPlan = change.isDirect !== true || isDryRun || asks !== undefined;
   let plan: Plan<Resolved> = { steps: [], resolved: undefined as Resolved };
   if (needsPlan) {
     plan = await planChange(client, change, given, signal);
     const { confirmPlan, printDryRun } = await import('./terminal-plan.ts');
+    const lines = options.planLines?.(plan);
     if (isDryRun) {
-      const code = await printDryRun(plan, client, context, options.dryRunDocument?.(plan));
+      const code = await printDryRun(plan, client, context, options.dryRunDocument?.(plan), lines);
+      options.printPlan?.(plan, context);
       return options.exitCode?.(undefined, plan) ?? code;
     }
-    await confirmPlan(plan, { client, asks, lossError: change.lossError }, invocation, context);
+    await confirmPlan(plan, { client, asks, lossError: change.lossError, lines }, invocation, context);
   }
   const outcome = await applyChange(change, given, plan, (ended) =>
     runnerOf(client, { ...context, signal: AbortSignal.any([signal, ended]) }),
@@ -63,13 +73,22 @@ export async function runChange<Given, Input, Resolved, Result>(
   return options.exitCode?.(outcome, plan) ?? exitCodeOf(outcome);
 }
 
+export interface LocalPlan extends ShownPlan {
+  /** The exit code of the dry run, if the plan already shows that a part of the work would fail. */
+  readonly exitCode?: ExitCode;
+  /** For a released command whose dry run prints another document than `dry-run`. */
+  readonly document?: readonly [type: string, fields: object];
+}
+
 /** Work that stays in the client, because it uses this computer's files, terminal or SSH connections. */
 export interface LocalChange {
   /** The API method that the work needs, if any. A dry run fails unless the user's role allows it. */
   readonly method?: ApiMethod;
   /** A function is called only for a dry run. Use one if the real run asks nothing, and makes the same checks itself. */
-  readonly plan: ShownPlan | (() => Promise<ShownPlan>);
-  readonly asks?: Asking<ShownPlan>;
+  readonly plan: LocalPlan | (() => Promise<LocalPlan>);
+  readonly asks?: Asking<ShownPlan> | undefined;
+  /** The error for losses that nobody has accepted, in place of RN-AGENT-043. */
+  readonly lossError?: DeclaredError;
   /** Prints its own result, and returns the exit code unless that is 0. */
   run(): Promise<number | undefined> | number | undefined;
 }
@@ -79,16 +98,19 @@ export async function runLocalChange(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number> {
-  const { method, plan, asks } = change;
+  const { method, plan, asks, lossError } = change;
   // A client connects only at its first call.
   const client = clientFor(invocation);
-  const { confirmPlan, printDryRun } = await import('./terminal-plan.ts');
   if (invocation.flag('dryRun')) {
     if (method !== undefined) await client.checkRole(method, context.signal);
-    return printDryRun(typeof plan === 'function' ? await plan() : plan, client, context);
+    const { printDryRun } = await import('./terminal-plan.ts');
+    const shown = typeof plan === 'function' ? await plan() : plan;
+    const code = await printDryRun(shown, client, context, shown.document);
+    return shown.exitCode ?? code;
   }
   if (typeof plan === 'function') return (await change.run()) ?? EXIT.ok;
-  await confirmPlan(plan, { client, asks }, invocation, context);
+  const { confirmPlan } = await import('./terminal-plan.ts');
+  await confirmPlan(plan, { client, asks, lossError }, invocation, context);
   return (await change.run()) ?? exitCodeOf({ message: '', skipped: plan.skipped });
 }
 

@@ -1,7 +1,7 @@
 /** Follows an approved change: the progress of its rollout, and the result on each node. */
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import type { Runner } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -17,12 +17,13 @@ const RENAME_POLL_MS = 300;
 export const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
 
 type Client = ApiCaller<ClientOptions>;
+type Context = Pick<Runner, 'output' | 'signal'>;
 export type Result = Delivery & { readonly change: ChangeView | null };
 
 export const UNCHANGED: Result = { change: null, current: [], pending: [], conflicts: [] };
 
 /** Throws if the change is reverted. */
-export async function awaitChange(client: Client, planned: ChangeView, context: WorkContext): Promise<Result> {
+export async function awaitChange(client: Client, planned: ChangeView, context: Context): Promise<Result> {
   const { state, reverts, version } = await followRollout(client, planned, context);
   if (state !== 'applied') {
     const why =
@@ -46,7 +47,7 @@ export function resultLines({ change, current, pending, conflicts }: Result): re
 async function followRollout(
   client: Client,
   { version, id }: ChangeView,
-  { output, signal }: WorkContext,
+  { output, signal }: Context,
 ): Promise<ChangeView> {
   for (let shown = ''; !signal.aborted; await systemClock.sleep(POLL_MS)) {
     const [change] = await client.call('config.history', { version });
@@ -68,7 +69,7 @@ async function awaitNames(
   client: Client,
   { edits }: ChangeView,
   { pending }: Delivery,
-  { output, signal }: WorkContext,
+  { output, signal }: Context,
 ): Promise<void> {
   let names = edits.flatMap(({ key, layer, to }) =>
     key === 'name' && typeof to === 'string' && !pending.some((name) => layer === `node ${name}`) ? [to] : [],

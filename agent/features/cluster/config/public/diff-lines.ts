@@ -13,3 +13,9 @@ export function diffLines({ edits, cancels }: Pick<ChangeView, 'edits' | 'cancel
     ),
   ];
 }
+
+/** The differences, and the order in which a staged change reaches the nodes. */
+export function plannedLines(change: ChangeView): readonly string[] {
+  const stages = change.stages.map((stage) => stage.join(', ')).join('; then ');
+  return [...diffLines(change), ...(stages === '' ? [] : [`stages: ${stages}`])];
+}

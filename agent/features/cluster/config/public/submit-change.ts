@@ -8,7 +8,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ChangeInput } from './schemas.ts';
 import { awaitChange, type Result, TIMEOUT_MS, UNCHANGED } from './await-change.ts';
-import { diffLines } from './diff-lines.ts';
+import { plannedLines } from './diff-lines.ts';
 
 export type Wanted = Omit<ChangeInput, 'by'>;
 
@@ -46,9 +46,7 @@ export async function previewChange(
 ): Promise<{ version: number | undefined; digest?: string | undefined; lines: readonly string[] }> {
   const { change, digest } = await propose(invocation, context, { ...wanted, dryRun: true });
   if (change === null) return { version: undefined, lines: [] };
-  const stages =
-    change.stages.length === 0 ? [] : [`stages: ${change.stages.map((stage) => stage.join(', ')).join('; then ')}`];
-  return { version: change.version, digest, lines: [...diffLines(change), ...stages].map(printable) };
+  return { version: change.version, digest, lines: plannedLines(change).map(printable) };
 }
 
 /** Throws if the change is refused or reverted. */

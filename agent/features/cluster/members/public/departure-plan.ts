@@ -45,7 +45,10 @@ export async function planDeparture(
   ]);
   return {
     consequences: consequences.filter(({ loss }) => loss === undefined || !spared.includes(loss)),
-    warnings: dependantWarnings(dependants.filter(({ what }) => !kept.includes(what))),
+    warnings: dependantWarnings(
+      dependants.filter(({ what }) => !kept.includes(what)),
+      consequences,
+    ),
     ...(losses.length > 0 && { losses, lossText }),
     ...(losses.length > 0 && !isBan && { lossAdvice }),
     acceptance: spared.length === 0 ? listed.acceptance : { acceptLosses: losses.map(({ id }) => id) },

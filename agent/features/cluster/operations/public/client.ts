@@ -95,3 +95,13 @@ export async function dismissIfUnbegun(
   if (state === 'stopped' && steps === 0 && error?.changedNothing === true)
     await client.call('operations.cancel', { id, node });
 }
+
+/** The operation whose id begins with what the person has typed. */
+export async function findOperation(api: ApiCaller, typed: string, signal?: AbortSignal): Promise<OperationView> {
+  const beginning = typed.toLowerCase();
+  const all = await api.call('operations.list', {}, signal && { signal });
+  const [first, second] = all.filter(({ id }) => beginning !== '' && id.startsWith(beginning));
+  if (second !== undefined) throw new Fault(errors['RN-OPERATION-002'], `several ids begin with ${beginning}`);
+  if (first !== undefined) return first;
+  throw new Fault(errors['RN-OPERATION-002'], `no operation has the id ${beginning}`);
+}

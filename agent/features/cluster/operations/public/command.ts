@@ -32,6 +32,18 @@ export async function operate<Input>(
   return resultOf(ended, onOmission);
 }
 
+/** Waits for an operation that is already running, and words its end. Throws the fault that stopped it. */
+export async function awaitOutcome(
+  client: AgentClient,
+  running: OperationView,
+  context: VerbContext,
+): Promise<{ message: string; skipped: readonly string[]; result: { operation: OperationView } }> {
+  const operation = await waitFor(client, running, context);
+  const skipped: string[] = [];
+  resultOf(operation, (text) => skipped.push(`Not done: ${text}.`));
+  return { message: `Finished ${operation.title}.`, skipped, result: { operation } };
+}
+
 /** Undefined unless the user is an admin whose key is available. */
 export async function signerOf(client: AgentClient, context: VerbContext): Promise<Signer | undefined> {
   const admin = await currentAdmin(client, context);

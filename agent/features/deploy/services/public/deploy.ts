@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -17,7 +18,7 @@ import { remarksOf, textsOf } from './plan-texts.ts';
 import { followDeployment, viewOf } from './follow-deployment.ts';
 import { reportRollout } from './rollout-progress.ts';
 import type { ServiceView } from './schemas.ts';
-import { unconfirmedStopText } from './stop-service.ts';
+import { unconfirmedStopText } from './stop.ts';
 import { reportVolumes } from './volume-options.ts';
 
 /** No key of a file causes these, so they are shown once for each app. */
@@ -124,12 +125,24 @@ async function hasStopped(
 }
 
 /** The whole of a command that changes an app. It also has `--dry-run` and `--reason`. */
-export async function runDeployment(
+export function runDeployment(
   client: AgentClient,
   given: CommandRequest,
   invocation: Invocation,
   context: VerbContext,
-): Promise<number | undefined> {
+): Promise<number> {
+  const plan = (): Promise<LocalPlan> => previewDeployment(client, given, invocation, context);
+  const run = (): Promise<number> => deployAndReport(client, given, invocation, context);
+  return runLocalChange({ plan, run }, invocation, context);
+}
+
+/** Gets the agent's plan, and prints the difference. */
+async function showDifference(
+  client: AgentClient,
+  given: CommandRequest,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ request: CommandRequest; plan: DeploymentPlan }> {
   const { output } = context;
   let request = { reason: invocation.text('reason'), canary: invocation.text('canary'), ...given };
   let plan = await planDeployment(client, request, context);
@@ -139,18 +152,39 @@ export async function runDeployment(
     request = { ...request, target: { ...given.target, namesLoopback: true } };
     plan = await planDeployment(client, request, context);
   }
+  output.line(...plan.lines.map(printable));
+  if (plan.change === 'created' && given.target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
+  return { request, plan };
+}
+
+/** The dry run of `runDeployment`. */
+export async function previewDeployment(
+  client: AgentClient,
+  given: CommandRequest,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<LocalPlan> {
+  const { plan } = await showDifference(client, given, invocation, context);
   const { name, needsApproval, spec } = plan;
   const lines = plan.lines.map(printable);
-  output.line(...lines);
-  if (plan.change === 'created' && given.target.kind === 'compose') output.note(DIFFERENCES_FROM_DOCKER);
-  if (invocation.flag('dryRun')) {
-    const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
-    const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
-    const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
-    output.line(...remarksOf(plan), printable(`would ${what}`));
-    output.document('dry-run', { would: [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))] });
-    return undefined;
-  }
+  const condition = needsApproval ? ` after approval of ${describePrivileges(spec, name)}` : '';
+  const verb = ['stop', 'start'].includes(given.target.kind) ? given.target.kind : 'deploy';
+  const what = lines.length === 0 && !needsApproval ? `leave ${name} unchanged` : `${verb} ${name}${condition}`;
+  context.output.line(...remarksOf(plan));
+  const would = [what, ...lines, ...(lines.length === 0 ? [] : remarksOf(plan))];
+  return { steps: [what], document: ['dry-run', { would }] };
+}
+
+/** The real run of `runDeployment`. Returns the exit code. */
+export async function deployAndReport(
+  client: AgentClient,
+  given: CommandRequest,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
+  const { output } = context;
+  const { request, plan } = await showDifference(client, given, invocation, context);
+  const { name, lines } = plan;
   const mayDiffer = plan.effects.some(({ kind }) => kind === 'file-kept' || kind === 'file-conflict');
   if (lines.length === 0) output.line(`${name} is up to date${mayDiffer ? ', apart from the files below' : ''}.`);
   const { view, exit } = await confirmAndApply(client, request, plan, invocation, context);

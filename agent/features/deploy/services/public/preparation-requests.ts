@@ -13,7 +13,7 @@ interface PreparationRequest {
     readonly input: InputOf<Declared<'operations'>['services.prepare-node']>;
     readonly nodes: string[];
   };
-  /** Completes "Would ...". */
+  /** Completes "would". */
   readonly what: string;
 }
 

@@ -10,7 +10,8 @@ import {
 import type { Block, Notice, PanelRequest } from '#agent/platform/contract/panel.ts';
 import { noticeOf } from '../panels/problems.ts';
 import { type Blocks, failureBlock, type Snapshot } from '../panels/shared.ts';
-import { removeAction, reserveAction, restartAction, updateAction } from './changes.ts';
+import { removeAction, restartAction, updateAction } from './changes.ts';
+import { reserveAction } from './reservation.ts';
 import { editActions } from './edits.ts';
 import { readFacts, subjectOf, troubleOf } from './facts.ts';
 import { snapshotsTable, versionsTable, volumesTable } from './history.ts';
@@ -34,7 +35,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
   const actions = [
     replicas === 0 ? { ...stopOrStartAction(api, app), primary: true } : restartAction(api, app),
     ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
-    reserveAction(name, isReserved),
+    reserveAction(api, name, isReserved),
     replicas === 0 ? removeAction(app) : stopOrStartAction(api, app),
   ];
   return [

@@ -1,5 +1,7 @@
 /** Searching the catalogues, and installing from them. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import type { AppDetails, CatalogView, Variable } from '#agent/features/deploy/catalog/contract.ts';
+import { removeCatalog } from '#agent/features/deploy/catalog/public/changes.ts';
 import type { Action, Block, Field, Panel, PanelRequest, Row } from '#agent/platform/contract/panel.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 import { time } from '../panels/shared.ts';
@@ -65,13 +67,7 @@ export const catalogPanel: Panel = {
       cells: [name, count, time(addedAt), source],
       actions: [
         refreshAction({ name, source, renews }),
-        {
-          label: 'Remove',
-          method: 'catalog.remove',
-          input: { name },
-          confirm: `Remove ${name}? Installed apps stay.`,
-          danger: true,
-        },
+        changeAction(api, removeCatalog, { name }, { label: 'Remove', danger: true }),
       ],
     }));
     const table: Block = {

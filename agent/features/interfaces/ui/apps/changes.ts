@@ -118,8 +118,3 @@ export function removeAction({ name }: ServiceView): Action {
     },
   };
 }
-
-export function reserveAction(name: string, isOff: boolean): Action {
-  const confirm = isOff ? `Let managers change ${name} again?` : `Let only admins change, stop and restore ${name}?`;
-  return { label: isOff ? 'End the reservation' : 'Reserve', method: 'ui.reserve', input: { name, isOff }, confirm };
-}

@@ -1,4 +1,6 @@
 /** The nodes of a global app, with what can be done on each. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { setOnNode } from '#agent/features/deploy/services/public/changes.ts';
 import { toneCell } from '#agent/features/deploy/services/public/panel-parts.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { versionWord } from '#agent/features/deploy/services/public/state-words.ts';
@@ -25,21 +27,14 @@ export function nodesTable(api: PanelRequest['api'], app: ServiceView): Block {
 
 export function actionsOnNode(api: PanelRequest['api'], app: ServiceView, node: string): readonly Action[] {
   const { name, stoppedOn = [] } = app;
-  const action = (label: string, change: object, confirm: string): Action => ({
-    label,
-    method: 'services.set-on-node',
-    input: { name, node, ...change },
-    confirm,
-  });
+  const action = (label: string, change: { isPinned: boolean } | { isStopped: boolean }): Action =>
+    changeAction(api, setOnNode, { name, node, ...change }, { label });
   const replica = app.replicas.find((each) => each.node === node);
-  if (replica === undefined || stoppedOn.includes(node))
-    return [action('Start here', { isStopped: false }, `Start ${name} on ${node}?`)];
+  if (replica === undefined || stoppedOn.includes(node)) return [action('Start here', { isStopped: false })];
   const canRestart = replica.containers?.some(({ state }) => state !== 'completed') === true;
   return [
     ...(canRestart ? [restartAction(api, { ...app, replicas: [replica] }, node)] : []),
-    replica.isPinned === true
-      ? action('Unpin', { isPinned: false }, `Update ${name} on ${node} again?`)
-      : action('Pin version', { isPinned: true }, `Leave ${node} out of the updates of ${name}?`),
-    action('Stop here', { isStopped: true }, `Stop ${name} on ${node}? Its data stays.`),
+    replica.isPinned === true ? action('Unpin', { isPinned: false }) : action('Pin version', { isPinned: true }),
+    action('Stop here', { isStopped: true }),
   ];
 }

@@ -42,7 +42,7 @@ export const approvalsPanel: CorePanel = {
         notices: notices.length > 0 ? notices : [{ tone: 'good', text: 'No request is waiting.', next: '' }],
       },
       await waitingMachines(api, requests),
-      ...(pcs.length === 0 ? [] : [pcTable(pcs)]),
+      ...(pcs.length === 0 ? [] : [pcTable(api, pcs)]),
       ...(others.length === 0 ? [] : [unjoined]),
     ];
   },

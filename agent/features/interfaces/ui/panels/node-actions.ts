@@ -6,8 +6,7 @@ import { replaceNode } from '#agent/features/maintenance/backups/public/replacem
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { createHash } from 'node:crypto';
 import { planRejoin, rejoin } from '#agent/features/cluster/voters/public/rejoin.ts';
-import { nodePreparation } from '#agent/features/deploy/services/public/preparation-kind.ts';
-import { preparationRequests, requireReaders } from '#agent/features/deploy/services/public/preparation-requests.ts';
+import { prepareNode } from '#agent/features/deploy/services/public/node-changes.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -38,19 +37,7 @@ function planned(api: ApiCaller, planWith: (api: Caller) => Promise<Plan>): Acti
 }
 
 export function prepareAction(api: ApiCaller, node: string): Action {
-  const steps = planned(api, async (caller) => {
-    const needs = await caller.call('services.node-needs', { node });
-    requireReaders(needs);
-    const requests = preparationRequests(needs);
-    return {
-      steps: requests.map(({ what }) => `This will ${what}.`),
-      async apply({ operate }) {
-        await operate(nodePreparation, needs);
-        return { message: `${needs.name} is prepared.` };
-      },
-    };
-  });
-  return { label: `Prepare ${node}`, method: 'approvals.request', input: {}, ...steps };
+  return changeAction(api, prepareNode, { node }, { label: `Prepare ${node}` });
 }
 
 export function takeOverAction(api: ApiCaller, node: string): Action {

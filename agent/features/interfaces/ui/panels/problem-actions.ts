@@ -1,4 +1,7 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+import { adoptRules } from '#agent/features/monitoring/alerts/public/changes.ts';
+import { endBackups } from '#agent/features/maintenance/backups/public/changes.ts';
+import { freeSpace } from '#agent/features/storage/objects/public/changes.ts';
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
 import {
   cancelUpdateAction,
@@ -9,16 +12,18 @@ import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.
 import { overrideHolds } from '#agent/features/cluster/holds/public/changes.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
 import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
-import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { spreading, spreadingOf } from '#agent/features/deploy/services/public/operations.ts';
+import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
+import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
+import { dismissData, spreadApps } from '#agent/features/deploy/services/public/changes.ts';
 import { deployAction, startAction } from '#agent/features/deploy/services/public/panel-parts.ts';
+import { dismissLosses, moveVolumes, recoverVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
+import { pruneSnapshots, removeVolumes, setLimit } from '#agent/features/deploy/volumes/public/space-changes.ts';
 import type { Api, ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action } from '#agent/platform/contract/panel.ts';
 import type { Remedy } from '#agent/platform/health/remedy.ts';
 import { confirmAction } from './add-node.ts';
 import { forgetAction, prepareAction, rejoinAction, restoreAction, takeOverAction } from './node-actions.ts';
-import { formatBytes } from '#core/terminal/size.ts';
 import { cancelRequestAction, powerAction } from './power-actions.ts';
 import { systemUpdateAction } from './system-update-action.ts';
 
@@ -45,21 +50,15 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     done: 'That risk is no longer reported.',
     confirm: `Accept the risk "${code.toLowerCase().replaceAll('_', ' ')}", and stop reporting it?`,
   }),
-  'volumes.dismiss': ({ volume = '' }, input) => {
+  'volumes.dismiss': ({ volume = '' }, input, api) => {
     const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
-    const confirm = `Stop reporting the lost changes of ${[volume, ...more].join(', ')}?`;
-    return {
-      label: more.length > 0 ? 'Dismiss all' : 'Dismiss',
-      input: { volume, more },
-      confirm,
-    };
+    return changeAction(api, dismissLosses, { volume, more }, { label: more.length > 0 ? 'Dismiss all' : 'Dismiss' });
   },
-  'volumes.move': ({ volume = '', to = '' }, { acceptLoss }) => ({
-    label: `Use the copy on ${to}`,
-    input: { volume, to, acceptLoss: acceptLoss === true },
-    confirm: `Run ${volume} on ${to}${acceptLoss === true ? ', without any changes that its copy lacks' : ''}?`,
-    danger: acceptLoss === true,
-  }),
+  'volumes.move': ({ volume = '', to = '' }, input, api) => {
+    const acceptLoss = input['acceptLoss'] === true;
+    const look = { label: `Use the copy on ${to}`, danger: acceptLoss };
+    return changeAction(api, moveVolumes, { volume, to, acceptLoss }, look);
+  },
   'volumes.take-over-from': ({ node = '' }, _, api) => takeOverAction(api, node),
   'volumes.delete-file': ({ volume = '', path = '' }) => ({
     label: 'Delete the file',
@@ -67,48 +66,24 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     confirm: `Delete ${path} from ${volume}? If snapshots hold its space, freeing that is offered next.`,
     danger: true,
   }),
-  'volumes.remove': ({ volume = '' }) => ({
-    label: 'Delete the volumes',
-    input: { volume },
-    confirm: `Delete the volumes of ${volume} with their snapshots? Only a backup can bring them back.`,
-    danger: true,
-  }),
-  'volumes.prune': ({ volume = '' }, _, api) => ({
-    label: 'Free the space',
-    input: { volume },
-    danger: true,
-    async preview() {
-      const { description, bytes } = await api.call('volumes.prune', { volume, dryRun: true });
-      if (description === null) return { steps: [], warnings: ['No snapshot that may be deleted holds any space.'] };
-      const warnings = ['Only a backup can then bring back the deleted files that they hold.'];
-      return { steps: [`Delete ${description}, which frees about ${formatBytes(bytes)}.`], warnings };
-    },
-  }),
-  'volumes.set-limit': ({ volume = '' }, { bytes }) => ({
-    label: 'Change the limit',
-    input: { volume, bytes: Number(bytes) },
-    confirm: `Set the limit of ${volume} to ${formatBytes(Number(bytes))}?`,
-  }),
-  'volumes.recover': ({ on = '', service }) => ({
-    label: service === undefined ? 'Recover' : 'Use the old copy',
-    input: { on, service },
-    confirm: service
-      ? `Return ${service} to the old copy on ${on}? What it has written since is set aside as a snapshot.`
-      : `Copy the volumes that the mesh lacks from the old folder on ${on}?`,
-    danger: service !== undefined,
-  }),
+  'volumes.remove': ({ volume = '' }, _, api) =>
+    changeAction(api, removeVolumes, { volume }, { label: 'Delete the volumes', danger: true }),
+  'volumes.prune': ({ volume = '' }, _, api) =>
+    changeAction(api, pruneSnapshots, { volume }, { label: 'Free the space', danger: true }),
+  'volumes.set-limit': ({ volume = '' }, { bytes }, api) =>
+    changeAction(api, setLimit, { volume, bytes: Number(bytes) }, { label: 'Change the limit' }),
+  'volumes.recover': ({ on = '', service }, _, api) => {
+    const look = service === undefined ? { label: 'Recover' } : { label: 'Use the old copy', danger: true };
+    return changeAction(api, recoverVolumes, { on, service }, look);
+  },
   'backups.run': ({ path = '', node }) => ({
     label: 'Back up now',
     input: { path, node },
     confirm: `Run the backup to ${path}?`,
     done: 'The backup has started.',
   }),
-  'backups.forget': ({ path = '', node }) => ({
-    label: 'End this backup',
-    input: { path, node },
-    confirm: `End the backups to ${path}? Its files stay.`,
-    danger: true,
-  }),
+  'backups.forget': ({ path = '', node }, _, api) =>
+    changeAction(api, endBackups, { path, node }, { label: 'End this backup', danger: true }),
   'backups.cancel-restore': ({ id = '' }) => ({
     label: 'End this restore',
     input: { id },
@@ -135,39 +110,17 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: { name },
     confirm: `Return ${name} to its previous version?`,
   }),
-  'services.spread': () => ({
-    label: 'Spread the apps',
-    input: {},
-    confirm: 'Move apps to the less loaded nodes? Each one that moves restarts.',
-    async run({ api, operate }) {
-      const planned = await Array.fromAsync(api.stream('services.spread', { dryRun: true }));
-      await operate(spreading, spreadingOf(planned));
-      return { message: 'The apps that could move have moved.' };
-    },
-  }),
+  'services.spread': (_names, _input, api) => changeAction(api, spreadApps, {}, { label: 'Spread the apps' }),
   'services.deploy': ({ name = '' }, { adopt, target }, api) => {
     const { data } = placement.safeParse(target);
     if (data !== undefined) return placeAction(api, name, data.node);
     if (adopt === true) return adoptAction(api, name);
     return start.safeParse(target).success ? startAction(api, { name }) : keepAction(name);
   },
-  'ingress.set-https': () => ({
-    label: 'Renew the certificate',
-    input: {},
-    confirm: "Replace the certificate of the mesh's domain, and its key?",
-    async run({ api, callApproved }) {
-      const { domain } = await api.call('ingress.https', {});
-      if (domain === null) return { message: 'The mesh has no domain. Nothing was done.', tone: 'warning' };
-      const reissue = randomBytes(8).toString('hex');
-      await callApproved('ingress.set-https', { domain: { ...domain.settings, reissue } });
-      return { message: 'A new certificate is being ordered.', tone: 'active' };
-    },
-  }),
-  'services.dismiss': ({ name = '', node = '' }) => ({
-    label: 'Dismiss',
-    input: { name, node },
-    confirm: `Stop reporting the data that ${name} left on ${node}?`,
-  }),
+  'ingress.set-https': (_names, _input, api) =>
+    changeAction(api, renewCertificate, {}, { label: 'Renew the certificate', after: () => ({ tone: 'active' }) }),
+  'services.dismiss': ({ name = '', node = '' }, _, api) =>
+    changeAction(api, dismissData, { name, node }, { label: 'Dismiss' }),
   'holds.override': ({ node = '', app }, _, api) =>
     changeAction(api, overrideHolds, { node, app }, { label: 'Continue now', danger: true }),
   'state.dismiss': ({ node = '' }) => ({
@@ -210,7 +163,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     confirm: `Run the workflow ${name} with your rights? Read it first.`,
   }),
   'workflows.remove': ({ name = '' }) => removal('workflows.remove', name, 'workflow'),
-  'ingress.remove': ({ name = '' }) => removal('ingress.remove', name, 'name'),
+  'ingress.remove': ({ name = '' }, _, api) =>
+    changeAction(api, removeName, { name }, { label: 'Remove', danger: true }),
   's3.remove-key': ({ name = '' }) => removal('s3.remove-key', name, 'S3 key'),
   'forge.remove': ({ name = '', node = '' }) => ({
     label: 'Remove',
@@ -241,11 +195,7 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   'update.start': (_, input, api) => retryUpdateAction(api, input['source']),
   'update.cancel': () => cancelUpdateAction,
   'update.follow': () => unfollowAction,
-  'alerts.adopt': () => ({
-    label: 'Take over',
-    input: {},
-    confirm: 'Send alerts to the present receivers with your rights? Check the receivers first.',
-  }),
+  'alerts.adopt': (_, __, api) => changeAction(api, adoptRules, {}, { label: 'Take over' }),
   'plugins.resume': ({ name = '' }) => ({
     label: 'Resume',
     input: { name },
@@ -257,13 +207,11 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     input: { tokenId },
     confirm: `Revoke the invitation ${tokenId}?`,
   }),
-  'images.prune': () => ({
-    label: 'Remove unused images',
-    input: {},
-    confirm: 'Remove the images that no app uses?',
-  }),
+  'images.prune': (_names, _input, api) => changeAction(api, pruneImages, {}, { label: 'Remove unused images' }),
   'objects.free': ({ what }, _, api) =>
-    what === 'old-versions' || what === 'purged' || what === 'uploads' ? freeAction(api, what) : undefined,
+    what === 'old-versions' || what === 'purged' || what === 'uploads'
+      ? changeAction(api, freeSpace, { kinds: [what] }, { label: 'Free the space', danger: true })
+      : undefined,
   settle: ({ node = '', copy }) =>
     copy !== undefined
       ? undefined
@@ -290,28 +238,8 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
   }),
 };
 
-function removal(method: 'workflows.remove' | 'ingress.remove' | 's3.remove-key', name: string, kind: string): Action {
+function removal(method: 'workflows.remove' | 's3.remove-key', name: string, kind: string): Action {
   return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
-}
-
-const FREED = {
-  'old-versions': 'earlier versions and deleted files',
-  purged: 'purged files',
-  uploads: 'unfinished uploads',
-};
-
-function freeAction(api: ApiCaller, what: keyof typeof FREED): Action {
-  return {
-    label: 'Free the space',
-    method: 'objects.free',
-    input: { what },
-    danger: true,
-    async preview() {
-      const { bytes } = await api.call('objects.free', { what, dryRun: true });
-      const steps = [`Delete all ${FREED[what]} for good. They hold ${formatBytes(bytes)}.`];
-      return { steps, warnings: ['Only a backup can then bring them back.'] };
-    },
-  };
 }
 
 function placeAction(api: ApiCaller, name: string, node: string): Action {

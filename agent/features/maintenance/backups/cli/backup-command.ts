@@ -1,9 +1,9 @@
 /** `backup run` without a schedule. */
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { finish } from '#agent/features/storage/objects/public/transfer-output.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type BackupContext, type BackupInput, backUp, previewBackup } from '../worker/backup-job.ts';
@@ -24,11 +24,15 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
     keys: () => (input.isScheduled ? keysOfMesh(client, context) : recoveryFileOfMesh(client, context)),
     ...(!input.isScheduled && { beforeCopy: (credentials) => handOverKey(client, context, credentials) }),
   };
-  if (invocation.flag('dryRun')) {
+  const plan = async (): Promise<LocalPlan> => {
     const { would, isGood } = await previewBackup(input, here);
-    sayWould(context, would);
-    return isGood ? EXIT.ok : EXIT.partlyFailed;
-  }
+    return { steps: would, exitCode: isGood ? EXIT.ok : EXIT.partlyFailed };
+  };
+  const run = (): Promise<number> => runOnce(input, here, context);
+  return runLocalChange({ method: 'backups.record', plan, run }, invocation, context);
+}
+
+async function runOnce(input: BackupInput, here: BackupContext, context: VerbContext): Promise<number> {
   const report = await backUpOnNode(input, here, context);
   if (report !== null) return showReport(report ?? (await backUp(input, here)), context);
   context.output.document('store-transfer', { done: [], unchanged: [], failed: [] });

@@ -1,9 +1,9 @@
 /** `backup drill`: has a node start an isolated copy of each app from the backup. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { type LocalChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { drillApps, planDrill } from '../drill/drill.ts';
@@ -14,37 +14,43 @@ import { errors } from '../storage/errors.ts';
 import { placeOf } from '../target/target.ts';
 import { withBackup } from './target-options.ts';
 
-export async function drill(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output } = context;
+export async function drill(invocation: Invocation, context: VerbContext): Promise<number> {
   const typed = invocation.argument(0);
-  const apps = await (typed === undefined
-    ? drillScheduled(invocation, context)
-    : drillHere(typed, invocation, context));
-  if (invocation.flag('dryRun')) return undefined;
+  const change =
+    typed === undefined ? await drillScheduled(invocation, context) : drillHere(typed, invocation, context);
+  return runLocalChange({ ...change, method: 'backups.record' }, invocation, context);
+}
+
+function showResults(apps: readonly DrillResult[], { output }: VerbContext): number {
   output.document('store-drill', { apps });
   for (const { name, ok, text } of apps) output.line(printable(`${name}: ${ok ? 'ok' : 'FAILED'}: ${text}`));
   if (apps.length === 0) output.line('no app was started from the backup');
   return apps.every(({ ok }) => ok) ? EXIT.ok : EXIT.partlyFailed;
 }
 
-async function drillHere(target: string, invocation: Invocation, context: VerbContext): Promise<DrillResult[]> {
-  const client = clientFor(invocation);
-  const { path } = await placeOf(client, target);
-  return withBackup(target, invocation, context, async ({ folder, keys, isForeign }) => {
-    const plan = await planDrill(folder, invocation.text('app'), context);
-    const opensSecrets = keys.secretsKeys.length > 0 || isForeign;
-    if (!invocation.flag('dryRun'))
-      return drillApps(client, plan, path, opensSecrets ? keys.secretsKeys : undefined, context);
-    sayWould(
-      context,
-      plan.apps.map(({ name }) => `start, check and remove a copy of ${name}`),
-    );
-    return [];
-  });
+function drillHere(target: string, invocation: Invocation, context: VerbContext): LocalChange {
+  const app = invocation.text('app');
+  return {
+    plan: () =>
+      withBackup(target, invocation, context, async ({ folder }) => {
+        const { apps } = await planDrill(folder, app, context);
+        return { steps: apps.map(({ name }) => `start, check and remove a copy of ${name}`) };
+      }),
+    async run() {
+      const client = clientFor(invocation);
+      const { path } = await placeOf(client, target);
+      const results = await withBackup(target, invocation, context, async ({ folder, keys, isForeign }) => {
+        const plan = await planDrill(folder, app, context);
+        const opensSecrets = keys.secretsKeys.length > 0 || isForeign;
+        return drillApps(client, plan, path, opensSecrets ? keys.secretsKeys : undefined, context);
+      });
+      return showResults(results, context);
+    },
+  };
 }
 
 /** A disk is preferred, because a provider may bill the download. */
-async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<DrillResult[]> {
+async function drillScheduled(invocation: Invocation, context: VerbContext): Promise<LocalChange> {
   const client = clientFor(invocation);
   const { signal } = context;
   if ((invocation.text('app') ?? invocation.text('keyFile')) !== undefined)
@@ -55,14 +61,14 @@ async function drillScheduled(invocation: Invocation, context: VerbContext): Pro
     throw new Fault(errors['RN-BACKUP-004'], 'no backup is scheduled', {
       next: 'Name one: `robonet backup drill TARGET`.',
     });
-  if (invocation.flag('dryRun')) {
-    sayWould(context, `back up to ${backup.path}, and start each app from that backup`);
-    return [];
-  }
-  context.output.note(
-    printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
-  );
-  const progress = (text: string): void => context.output.progress(printable(text));
-  const result = await runNow(client, backup, { drill: true, progress, signal }).finally(() => progress(''));
-  return typeof result === 'string' ? [{ name: backup.path, ok: false, text: result }] : (result.drills ?? []);
+  const run = async (): Promise<number> => {
+    context.output.note(
+      printable(`backing up to ${backup.path}, then starting each app from it; Ctrl-C leaves that going`),
+    );
+    const progress = (text: string): void => context.output.progress(printable(text));
+    const result = await runNow(client, backup, { drill: true, progress, signal }).finally(() => progress(''));
+    const failure = (text: string): DrillResult => ({ name: backup.path, ok: false, text });
+    return showResults(typeof result === 'string' ? [failure(result)] : (result.drills ?? []), context);
+  };
+  return { plan: { steps: [`back up to ${backup.path}, and start each app from that backup`] }, run };
 }

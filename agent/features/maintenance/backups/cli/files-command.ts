@@ -5,11 +5,11 @@ import { dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { extractEntry, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -18,24 +18,27 @@ import type { FileListing } from '../model/schemas.ts';
 import { withBackup } from './target-options.ts';
 import { formatDate } from './restore-output.ts';
 
-type Work = (path: string, listing: FileListing, fetch: () => AsyncIterable<Uint8Array>) => Promise<void> | void;
+type Work<Result> = (
+  path: string,
+  listing: FileListing,
+  fetch: () => AsyncIterable<Uint8Array>,
+) => Promise<Result> | Result;
 
-async function withFiles(invocation: Invocation, context: VerbContext, work: Work): Promise<undefined> {
+async function withFiles<Result>(invocation: Invocation, context: VerbContext, work: Work<Result>): Promise<Result> {
   const path = normalPath(invocation.argument(0) ?? '');
   const selection = { path, asOf: invocation.number('asOf') };
   const from = invocation.text('from');
   if (from !== undefined) {
-    await withBackup(from, invocation, context, async ({ folder }) => {
+    return withBackup(from, invocation, context, async ({ folder }) => {
       const listing = await listFiles(folder, selection);
-      await work(path, listing, () => fetchFiles(folder, { path, asOf: listing.time }));
+      return work(path, listing, () => fetchFiles(folder, { path, asOf: listing.time }));
     });
-    return;
   }
   if ((invocation.text('keyFile') ?? invocation.text('credentials')) !== undefined)
     throw new Fault('RN-CLI-001', '--key-file and --credentials need --from TARGET');
   const client = clientFor(invocation);
   const listing = await client.call('backups.files', selection, patient(context));
-  await work(path, listing, () => client.stream('backups.fetch', { path, asOf: listing.time }, patient(context)));
+  return work(path, listing, () => client.stream('backups.fetch', { path, asOf: listing.time }, patient(context)));
 }
 
 function describeTime({ time, times }: FileListing): string {
@@ -43,9 +46,9 @@ function describeTime({ time, times }: FileListing): string {
   return `the backup of ${formatDate(time)}${newest > time ? `; the newest is of ${formatDate(newest)}` : ', which is its newest'}`;
 }
 
-export function listBackedUp(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function listBackedUp(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
-  return withFiles(invocation, context, (path, listing) => {
+  await withFiles(invocation, context, (path, listing) => {
     const { type: pathType, ...rest } = listing;
     output.document('backup-files', { path, pathType, ...rest });
     // Rounded up, so that --as-of with that text chooses it.
@@ -62,33 +65,37 @@ export function listBackedUp(invocation: Invocation, context: VerbContext): Prom
   });
 }
 
-export function getBackedUp(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function getBackedUp(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const given = invocation.argument(1) ?? '.';
   if (given === '-' && output.json)
     throw new Fault('RN-CLI-001', 'standard output takes the file, so --json needs a target');
-  return withFiles(invocation, context, async (path, listing, fetch) => {
+  return withFiles(invocation, context, (path, listing, fetch) => {
     const name = posix.basename(path);
     const target =
       given !== '-' && statSync(given, { throwIfNoEntry: false })?.isDirectory() === true ? join(given, name) : given;
     if (target !== '-') requireFree(target);
     const what = printable(`${path} to ${target} from ${describeTime(listing)}`);
-    if (invocation.flag('dryRun')) {
+    const plan = async (): Promise<LocalPlan> => {
       // The first piece shows that it can be read.
       for await (const _ of fetch()) break;
-      return sayWould(context, `copy ${what}`);
-    }
-    const content = withProgress(fetch(), context, { bytes: 0 });
-    if (target === '-') {
-      for await (const piece of content) {
-        output.passOn('stdout', piece);
-        await output.drained(signal);
+      return { steps: [`copy ${what}`] };
+    };
+    const run = async (): Promise<undefined> => {
+      const content = withProgress(fetch(), context, { bytes: 0 });
+      if (target === '-') {
+        for await (const piece of content) {
+          output.passOn('stdout', piece);
+          await output.drained(signal);
+        }
+        output.note(`from ${describeTime(listing)}`);
+        return;
       }
-      return output.note(`from ${describeTime(listing)}`);
-    }
-    await save(content, listing, name, target);
-    output.document('backup-get', { path, target, time: listing.time });
-    output.line(`Copied ${what}.`);
+      await save(content, listing, name, target);
+      output.document('backup-get', { path, target, time: listing.time });
+      output.line(`Copied ${what}.`);
+    };
+    return runLocalChange({ plan, run }, invocation, context);
   }).catch(rethrowLocal);
 }
 

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import {
   grouped,
   ownRecoveryFile,
@@ -13,7 +14,6 @@ import {
 import { publicKeyOf } from '#agent/lib/secrets/envelope.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { keyOfBackups, privateKeyOf, ROTATION_EFFECT } from '../format/recovery-key.ts';
@@ -70,7 +70,7 @@ export async function keepInherited(client: AgentClient, given: RecoveryFile, co
 }
 
 /** `backup key`. */
-export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function recoveryKey(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const own = await recoveryFileOfMesh(client, context);
   const { key } = await client.call('backups.recovery-key', {});
@@ -86,21 +86,24 @@ export async function recoveryKey(invocation: Invocation, context: VerbContext):
       next: 'Check your copy with --key-file FILE. If it is lost, make another with --new, and back up again.',
     });
   if (rotates) context.output.note(ROTATION_EFFECT);
-  if (invocation.flag('dryRun')) return sayWould(context, isNew ? ['create a recovery key'] : []);
-  // The mesh forgets the old key.
-  if (rotates)
-    context.output.note(
-      printable(`What this computer has of the old key is in ${saveRecoveryFile(own, context.env, PLAIN_RESTIC)}.`),
-    );
-  const path = isNew
-    ? await replaceKey(client, context, own, rotates ? randomBytes(32).toString('hex') : undefined)
-    : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
-  context.output.document('store-recovery-key', { path, isNew });
-  context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
-  if (isNew)
-    context.output.note(
-      `It opens ${rotates ? '' : 'the secrets of '}the generations that are made from now on, so run each backup again.`,
-    );
+  const run = async (): Promise<undefined> => {
+    // The mesh forgets the old key.
+    if (rotates)
+      context.output.note(
+        printable(`What this computer has of the old key is in ${saveRecoveryFile(own, context.env, PLAIN_RESTIC)}.`),
+      );
+    const path = isNew
+      ? await replaceKey(client, context, own, rotates ? randomBytes(32).toString('hex') : undefined)
+      : (name ?? saveRecoveryFile(own, context.env, PLAIN_RESTIC));
+    context.output.document('store-recovery-key', { path, isNew });
+    context.output.line(printable(`${path} is the mesh's recovery key. ${ADVICE}`));
+    if (isNew)
+      context.output.note(
+        `It opens ${rotates ? '' : 'the secrets of '}the generations that are made from now on, so run each backup again.`,
+      );
+  };
+  const steps = isNew ? ['create a recovery key'] : [];
+  return runLocalChange({ method: 'backups.record', plan: { steps }, run }, invocation, context);
 }
 
 function misfitOf(name: string, file: RecoveryFile, storeKey: string): Fault {

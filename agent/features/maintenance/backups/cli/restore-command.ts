@@ -6,6 +6,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { approved, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
 import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { type RecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
 import { patient, rethrowLocal } from '#agent/features/storage/objects/public/transfer.ts';
@@ -15,7 +16,6 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { collect, type Collected, type Follower, runRestore, summaryOf } from '../public/follow-restore.ts';
@@ -42,6 +42,7 @@ type Spelling = 'backup restore' | 'store restore';
 interface Command {
   readonly request: RestoreRequest;
   readonly spelling: Spelling;
+  readonly isDryRun: boolean;
   readonly invocation: Invocation;
   readonly context: VerbContext;
 }
@@ -57,6 +58,8 @@ export async function restoreBackup(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
+  const isDryRun = invocation.flag('dryRun');
+  if (isDryRun) await clientFor(invocation).checkRole('objects.restore', context.signal);
   const app = invocation.text('app') ?? invocation.text('volume')?.split('/')[0];
   if (app !== undefined && invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', '--app and --volume take no name of an object');
@@ -73,11 +76,11 @@ export async function restoreBackup(
     from,
     replace: spelling === 'backup restore',
   });
-  const command = { request, spelling, invocation, context };
+  const command = { request, spelling, isDryRun, invocation, context };
   const isConfirmed = spelling === 'backup restore' || app !== undefined || invocation.flag('yes') || isatty(0);
   const inMesh = isConfirmed && filesOf(invocation) === undefined ? await restoreInMesh(command) : undefined;
   const code = inMesh ?? (await restoreHere(command, await features(), isConfirmed).catch(rethrowLocal));
-  if (invocation.text('keyFile') !== undefined && app === undefined && !invocation.flag('dryRun'))
+  if (invocation.text('keyFile') !== undefined && app === undefined && !isDryRun)
     await keepInherited(clientFor(invocation), await keysOf(invocation, context), context);
   return code;
 }
@@ -85,10 +88,9 @@ export async function restoreBackup(
 async function confirmPlan(
   summary: RestoreSummary,
   isConfirmed: boolean,
-  { request, spelling, invocation, context }: Command,
+  { request, spelling, isDryRun, invocation, context }: Command,
 ): Promise<void> {
-  const asks =
-    isConfirmed && !invocation.flag('dryRun') && (spelling === 'backup restore' || request.volume === undefined);
+  const asks = isConfirmed && !isDryRun && (spelling === 'backup restore' || request.volume === undefined);
   showPlan(summary, asks, context);
   const replacesFiles =
     spelling === 'backup restore' && subjectOf(request) === undefined && filesOf(invocation) === undefined;
@@ -126,9 +128,8 @@ async function findRunner(
 
 /** Undefined if no node can run it. */
 async function restoreInMesh(command: Command): Promise<number | undefined> {
-  const { invocation, context } = command;
+  const { isDryRun: verifies, invocation, context } = command;
   const client = clientFor(invocation);
-  const verifies = invocation.flag('dryRun');
   const keys = await keysOf(invocation, context);
   const giveUp = (error: unknown): undefined => {
     const isFinal =
@@ -204,8 +205,11 @@ export async function resume(invocation: Invocation, context: VerbContext): Prom
     throw new Fault(errors['RN-BACKUP-004'], 'no such restore is running or has stopped', {
       next: 'If one has ended and left something out, `robonet status` names that. Then repeat its whole command.',
     });
-  if (invocation.flag('dryRun')) return sayWould(context, `resume ${describeRestore(operation.request)}`);
-  return resumeOne(operation, { request: operation.request, spelling: 'backup restore', invocation, context });
+  const { request } = operation;
+  const run = (): Promise<number> =>
+    resumeOne(operation, { request, spelling: 'backup restore', isDryRun: false, invocation, context });
+  const steps = [`resume ${describeRestore(request)}`];
+  return runLocalChange({ method: 'objects.restore', plan: { steps }, run }, invocation, context);
 }
 
 async function resumeOne({ node, id, failure }: RestoreOperation, command: Command): Promise<number> {
@@ -223,9 +227,8 @@ async function resumeOne({ node, id, failure }: RestoreOperation, command: Comma
 }
 
 function restoreHere(command: Command, features: readonly Feature[], isConfirmed: boolean): Promise<number> {
-  const { request, invocation, context } = command;
+  const { request, isDryRun, invocation, context } = command;
   const client = clientFor(invocation);
-  const isDryRun = invocation.flag('dryRun');
   const approve = (id: string | null): Promise<undefined> =>
     approved(client, { request: id, value: undefined }, context);
   return withBackup(request.from, invocation, context, async (backup) => {

@@ -2,14 +2,15 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import { type LocalPlan, runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { operate } from '#agent/features/cluster/operations/public/command.ts';
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -24,10 +25,11 @@ import { describeLoss, newLosses } from '../reports/history-report.ts';
 import { handOverKey } from './key-command.ts';
 import { DEFAULT_PERIODS, describePolicy, isShorter } from '../model/history.ts';
 import { checkedCredentials } from './schedule-credentials.ts';
-import { addressOf } from '../storage/address.ts';
+import { type Address, addressOf } from '../storage/address.ts';
 import { findingOf, problemOf } from '../reports/report.ts';
 import { placeOf } from '../target/target.ts';
 import { referenceOf, volumesOfMesh } from '../run/volume-backup.ts';
+import { endBackups } from '../public/changes.ts';
 import { backupSetUp } from '../public/set-up-kind.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
@@ -114,88 +116,135 @@ async function setUp(
   return readers;
 }
 
-async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const { output } = context;
-  const client = clientFor(invocation);
-  const node = invocation.text('on');
+/** A backup that a node runs. Without `node`, any node may run it. */
+interface Scheduled {
+  readonly node: string | undefined;
+  readonly path: string;
+  readonly invocation: Invocation;
+  readonly context: VerbContext;
+}
+
+function schedule(invocation: Invocation, context: VerbContext): Promise<number> {
   const everyMs = invocation.number('every');
-  const dryRun = invocation.flag('dryRun');
   const typed = invocation.argument(0) ?? '';
   const address = addressOf(typed);
   const path = address?.text ?? typed.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
-  if (invocation.flag('off')) {
-    const { request } = await client.call('backups.forget', {
-      ...(node === undefined ? await placeOf(client, path) : { node, path }),
-      dryRun,
+  const scheduled = { node: invocation.text('on'), path, invocation, context };
+  if (invocation.flag('off')) return endSchedule(scheduled);
+  return everyMs === undefined ? runScheduled(scheduled) : setSchedule(scheduled, everyMs, address);
+}
+
+async function endSchedule({ node, path, invocation, context }: Scheduled): Promise<number> {
+  const place = node === undefined ? await placeOf(clientFor(invocation), path) : { node, path };
+  const withList = {
+    ...endBackups,
+    async run(...given: Parameters<typeof endBackups.run>): Promise<Outcome<object>> {
+      const [, { api }] = given;
+      const outcome = await endBackups.run(...given);
+      return { ...outcome, result: { backups: await api.call('backups.list', {}) } };
+    },
+  };
+  return runChange(withList, place, invocation, context, { document: 'store-backups' });
+}
+
+async function isRunning({ node, path, invocation, context }: Scheduled): Promise<boolean> {
+  const input = { node, path, dryRun: true };
+  return (await clientFor(invocation).call('backups.run', input, { signal: context.signal })).isRunning;
+}
+
+async function hasEnded(scheduled: Scheduled): Promise<boolean> {
+  const runner = scheduled.node ?? 'the node';
+  return !(await isRunning(scheduled).catch((cause: unknown) => {
+    if (!isFault(cause, 'RN-MESH-023')) throw cause;
+    throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
+      cause,
+      effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
+      next: `Run the command again when ${runner} is back; it resumes.`,
     });
-    if (dryRun) return sayWould(context, `end the backups to ${path}`);
-    await approved(client, { request, value: null }, context);
-    output.document('store-backups', { backups: await client.call('backups.list', {}) });
-    output.line(printable(`ended the backups to ${path}; its files stay`));
-    return undefined;
-  }
-  const place = { host: node ?? ANY_NODE, path };
+  }));
+}
+
+async function runScheduled(scheduled: Scheduled): Promise<number> {
+  const { node, path, invocation, context } = scheduled;
+  const client = clientFor(invocation);
   const runner = node ?? 'the node';
-  let before = await client.call('backups.list', {});
-  const isRunning = async (): Promise<boolean> =>
-    (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
-  const hasEnded = async (): Promise<boolean> =>
-    !(await isRunning().catch((cause: unknown) => {
-      if (!isFault(cause, 'RN-MESH-023')) throw cause;
-      throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
-        cause,
-        effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',
-        next: `Run the command again when ${runner} is back; it resumes.`,
-      });
-    }));
-  if (everyMs === undefined) {
-    if (hasSettings(invocation))
-      throw new Fault(
-        'RN-CLI-001',
-        '--include, --exclude, --bandwidth, --credentials, --keep and --system-disk change a schedule',
-        {
-          next: 'Add --every with its interval.',
-        },
-      );
+  if (hasSettings(invocation))
+    throw new Fault(
+      'RN-CLI-001',
+      '--include, --exclude, --bandwidth, --credentials, --keep and --system-disk change a schedule',
+      {
+        next: 'Add --every with its interval.',
+      },
+    );
+  const plan = async (): Promise<LocalPlan> => {
+    await client.call('backups.run', { node, path, dryRun: true });
+    return { steps: [`start the backup to ${path} on ${runner}`] };
+  };
+  const run = async (): Promise<number | undefined> => {
+    let before = await client.call('backups.list', {});
     // That run has listed the store already, so its result says nothing about what was stored since.
-    if (!dryRun && (await isRunning())) {
+    if (await isRunning(scheduled)) {
       const note = systemClock.after(2 * SECOND, () =>
-        output.note(printable(`waiting for the run that is under way on ${runner}; another one follows`)),
+        context.output.note(printable(`waiting for the run that is under way on ${runner}; another one follows`)),
       );
-      await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
+      const place = { host: node ?? ANY_NODE, path };
+      await nextResult(client, place, before, context.signal, () => hasEnded(scheduled)).finally(() =>
+        clearTimeout(note),
+      );
       before = await client.call('backups.list', {});
     }
-    await client.call('backups.run', { node, path, dryRun });
-    if (dryRun) return sayWould(context, `start the backup to ${path} on ${runner}`);
-  } else {
-    const settings = {
-      node,
-      path,
-      everyMs,
-      keep: invocation.number('keep'),
-      periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
-      systemDisk: invocation.flag('systemDisk'),
-      parts: partsOf(invocation),
-      excludes: excludesOf(invocation),
-      bytesPerSecond: invocation.number('bandwidth'),
-      drillEveryMs: invocation.number('drillEvery'),
-    };
-    const { keep, periods } = await client.call('backups.set-up', { ...settings, dryRun: true });
-    for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
-      if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
-        output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
-    const former = before.find((each) => each.host === place.host && each.path === path)?.schedule;
-    if (former != null && isShorter({ keep, everyMs, periods }, former))
-      output.note(`it keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit`);
-    const credentials = address && (await checkedCredentials(address, invocation, context));
-    const what = `to ${path} on ${place.host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
-    if (dryRun) return sayWould(context, `back up ${what}`);
+    await client.call('backups.run', { node, path, dryRun: false });
+    return followRun(scheduled, before);
+  };
+  return runLocalChange({ plan, run }, invocation, context);
+}
+
+async function setSchedule(scheduled: Scheduled, everyMs: number, address: Address | undefined): Promise<number> {
+  const { node, path, invocation, context } = scheduled;
+  const { output } = context;
+  const client = clientFor(invocation);
+  const host = node ?? ANY_NODE;
+  const before = await client.call('backups.list', {});
+  const settings = {
+    node,
+    path,
+    everyMs,
+    keep: invocation.number('keep'),
+    periods: invocation.flag('keepByTime') ? DEFAULT_PERIODS : undefined,
+    systemDisk: invocation.flag('systemDisk'),
+    parts: partsOf(invocation),
+    excludes: excludesOf(invocation),
+    bytesPerSecond: invocation.number('bandwidth'),
+    drillEveryMs: invocation.number('drillEvery'),
+  };
+  const { keep, periods } = await client.call('backups.set-up', { ...settings, dryRun: true });
+  for (const excluded of settings.excludes?.filter((each) => !each.startsWith('/')) ?? [])
+    if (!(await volumesOfMesh(client, context)).volumes.some((each) => excluded.startsWith(`${referenceOf(each)}/`)))
+      output.note(printable(`--exclude ${excluded} is in no volume; see \`robonet volume list\``));
+  const former = before.find((each) => each.host === host && each.path === path)?.schedule;
+  if (former != null && isShorter({ keep, everyMs, periods }, former))
+    output.note(`it keeps ${describePolicy(former)} now; the next run deletes those beyond the new limit`);
+  const credentials = address && (await checkedCredentials(address, invocation, context));
+  const what = `to ${path} on ${host} every ${formatLimit(everyMs)}, keeping ${describePolicy({ keep, everyMs, periods })}`;
+  const run = async (): Promise<number | undefined> => {
     await handOverKey(client, context, credentials === undefined ? {} : { [path]: JSON.stringify(credentials) });
     const readers = await setUp(client, { ...settings, credentials }, context);
     if (readers.length > 0)
       output.note(printable(`the credentials are in the secret ${secretOf(path)}, for ${readers.join(', ')}`));
     output.line(printable(`scheduled a backup ${what}`));
-  }
+    return followRun(scheduled, before);
+  };
+  return runLocalChange({ plan: { steps: [`back up ${what}`] }, run }, invocation, context);
+}
+
+/** Prints the result of the first run that `before` does not have. */
+async function followRun(scheduled: Scheduled, before: readonly Destination[]): Promise<number | undefined> {
+  const { node, path, invocation, context } = scheduled;
+  const { output } = context;
+  const client = clientFor(invocation);
+  const everyMs = invocation.number('every');
+  const place = { host: node ?? ANY_NODE, path };
+  const runner = node ?? 'the node';
   context.signal.addEventListener('abort', () =>
     output.note('The backup goes on. `robonet operations` lists it, and can cancel it.'),
   );
@@ -206,7 +255,8 @@ async function schedule(invocation: Invocation, context: VerbContext): Promise<n
   let result = await follow();
   if (everyMs === undefined && result === undefined) {
     output.note(printable(`waiting for ${runner}; Ctrl-C leaves the run going`));
-    for (let isOver = false; !isOver && result === undefined; result = await follow()) isOver = await hasEnded();
+    for (let isOver = false; !isOver && result === undefined; result = await follow())
+      isOver = await hasEnded(scheduled);
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   // The run has just ended, whatever this computer's clock says.

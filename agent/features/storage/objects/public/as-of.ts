@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,7 +16,7 @@ import { versionAt } from './history.ts';
 import { removeObjects } from './remove-objects.ts';
 import { asFolder, historyUnder } from './names.ts';
 import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
-import { finish, finishDryRun } from './transfer-output.ts';
+import { finish, transferPlan } from './transfer-output.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 interface State {
@@ -98,14 +99,47 @@ function ifOlderAgent(error: unknown): undefined {
 }
 
 /** Adds versions and removes none, so it can be undone in the same way. */
-export async function restoreAsOf(
+export function restoreAsOf(invocation: Invocation, context: VerbContext, time: number): Promise<number> {
+  const client = clientFor(invocation);
+  const acceptRisk = invocation.flag('acceptRisk');
+  return runLocalChange(
+    {
+      method: 'objects.restore',
+      async plan() {
+        const { report, toDelete } = await forEachChanged(invocation, context, time, (object) => {
+          requireCopy(object);
+          return Promise.resolve(object);
+        });
+        const steps = [
+          ...report.done.map((object) => `restore version ${object.version} of ${object.name}`),
+          ...toDelete.map((object) => `delete ${object.name}`),
+        ];
+        return transferPlan(steps, 'restore', report.failed);
+      },
+      async run() {
+        const { report, toDelete } = await forEachChanged(invocation, context, time, async (old) => {
+          const input = { name: old.name, version: old.version, acceptRisk };
+          return (await client.call('objects.restore', input, patient(context))).object ?? old;
+        });
+        await removeObjects(client, toDelete, acceptRisk, context);
+        const removed = toDelete.map((object) => object.name);
+        return finish(context, { ...report, ...(removed.length > 0 && { removed }) }, 'restored');
+      },
+    },
+    invocation,
+    context,
+  );
+}
+
+/** Calls `work` with each version from that time that is no longer current. `toDelete` is what `--mirror` then deletes. */
+async function forEachChanged(
   invocation: Invocation,
   context: VerbContext,
   time: number,
-): Promise<number | undefined> {
+  work: (object: ObjectInfo) => Promise<ObjectInfo>,
+): Promise<{ readonly report: TransferReport; readonly toDelete: readonly ObjectInfo[] }> {
   const client = clientFor(invocation);
   const name = invocation.argument(0);
-  const acceptRisk = invocation.flag('acceptRisk');
   if (name === undefined || name === '')
     throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
   const { objects, history, unknown } = await stateAt(client, name, time, context);
@@ -124,36 +158,15 @@ export async function restoreAsOf(
   const gone = invocation.flag('mirror') ? added : [];
   if (gone.length < added.length)
     context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
-  const isDryRun = invocation.flag('dryRun');
   const report = await transfer(context, objects, false, async (object) => {
     if (isCurrent(object)) {
       requireCopy(history.get(object.name)?.[0] ?? object);
       return undefined;
     }
-    if (isDryRun) {
-      requireCopy(object);
-      return object;
-    }
-    return (
-      (
-        await client.call(
-          'objects.restore',
-          { name: object.name, version: object.version, acceptRisk },
-          patient(context),
-        )
-      ).object ?? object
-    );
+    return work(object);
   });
-  const failed = report.failed.concat(unknown);
-  const toDelete = report.failed.length === 0 ? gone : [];
-  if (isDryRun) {
-    const would = report.done.map((object) => `restore version ${object.version} of ${object.name}`);
-    return finishDryRun(context, would.concat(toDelete.map((object) => `delete ${object.name}`)), 'restore', failed);
-  }
-  await removeObjects(client, toDelete, acceptRisk, context);
-  return finish(
-    context,
-    { ...report, failed, ...(toDelete.length > 0 && { removed: toDelete.map((object) => object.name) }) },
-    'restored',
-  );
+  return {
+    report: { ...report, failed: report.failed.concat(unknown) },
+    toDelete: report.failed.length === 0 ? gone : [],
+  };
 }

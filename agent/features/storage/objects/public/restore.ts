@@ -1,12 +1,14 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { errors } from './errors.ts';
 import { asFolder, latestUnder } from './names.ts';
-import { patient, requireCopy, transfer } from './transfer.ts';
-import { finish, finishDryRun } from './transfer-output.ts';
+import type { ObjectInfo } from './object-info.ts';
+import { patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
+import { finish, transferPlan } from './transfer-output.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 /** The deleted objects in a folder, and the purged ones that have not been stored again. */
@@ -28,27 +30,44 @@ async function goneFrom(
   return gone;
 }
 
-export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export async function restore(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0);
   const isRecursive = invocation.flag('recursive');
-  const input = {
-    version: invocation.text('versionId'),
-    acceptRisk: invocation.flag('acceptRisk'),
-    dryRun: invocation.flag('dryRun'),
-  };
+  const input = { version: invocation.text('versionId'), acceptRisk: invocation.flag('acceptRisk') };
   if (typed === undefined)
     throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
   if (isRecursive && input.version !== undefined)
     throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
-  const items = isRecursive ? await goneFrom(client, asFolder(typed), context) : [{ name: typed, size: 0 }];
-  if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
-  const report = await transfer(context, items, !isRecursive, async ({ name }) => {
-    const { from, object } = await client.call('objects.restore', { name, ...input }, patient(context));
-    if (object === null) requireCopy(from);
-    return object ?? from;
-  });
-  if (!input.dryRun) return finish(context, report, 'restored');
-  const would = report.done.map(({ name, version }) => `restore version ${version} of ${name}`);
-  return finishDryRun(context, would, 'restore', report.failed);
+  const forEachName = async (work: (name: string) => Promise<ObjectInfo>): Promise<TransferReport> => {
+    const items = isRecursive ? await goneFrom(client, asFolder(typed), context) : [{ name: typed, size: 0 }];
+    if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
+    return transfer(context, items, !isRecursive, ({ name }) => work(name));
+  };
+  return runLocalChange(
+    {
+      method: 'objects.restore',
+      async plan() {
+        const { done, failed } = await forEachName(async (name) => {
+          const { from } = await client.call('objects.restore', { name, ...input, dryRun: true }, patient(context));
+          requireCopy(from);
+          return from;
+        });
+        return transferPlan(
+          done.map(({ name, version }) => `restore version ${version} of ${name}`),
+          'restore',
+          failed,
+        );
+      },
+      async run() {
+        const report = await forEachName(async (name) => {
+          const { from, object } = await client.call('objects.restore', { name, ...input }, patient(context));
+          return object ?? from;
+        });
+        return finish(context, report, 'restored');
+      },
+    },
+    invocation,
+    context,
+  );
 }

@@ -1,4 +1,5 @@
 /** Prints the report of a transfer. */
+import type { LocalPlan } from '#agent/features/cluster/changes/public/terminal.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -25,14 +26,24 @@ export function finish({ output }: VerbContext, report: TransferReport, verb: st
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
 }
 
-/** Ends a dry run with the exit code that the real run would have. `verb` is an infinitive. */
+/** The plan of a transfer, with the exit code that the real run would have. `verb` is an infinitive. */
+export function transferPlan(
+  steps: readonly string[],
+  verb: string,
+  failed: TransferReport['failed'],
+): Required<Pick<LocalPlan, 'steps' | 'exitCode'>> {
+  const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
+  return { steps: [...steps, ...failures], exitCode: failed.length > 0 ? EXIT.partlyFailed : EXIT.ok };
+}
+
+/** Prints that plan, for a command whose dry run and real run are the same walk. */
 export function finishDryRun(
   context: VerbContext,
   would: readonly string[],
   verb: string,
   failed: TransferReport['failed'],
 ): ExitCode {
-  const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
-  sayWould(context, would, failures);
-  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+  const { steps, exitCode } = transferPlan(would, verb, failed);
+  sayWould(context, steps);
+  return exitCode;
 }

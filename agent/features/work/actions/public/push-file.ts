@@ -15,21 +15,41 @@ import { digestOf, modeText } from './bundle.ts';
 const BUFFER_BYTES = 1024 * 1024;
 
 /** A local file and its destination on nodes. */
-interface Push extends Omit<ActRequest, 'action' | 'words'> {
+export interface Push extends Omit<ActRequest, 'action' | 'words' | 'dryRun'> {
   readonly from: string;
   readonly path: string;
   /** For a bundle: how the node unpacks it (placing.ts). */
   readonly unpack?: string;
-  /** Called between the preview and the upload; rejects to cancel. */
-  readonly confirm?: () => Promise<void>;
 }
 
-/** Previews, uploads, and installs the file once the mesh has approved. */
-export async function pushFile(
+interface PlannedPush {
+  readonly plan: Awaited<ReturnType<typeof preview>>;
+  readonly words: readonly string[];
+  /** Uploads the file, and installs it once the mesh has approved. */
+  readonly send: () => Promise<ExitCode>;
+}
+
+/** For a sentence. `confirm` is called between the preview and the upload, and rejects to cancel. */
+export function pushFile(
   client: AgentClient,
-  { from, path, needs, on, reason, dryRun, confirm, unpack }: Push,
+  { dryRun, confirm, ...push }: Push & { readonly dryRun: boolean; readonly confirm: () => Promise<void> },
   context: VerbContext,
 ): Promise<ExitCode> {
+  return withPlannedPush(client, push, context, async ({ plan, send }) => {
+    if (dryRun) return sayPlan(plan, context);
+    showPlan(plan, context);
+    await confirm();
+    return send();
+  });
+}
+
+/** Previews the push, and keeps the file open until `use` has ended. */
+export async function withPlannedPush<Result>(
+  client: AgentClient,
+  { from, path, needs, on, reason, unpack }: Push,
+  context: VerbContext,
+  use: (planned: PlannedPush) => Promise<Result>,
+): Promise<Result> {
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
@@ -62,11 +82,11 @@ export async function pushFile(
         return preview(client, request, context);
       })
       .catch(rethrowWithNextStep);
-    if (dryRun) return sayPlan(plan, context);
-    showPlan(plan, context);
-    await confirm?.();
-    for (const target of plan.targets) await bring(client, target, { file, digest, size }, context);
-    return await carryOut(client, request, plan, context);
+    const send = async (): Promise<ExitCode> => {
+      for (const target of plan.targets) await bring(client, target, { file, digest, size }, context);
+      return carryOut(client, request, plan, context);
+    };
+    return await use({ plan, words: request.words, send });
   } finally {
     await file.close();
   }

@@ -1,10 +1,10 @@
 /** `robonet plugin new` and `sign`. Neither needs an agent. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -15,7 +15,7 @@ import { type Package, packageOf, readFiles } from '../package/package.ts';
 import { SIGNATURE_FILE, signFiles } from '../package/signature.ts';
 import { templateFiles } from './templates.ts';
 
-export function newPlugin(invocation: Invocation, context: VerbContext): undefined {
+export function newPlugin(invocation: Invocation, context: VerbContext): Promise<number> {
   const typed = invocation.argument(0) ?? '';
   const name = basename(typed);
   const folder = isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`;
@@ -31,14 +31,18 @@ export function newPlugin(invocation: Invocation, context: VerbContext): undefin
       next: 'Choose another name.',
     });
   const files = templateFiles(invocation.text('template') ?? 'hello', name);
+  const plan = { steps: [`create ${folder} with ${Object.keys(files).join(', ')}`] };
+  return runLocalChange({ plan, run: () => createFolder(folder, files, context) }, invocation, context);
+}
+
+function createFolder(folder: string, files: Readonly<Record<string, string>>, context: VerbContext): undefined {
   const names = Object.keys(files);
-  if (invocation.flag('dryRun')) return sayWould(context, `create ${folder} with ${names.join(', ')}`);
   writing(folder, () => {
     mkdirSync(folder, { recursive: true });
     for (const [file, text] of Object.entries(files))
       writeFileSync(join(folder, file), text, { mode: file.endsWith('.sh') ? 0o755 : 0o644 });
   });
-  const { tier, skills } = packageOf(readFiles(folder)).manifest;
+  const { name, tier, skills } = packageOf(readFiles(folder)).manifest;
   context.output.document('plugin-new', { folder, files: names });
   context.output.line(
     `Created ${folder} with ${names.join(', ')}. Next:`,
@@ -48,21 +52,23 @@ export function newPlugin(invocation: Invocation, context: VerbContext): undefin
   return undefined;
 }
 
-export async function signPlugin(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export function signPlugin(invocation: Invocation, context: VerbContext): Promise<number> {
   const folder = invocation.argument(0) ?? '';
   const { files, manifest } = packageOf(readFiles(folder));
   const { name, version } = manifest;
-  if (invocation.flag('dryRun')) return sayWould(context, `sign ${name} ${version} with your operator key`);
-  const validMs = invocation.number('expires');
-  const expires = validMs === undefined ? null : new Date(systemClock.wall() + validMs);
-  const publisher = ensureOperatorKey(context.env).name;
-  const signer = await operatorSigner(context.env);
-  const signature = await signFiles(files, signer, publisher, expires);
-  writing(folder, () => writeFileSync(join(folder, SIGNATURE_FILE), signature));
-  const key = formatPublicKey(signer.publicKey);
-  context.output.document('plugin-sign', { name, version, key, expires: expires?.toISOString() ?? null });
-  context.output.line(`Signed ${name} ${version} with ${key}`);
-  return undefined;
+  const run = async (): Promise<undefined> => {
+    const validMs = invocation.number('expires');
+    const expires = validMs === undefined ? null : new Date(systemClock.wall() + validMs);
+    const publisher = ensureOperatorKey(context.env).name;
+    const signer = await operatorSigner(context.env);
+    const signature = await signFiles(files, signer, publisher, expires);
+    writing(folder, () => writeFileSync(join(folder, SIGNATURE_FILE), signature));
+    const key = formatPublicKey(signer.publicKey);
+    context.output.document('plugin-sign', { name, version, key, expires: expires?.toISOString() ?? null });
+    context.output.line(`Signed ${name} ${version} with ${key}`);
+  };
+  const plan = { steps: [`sign ${name} ${version} with your operator key`] };
+  return runLocalChange({ plan, run }, invocation, context);
 }
 
 /** Signs in memory, and leaves the folder as it is. */

@@ -1,17 +1,19 @@
-/** `robonet plugin install`, `upgrade`, `rollback`, `resume` and `remove`. */
+/** `robonet plugin install`, `upgrade`, `rollback` and `resume`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirmPlan } from '#agent/features/cluster/changes/public/terminal-plan.ts';
+import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Change } from '#agent/platform/changes/change.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { assert } from '#core/errors/assert.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -23,6 +25,7 @@ import { listPermissions, MANIFEST_FILE, pluginName } from '../model/manifest.ts
 import { prohibitionOf } from '../model/placement.ts';
 import { encodePackage, type Package, packageOf, readFiles } from '../package/package.ts';
 import { describeTier } from '../model/tiers.ts';
+import { resumePlugin, rollBackPlugin } from '../public/changes.ts';
 import { withSignature } from './author-command.ts';
 import { viewOf } from './show-command.ts';
 
@@ -48,65 +51,79 @@ export async function installPlugin(invocation: Invocation, context: VerbContext
 }
 
 /** `source` is a package, or the name of an installed plugin. */
-export async function install(
+export function install(
   source: Package | string,
   on: readonly string[],
   invocation: Invocation,
   context: VerbContext,
-): Promise<number | undefined> {
+): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const dryRun = invocation.flag('dryRun');
   const options = { signal, timeoutMs: WAIT_MS_MAX };
-  const plan = await (typeof source === 'string'
-    ? client.call('plugins.stage', { name: source, on, dryRun }, options)
-    : client.call('plugins.stage', { on, dryRun }, { ...options, body: Readable.from([encodePackage(source)]) }));
-  const { release, installed, needsApproval } = plan;
-  const { name, version } = release.manifest;
-  output.note(...describePlan(plan));
-  if (dryRun)
-    return sayWould(
-      context,
-      printable(`install ${name} ${version} on ${plan.nodes.join(', ')}${needsApproval ? ', after approval' : ''}`),
-    );
-  if (needsApproval && !invocation.flag('yes')) await confirm(signal);
-  const change = { digest: release.digest, on, ifRevision: plan.revision, reason: invocation.text('reason') };
-  await approved(client, { ...(await client.call('plugins.install', change, options)), value: null }, context);
-  return awaitNodes(client, release, context, async () => {
-    if (installed?.digest === release.digest) return 'It stays installed.';
-    if (installed === null) return client.call('plugins.remove', { name, on: [] }).then(() => 'It was removed again.');
-    return client
-      .call('plugins.rollback', { name })
-      .then(() => `${name} stays at version ${installed.manifest.version}.`);
-  });
+  const stage = async (input: { readonly dryRun: boolean }): Promise<Plan> => {
+    const staged = await (typeof source === 'string'
+      ? client.call('plugins.stage', { ...input, name: source, on }, options)
+      : client.call('plugins.stage', { ...input, on }, { ...options, body: Readable.from([encodePackage(source)]) }));
+    output.note(...describePlan(staged));
+    return staged;
+  };
+  const plan = async () => ({ steps: [stepOf(await stage({ dryRun: true }))] });
+  const run = async (): Promise<number> => {
+    const staged = await stage({ dryRun: false });
+    if (staged.needsApproval)
+      await confirmPlan({ steps: [stepOf(staged)] }, { client, asks: 'always' }, invocation, context);
+    const change = {
+      digest: staged.release.digest,
+      on,
+      ifRevision: staged.revision,
+      reason: invocation.text('reason'),
+    };
+    await approved(client, { ...(await client.call('plugins.install', change, options)), value: null }, context);
+    const view = await awaitNodes(client, staged.release, context, () => undoInstallation(client, staged));
+    output.document('plugin', view);
+    printNodes(view, context);
+    return exitCodeOf(view);
+  };
+  return runLocalChange({ plan, run }, invocation, context);
 }
 
-export async function changePlugin(
+function stepOf({ release: { manifest }, nodes, needsApproval }: Plan): string {
+  return `install ${manifest.name} ${manifest.version} on ${nodes.join(', ')}${needsApproval ? ', after approval' : ''}`;
+}
+
+/** Returns a sentence that says what was done. */
+async function undoInstallation(client: AgentClient, { release, installed }: Plan): Promise<string> {
+  const { name } = release.manifest;
+  if (installed?.digest === release.digest) return 'It stays installed.';
+  if (installed === null) {
+    await client.call('plugins.remove', { name, on: [] });
+    return 'It was removed again.';
+  }
+  await client.call('plugins.rollback', { name });
+  return `${name} stays at version ${installed.manifest.version}.`;
+}
+
+/** Unlike the button, the command waits until the plugin runs. */
+export function changePlugin(
   verb: 'resume' | 'rollback',
   invocation: Invocation,
   context: VerbContext,
-): Promise<number | undefined> {
-  const client = clientFor(invocation);
-  const name = invocation.argument(0) ?? '';
-  const dryRun = invocation.flag('dryRun');
-  const release = await client.call(`plugins.${verb}`, { name, dryRun }, { signal: context.signal });
-  if (dryRun) return sayWould(context, `run ${name} ${release.manifest.version}`);
-  return awaitNodes(client, release, context, () => Promise.resolve('It stays installed.'));
-}
-
-export async function removePlugin(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const name = invocation.argument(0) ?? '';
-  const dryRun = invocation.flag('dryRun');
-  const { nodes } = await clientFor(invocation).call(
-    'plugins.remove',
-    { name, on: invocation.texts('on'), dryRun },
-    { signal: context.signal },
-  );
-  const what = printable(`${name} and its data from ${nodes.join(', ') || 'the mesh'}`);
-  if (dryRun) return sayWould(context, `remove ${what}`);
-  context.output.document('plugin-remove', { name, nodes });
-  context.output.line(`Removed ${what}.`);
-  return undefined;
+): Promise<number> {
+  const change = verb === 'resume' ? resumePlugin : rollBackPlugin;
+  const waiting: Change<{ name: string }, { name: string }, Release, PluginView> = {
+    ...change,
+    async run(resolved, runContext) {
+      const { result: release } = await change.run(resolved, runContext);
+      assert(release !== undefined, 'the method returns the release');
+      const undo = (): Promise<string> => Promise.resolve('It stays installed.');
+      return { message: '', result: await awaitNodes(clientFor(invocation), release, context, undo) };
+    },
+  };
+  return runChange(waiting, { name: invocation.argument(0) ?? '' }, invocation, context, {
+    document: 'plugin',
+    print: ({ result }) => result && printNodes(result, context),
+    exitCode: (outcome) => outcome?.result && exitCodeOf(outcome.result),
+  });
 }
 
 function describePlan({ release, installed }: Plan): readonly string[] {
@@ -138,7 +155,7 @@ async function awaitNodes(
   release: Release,
   context: VerbContext,
   undo: () => Promise<string>,
-): Promise<number> {
+): Promise<PluginView> {
   const { output, signal } = context;
   const { name, version } = release.manifest;
   const startedAt = systemClock.mono();
@@ -170,7 +187,7 @@ async function awaitNodes(
     );
     const names = printable(waiting.map(({ node }) => node).join(', '));
     const waitedMs = systemClock.mono() - startedAt;
-    if (waiting.length === 0) return report(view, context);
+    if (waiting.length === 0) return view;
     if (waitedMs > WAIT_MS_MAX)
       throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {
         effect: 'It stays installed.',
@@ -198,13 +215,15 @@ async function routableNodes(
     .map(({ name }) => name);
 }
 
-function report(view: PluginView, { output }: VerbContext): number {
+function printNodes(view: PluginView, { output }: VerbContext): void {
   const { name, version } = view.manifest;
   const namesOf = (wanted: string): string =>
     printable(view.nodes.flatMap(({ node, state }) => (state === wanted ? node : [])).join(', '));
-  output.document('plugin', view);
   if (namesOf('running') !== '') output.line(`${name} ${version} is running on ${namesOf('running')}.`);
-  if (namesOf('unreachable') === '') return EXIT.ok;
-  output.complain(`Offline: ${namesOf('unreachable')}. ${name} ${version} starts there when the node is back.`);
-  return EXIT.tryAgain;
+  if (namesOf('unreachable') !== '')
+    output.complain(`Offline: ${namesOf('unreachable')}. ${name} ${version} starts there when the node is back.`);
+}
+
+function exitCodeOf({ nodes }: PluginView): ExitCode {
+  return nodes.some(({ state }) => state === 'unreachable') ? EXIT.tryAgain : EXIT.ok;
 }

@@ -1,16 +1,15 @@
 /** `robonet plugin script`: a raw script at tier 4, run as a task on each node. */
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { careOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { printable } from '#core/terminal/table.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import { errors } from '../model/errors.ts';
@@ -21,7 +20,7 @@ import { SCRIPT_SKILL } from '../model/tiers.ts';
 /** An operation's input is limited to 2 KB. */
 const NAMES_CHARACTERS_MAX = 400;
 
-export async function runScript(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+export async function runScript(invocation: Invocation, context: VerbContext): Promise<number> {
   const { signal } = context;
   const client = clientFor(invocation);
   const nodes = targetsOf(await client.call('status', {}, { signal }), invocation);
@@ -33,15 +32,9 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
     nodes: names.slice(0, NAMES_CHARACTERS_MAX),
     start: text.slice(0, SHOWN_CHARACTERS.start),
   };
-  const what = `run script ${script.digest.slice(0, 12)} on ${names}`;
-  if (nodes.length > 1) {
-    if (
-      (await runOperation(invocation, context, { name: 'plugins.run-script', input: script, nodes: ids, what })) ===
-      null
-    )
-      return undefined;
-  } else if (invocation.flag('dryRun')) return sayWould(context, printable(what));
-  else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
+  const step = `run script ${script.digest.slice(0, 12)} on ${names}`;
+  const operation = { name: 'plugins.run-script', input: script, nodes: ids, step } as const;
+  const needsApproval = nodes.length > 1;
   const order = {
     command: [SCRIPT_SKILL, text],
     isSkill: true,
@@ -50,12 +43,14 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
     memoryBytes: null,
     input: false,
   };
-  return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, {
-    care: careOf(invocation),
-    files: [],
-    dryRun: false,
-    live: false,
-  });
+  const plan = async () => (needsApproval ? planOperation(operation, invocation, context) : { steps: [step] });
+  const run = async (): Promise<number> => {
+    if (needsApproval) await approveOperation(operation, invocation, context);
+    else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
+    const options = { care: careOf(invocation), files: [], live: false };
+    return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, options);
+  };
+  return runLocalChange({ method: 'run', plan, run }, invocation, context);
 }
 
 function targetsOf(status: StatusView, invocation: Invocation): readonly NodeView[] {

@@ -73,10 +73,11 @@ export const retireNode = defineChange({
     const staying = (await holdingsOn(api, node)).filter(({ folder }) => folder !== undefined);
     const refusal = refusalForData({ node: aid, name }, staying);
     if (refusal !== undefined) throw refusal;
+    const consequences = await consequencesAfterDrain(api, node);
     return {
       steps: [`move the services, data and vote of ${name} to other nodes, and remove it from the mesh for good`],
-      consequences: await consequencesAfterDrain(api, node),
-      warnings: dependantWarnings(await dependantsOf(api, { node: aid }, {})),
+      consequences,
+      warnings: dependantWarnings(await dependantsOf(api, { node: aid }, {}), consequences),
       approval: await api.call('approvals.preview', { kind: 'act', operation: 'drain', targets: [aid] }),
       resolved: node,
     };
@@ -139,8 +140,6 @@ export const markRemote = defineChange({
     };
   },
 });
-
-export const changes = [drainNode, retireNode, markRemote];
 
 /** The drain moves the node's only copies first, and the retirement stops if it cannot. */
 async function consequencesAfterDrain(api: ApiCaller, node: NodeView): Promise<readonly Consequence[]> {

@@ -9,10 +9,9 @@ import { type Care, mayGoOn, type Share, wavesOf } from './waves.ts';
 import { type Missing, reportMissing, someNames } from '#agent/cli/gathered.ts';
 import { collect, type Collected, endNow } from './collect.ts';
 import { type LocalFile, sendInput } from './task-input.ts';
-import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -30,7 +29,6 @@ interface RunAllOptions {
   readonly stdin?: Readable | undefined;
   /** Result files go into a subfolder for each node. */
   readonly outputFolder?: string | undefined;
-  readonly dryRun: boolean;
   /** Prints each result as it arrives instead of grouping them at the end. */
   readonly live: boolean;
 }
@@ -50,7 +48,10 @@ interface Progress {
 /** `--canary`, `--batch` and `--max-failed`. */
 export function careOf(invocation: Invocation): Care {
   const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
-  return { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
+  const care = { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
+  if (!hasWaves(care) && care.failedMax !== null)
+    throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
+  return care;
 }
 
 /** Waits for all nodes, up to the command's timeout. Ctrl-C cancels it everywhere. */
@@ -58,38 +59,51 @@ export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { care, files, stdin, dryRun, live, outputFolder }: RunAllOptions,
+  { care, files, stdin, live, outputFolder }: RunAllOptions,
 ): Promise<ExitCode> {
-  const { signal } = context;
-  const isCareful = care.canary !== null || care.batch !== null;
-  if (!isCareful && care.failedMax !== null)
-    throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
-  if (!isCareful && !dryRun)
+  const options = { files, live, outputFolder };
+  if (!hasWaves(care))
     return report(
-      await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }),
+      await runWave(client, request, context, { ...options, input: stdin && teeInput(stdin) }),
       context,
       live,
     );
+  const waves = await planWaves(client, request, care, context.signal);
+  const progress = await runWaves(client, request, context, {
+    ...options,
+    waves,
+    care,
+    input: stdin && spoolInput(stdin),
+  });
+  return report(progress, context, live);
+}
+
+/** Describes what `runEverywhere` would do. The text completes "would". */
+export async function stepEverywhere(
+  client: AgentClient,
+  request: RunAllRequest,
+  care: Care,
+  signal: AbortSignal,
+): Promise<string> {
+  const waves = await planWaves(client, request, care, signal);
+  const names = waves.map((wave) => wave.map(({ name }) => name).join(', '));
+  return `run ${request.command.join(' ')} on ${names.join('; then on ')}`;
+}
+
+function hasWaves({ canary, batch }: Care): boolean {
+  return canary !== null || batch !== null;
+}
+
+async function planWaves(
+  client: AgentClient,
+  request: RunAllRequest,
+  care: Care,
+  signal: AbortSignal,
+): Promise<readonly (readonly Party[])[]> {
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Offline nodes go last, because they are useless as canaries.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
-  const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
-  if (!dryRun)
-    return report(
-      await runWaves(client, request, context, {
-        waves,
-        care,
-        files,
-        live,
-        outputFolder,
-        input: stdin && spoolInput(stdin),
-      }),
-      context,
-      live,
-    );
-  const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
-  sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
-  return EXIT.ok;
+  return wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
 }
 
 async function runWaves(

@@ -10,6 +10,11 @@ export function localTime(at: Millis): string {
   return `${DAYS[date.getDay()] ?? ''} ${String(date.getFullYear())}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${two(date.getHours())}:${two(date.getMinutes())}`;
 }
 
+/** With the zone's name, because a workflow's trigger can have another `timezone`. */
+export function zonedTime(at: Millis): string {
+  return `${localTime(at)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+}
+
 /** All steps in one line. */
 export function planWords(steps: Graph): string {
   return steps.map((step) => stepWords(step).replaceAll(/ +/g, ' ')).join('; ');

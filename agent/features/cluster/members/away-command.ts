@@ -1,34 +1,34 @@
 /** `robonet node away`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import { approved } from './public/approval.ts';
+import { allowAbsence } from './absence-change.ts';
 
-export async function runAway(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const { output, signal } = context;
-  const client = clientFor(invocation);
+export async function runAway(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const forMs = invocation.flag('undo') ? 0 : invocation.number('for');
   const nodes = invocation.arguments;
   if ((forMs === undefined) !== (nodes.length === 0))
     throw new Fault('RN-CLI-001', 'name nodes together with --for or --undo', {
       next: 'For example, run `robonet node away van --for 7d`.',
     });
-  if (forMs !== undefined) {
-    for (const node of nodes) await client.call('status.allow-absence', { node, forMs, dryRun: true }, { signal });
-    const when = forMs === 0 ? 'at once' : `only after ${formatDuration(forMs)}`;
-    if (invocation.flag('dryRun'))
-      return sayWould(context, printable(`report an absence of ${nodes.join(', ')} ${when}`));
-    for (const node of nodes) {
-      const { request } = await client.call('status.allow-absence', { node, forMs }, { signal });
-      await approved(client, { request, value: null }, context);
-    }
-  }
-  const absences = await client.call('status.absences', {}, { signal });
-  output.document('node-away', { absences });
+  if (forMs !== undefined)
+    return runChange(allowAbsence, { nodes: [...nodes], forMs }, invocation, context, {
+      document: 'node-away',
+      print: ({ result }) => printAbsences(result?.absences ?? [], context),
+    });
+  const absences = await clientFor(invocation).call('status.absences', {}, { signal: context.signal });
+  context.output.document('node-away', { absences });
+  printAbsences(absences, context);
+  return EXIT.ok;
+}
+
+function printAbsences(absences: OutputOf<Api['status.absences']>, { output }: VerbContext): void {
   const rows = absences.map((each) => [
     printable(each.node),
     formatDuration(each.forMs),
@@ -36,5 +36,4 @@ export async function runAway(invocation: Invocation, context: VerbContext): Pro
   ]);
   if (rows.length === 0) output.line('No node is expected to be away.');
   else output.table(['NODE', 'REPORTED AFTER', 'STATE'], rows);
-  return undefined;
 }

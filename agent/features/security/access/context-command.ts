@@ -1,10 +1,10 @@
 /** `robonet context`: the meshes that this computer operates remotely. */
 import { membersSeen } from '#agent/api/remote.ts';
 import { selectContext } from '#agent/cli/select-context.ts';
+import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
@@ -38,7 +38,7 @@ export async function listContexts(invocation: Invocation, { output, env }: Verb
   return undefined;
 }
 
-export async function saveContext(invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function saveContext(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, env, signal } = context;
   const host = invocation.argument(0) ?? '';
   const address = parseAddress(host, MESH_PORT);
@@ -71,32 +71,35 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
   const { mesh, operator } = result;
   if (expected === undefined && meshOf(result.aid) !== mesh.id)
     throw new Fault('RN-MESH-132', `${host} now belongs to another mesh`);
-  if (invocation.flag('dryRun')) return sayWould(context, `save the mesh ${mesh.name} and use it`);
-  const name = addContext(env, mesh, membersSeen(result));
-  updateContexts(env, () => ({ current: name }));
-  output.document('context', { action: 'add', name });
-  output.line(printable(`Commands now go to ${name}, where you are ${operator.name} (${operator.role}).`));
-  return undefined;
+  const run = (): undefined => {
+    const name = addContext(env, mesh, membersSeen(result));
+    updateContexts(env, () => ({ current: name }));
+    output.document('context', { action: 'add', name });
+    output.line(printable(`Commands now go to ${name}, where you are ${operator.name} (${operator.role}).`));
+  };
+  return runLocalChange({ plan: { steps: [`save the mesh ${mesh.name} and use it`] }, run }, invocation, context);
 }
 
-export function useContext(invocation: Invocation, context: VerbContext): undefined {
+export function useContext(invocation: Invocation, context: VerbContext): Promise<number> {
   const name = invocation.argument(0) ?? '';
   if (name !== LOCAL_CONTEXT) findContext(readContexts(context.env), name);
-  if (invocation.flag('dryRun')) return sayWould(context, `send commands to ${name}`);
-  updateContexts(context.env, () => ({ current: name }));
-  context.output.document('context', { action: 'use', name });
-  context.output.line(printable(`Commands now go to ${name === LOCAL_CONTEXT ? "this computer's agent" : name}.`));
-  return undefined;
+  const run = (): undefined => {
+    updateContexts(context.env, () => ({ current: name }));
+    context.output.document('context', { action: 'use', name });
+    context.output.line(printable(`Commands now go to ${name === LOCAL_CONTEXT ? "this computer's agent" : name}.`));
+  };
+  return runLocalChange({ plan: { steps: [`send commands to ${name}`] }, run }, invocation, context);
 }
 
-export function removeContext(invocation: Invocation, context: VerbContext): undefined {
+export function removeContext(invocation: Invocation, context: VerbContext): Promise<number> {
   const { name } = findContext(readContexts(context.env), invocation.argument(0) ?? '');
-  if (invocation.flag('dryRun')) return sayWould(context, `forget the mesh ${name}`);
-  updateContexts(context.env, ({ current, contexts }) => ({
-    current: current === name ? null : current,
-    contexts: contexts.filter((each) => each.name !== name),
-  }));
-  context.output.document('context', { action: 'remove', name });
-  context.output.line(printable(`Removed the context ${name}.`));
-  return undefined;
+  const run = (): undefined => {
+    updateContexts(context.env, ({ current, contexts }) => ({
+      current: current === name ? null : current,
+      contexts: contexts.filter((each) => each.name !== name),
+    }));
+    context.output.document('context', { action: 'remove', name });
+    context.output.line(printable(`Removed the context ${name}.`));
+  };
+  return runLocalChange({ plan: { steps: [`forget the mesh ${name}`] }, run }, invocation, context);
 }

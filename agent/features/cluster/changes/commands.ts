@@ -1,0 +1,53 @@
+/** The commands that change something for `status` and `operations`, which cannot import the drivers. */
+import { agentSilent, notApproved } from '#agent/cli/options.ts';
+import { operationId, waitExits } from '#agent/features/cluster/operations/public/options.ts';
+import type { CommandGroup } from '#agent/platform/feature.ts';
+import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
+import { changeCommand } from './public/command.ts';
+
+const accept: VerbSpec = {
+  name: 'accept',
+  summary: 'stop reporting a risk, such as data without a backup',
+  description:
+    'It needs an admin, and covers what the problem names now. Another app or another finding is reported again.',
+  arguments: [{ form: '<code>', text: 'as `robonet status` prints it' }],
+  options: [{ flags: '--undo', text: 'report it again' }, dryRunOption],
+  examples: [['robonet status accept ALERT_RECEIVER_MISSING', 'do without alerts']],
+  exits: [agentSilent, notApproved],
+  run: changeCommand(
+    async () => (await import('./changes.ts')).acceptRisk,
+    (invocation) => ({ code: invocation.argument(0) ?? '', undo: invocation.flag('undo') }),
+    { document: 'status-accept' },
+  ),
+};
+
+export const commands: readonly CommandGroup[] = [
+  { parent: 'status', commands: [accept] },
+  {
+    parent: 'operations',
+    commands: [
+      {
+        name: 'resume',
+        summary: 'continue an operation that has stopped',
+        arguments: [operationId],
+        options: [dryRunOption],
+        examples: [['robonet operations resume 3f9a', 'after fixing what stopped it']],
+        exits: waitExits,
+        run: async (invocation, context) => (await import('./resume-command.ts')).resume(invocation, context),
+      },
+      {
+        name: 'cancel',
+        summary: 'end an operation; its finished steps stay in effect',
+        arguments: [operationId],
+        options: [dryRunOption],
+        examples: [['robonet operations cancel 3f9a', 'also ends the report of one that has stopped']],
+        exits: [agentSilent],
+        run: changeCommand(
+          async () => (await import('./changes.ts')).cancelOperation,
+          (invocation) => ({ id: invocation.argument(0) ?? '' }),
+          { document: 'operation' },
+        ),
+      },
+    ],
+  },
+];

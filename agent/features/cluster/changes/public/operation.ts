@@ -1,0 +1,51 @@
+/** For a local change that first needs a high-risk operation, such as the grant of a shell. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
+import type { OperationRequest } from '#agent/platform/calls/operations.ts';
+import type { Declared, InputOf } from '#agent/platform/contract/contract.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { confirmPlan } from './terminal-plan.ts';
+import type { ShownPlan } from './wording.ts';
+
+type Operations = Declared<'operations'>;
+type OperationName = Extract<keyof Operations, string>;
+
+export interface NeededOperation<Name extends OperationName> {
+  readonly name: Name;
+  readonly input: InputOf<Operations[Name]>;
+  readonly nodes: readonly string[];
+  /** Completes "would". */
+  readonly step: string;
+}
+
+/** Runs the checks of the request. `laterSteps` describe the work that follows the approval. */
+export async function planOperation<Name extends OperationName>(
+  needed: NeededOperation<Name>,
+  invocation: Invocation,
+  { signal }: VerbContext,
+  laterSteps: readonly string[] = [],
+): Promise<ShownPlan> {
+  const client = clientFor(invocation);
+  // Every role may preview, but only an admin may make a high-risk request.
+  await client.checkRole('approvals.request', signal);
+  const operation = requestOf(needed, invocation);
+  const approval = await client.call('approvals.preview', { kind: 'operation', operation }, { signal });
+  return { steps: [needed.step, ...laterSteps], approval };
+}
+
+/** Asks, signs, and waits until the operation is done. Call it only from the `run` of a change, which a dry run skips. */
+export async function approveOperation<Name extends OperationName>(
+  needed: NeededOperation<Name>,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<void> {
+  const client = clientFor(invocation);
+  await confirmPlan(await planOperation(needed, invocation, context), { client, asks: 'always' }, invocation, context);
+  const { request } = await client.call('approvals.request', requestOf(needed, invocation));
+  await approved(client, { request, value: null }, context);
+}
+
+function requestOf({ name, input, nodes }: OperationRequest, invocation: Invocation): OperationRequest {
+  return { name, input, nodes, reason: invocation.text('reason') };
+}

@@ -1,0 +1,23 @@
+import type { Change } from '#agent/platform/changes/change.ts';
+import { awaitChange, type Result, resultLines, UNCHANGED } from './public/await-change.ts';
+import { diffLines, plannedLines } from './public/diff-lines.ts';
+import type { ChangeInput } from './public/schemas.ts';
+
+export const changeSettings: Change<ChangeInput, ChangeInput, null, Result> = {
+  name: 'config.change',
+  summary: 'Change settings, names or labels, and wait until the online nodes have them.',
+  method: 'config.change',
+  isDirect: true,
+  async plan(input, { api }) {
+    const { change } = await api.call('config.change', { ...input, dryRun: true });
+    const steps = change === null ? ['change nothing'] : plannedLines(change).map((line) => `apply ${line}`);
+    return { steps, resolved: null };
+  },
+  async run(_, context) {
+    const { change } = await context.callApproved('config.change', context.input);
+    const result = change === null ? UNCHANGED : await awaitChange(context.api, change, context);
+    return { message: '', details: [...(change === null ? [] : diffLines(change)), ...resultLines(result)], result };
+  },
+};
+
+export const changes = [changeSettings];

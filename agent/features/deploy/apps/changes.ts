@@ -1,0 +1,30 @@
+import * as z from 'zod';
+import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/public/changes.ts';
+import { defineChange } from '#agent/platform/changes/change.ts';
+import { appNamed } from './named-app.ts';
+
+export const removeApp = defineChange({
+  name: 'apps.down',
+  summary: 'Stop and remove an app. Its data stays.',
+  method: 'services.stop',
+  input: z.strictObject({ name: z.string() }),
+  async plan({ name }, { api }) {
+    const { spec, updatedBy } = appNamed(await api.call('services.list', {}), name);
+    const volumes = Object.keys(spec.volumes ?? {});
+    const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
+    return {
+      steps: [`stop and remove ${name}${await conditionOfStop(api, name)}${kept}`],
+      warnings: updatedBy === undefined ? [] : [`Removing ${name} also ends its unattended updates.`],
+      resolved: { volumes },
+    };
+  },
+  async run({ volumes }, context) {
+    const { name } = context.input;
+    const { unconfirmed, skipped } = await stopAndWait(name, context);
+    const kept = ` Its volumes stay for the next \`robonet app up\`; \`robonet volume remove ${name}\` deletes them.`;
+    const message = `Removed ${name}.${volumes.length === 0 ? '' : kept}`;
+    return { message, skipped, result: { name, volumes, unconfirmed } };
+  },
+});
+
+export const changes = [removeApp];

@@ -1,0 +1,18 @@
+/** Finds an app by its name. Commands and plans share it. */
+import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
+import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+
+export const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
+
+/** An empty name means that the user gave none, and that the current folder has no valid Compose file. */
+export function appNamed(services: readonly ServiceView[], name: string): ServiceView {
+  const apps = services.filter(isApp);
+  const known = apps.length === 0 ? 'the mesh has no apps' : `the apps are ${apps.map(({ name }) => name).join(', ')}`;
+  if (name === '')
+    throw new Fault('RN-CLI-001', `name an app, or run this in the folder of its valid Compose file; ${known}`);
+  const app = apps.find((each) => each.name === name);
+  if (app === undefined) throw new Fault(errors['RN-APP-002'], printable(`no app is called ${name}; ${known}`));
+  return app;
+}

@@ -1,0 +1,133 @@
+/** The changes of running services. A deployment has a plan of its own, from `services.plan`. */
+import * as z from 'zod';
+import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
+import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
+import { defineChange, methodChange, type Runner } from '#agent/platform/changes/change.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { findMember } from '#agent/platform/peers/selection.ts';
+import { spreading, spreadingOf } from './operations.ts';
+import type { SpreadMove } from './schemas.ts';
+import { stopService, unconfirmedStopText } from './stop.ts';
+
+/** Ends the step of a plan that removes the service. */
+export async function conditionOfStop(api: ApiCaller, name: string): Promise<string> {
+  try {
+    const { needsApproval } = await api.call('services.request-stop', { name, dryRun: true });
+    return needsApproval ? ', after approval' : '';
+  } catch (error) {
+    // An older agent protects no service.
+    if (isUnsupportedByPeer(error)) return '';
+    throw error;
+  }
+}
+
+/** Returns the nodes on which the service may still run, and a sentence if there are any. */
+export async function stopAndWait(
+  name: string,
+  runner: Runner,
+): Promise<{ unconfirmed: readonly string[]; skipped: string[] }> {
+  const unconfirmed = await stopService(runner.api, name, runner, (request) =>
+    runner.approved(request, { method: 'services.request-stop', input: { name } }),
+  );
+  return { unconfirmed, skipped: unconfirmed.length === 0 ? [] : [unconfirmedStopText(name, unconfirmed)] };
+}
+
+export const removeService = defineChange({
+  name: 'services.stop',
+  summary: 'Stop all replicas, and remove the service.',
+  method: 'services.stop',
+  input: z.strictObject({ name: z.string() }),
+  isDirect: true,
+  async plan({ name }, { api }) {
+    const services = await api.call('services.list', { name });
+    const nodes = services.flatMap(({ replicas }) => replicas.map(({ node }) => node));
+    const where = nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`;
+    return { steps: [`remove ${name}${where}${await conditionOfStop(api, name)}`], resolved: null };
+  },
+  async run(_, context) {
+    const { name } = context.input;
+    const { unconfirmed, skipped } = await stopAndWait(name, context);
+    return { message: `Removed ${name}.`, skipped, result: { name, unconfirmed } };
+  },
+});
+
+export const dismissData = methodChange({
+  method: 'services.dismiss',
+  summary: 'Stop reporting the data that a service left on a node.',
+  steps: ({ path }, { node }) => [`stop reporting ${path} on ${node}`],
+  outcome: ({ path }, { name, node }) => ({
+    message: `${path} stays on ${node}, and is no longer reported.`,
+    result: { name, node, path },
+  }),
+});
+
+export const setOnNode = methodChange({
+  method: 'services.set-on-node',
+  summary: 'Pin, unpin, stop or start a global app on one node.',
+  steps({ node }, { name, isPinned, isStopped }) {
+    const steps: string[] = [];
+    if (isPinned === true) steps.push(`pin ${name} on ${node}, so that updates leave that node out`);
+    if (isPinned === false) steps.push(`unpin ${name} on ${node}, so that it is updated again`);
+    if (isStopped === true) steps.push(`stop ${name} on ${node}, and keep its data`);
+    if (isStopped === false) steps.push(`start ${name} on ${node}`);
+    return steps;
+  },
+  outcome({ node, pinned }, { name, isPinned, isStopped }) {
+    const sentences: string[] = [];
+    if (isPinned === true) sentences.push(`${node} stays on version ${pinned?.slice(0, 7) ?? ''} of ${name}.`);
+    if (isPinned === false) sentences.push(`${node} follows the updates of ${name}.`);
+    if (isStopped === true) sentences.push(`${name} stops on ${node}. Its data stays.`);
+    if (isStopped === false) sentences.push(`${name} starts on ${node}.`);
+    return { message: sentences.join(' '), result: {} };
+  },
+});
+
+const describeMove = ({ name, from, to, needsCopy }: SpreadMove): string =>
+  `${name} from ${from} to ${to}${needsCopy ? ', after copying its volumes there' : ''}`;
+
+export const spreadApps = defineChange({
+  name: 'services.spread',
+  summary: 'Move apps from crowded nodes to emptier ones. Each app that moves restarts.',
+  method: 'services.spread',
+  input: z.strictObject({}),
+  async plan(_, { api }) {
+    const planned = await Array.fromAsync(api.stream('services.spread', { dryRun: true }));
+    return { steps: planned.map((move) => `move ${describeMove(move)}`), resolved: planned };
+  },
+  async run(planned, { operate, output }) {
+    if (planned.length === 0)
+      return { message: 'No move of a healthy app would even out the nodes.', result: { moves: [] } };
+    const onData = (data: unknown): void => {
+      const move = data as SpreadMove;
+      if (move.state === 'moving') output.note(`Moving ${describeMove(move)}.`);
+    };
+    const hasMoved = (await operate(spreading, spreadingOf(planned), { onData })) as Record<string, boolean>;
+    const moves = planned.filter(({ name }) => hasMoved[name]).map((move) => ({ ...move, state: 'moved' }));
+    return { message: moves.map(({ name, to }) => `${name} runs on ${to}.`).join(' '), result: { moves } };
+  },
+});
+
+export const restartContainers = defineChange({
+  name: 'services.restart-containers',
+  summary: 'Restart containers of an app, one after another.',
+  method: 'services.restart-container',
+  input: z.strictObject({
+    name: z.string(),
+    containers: z.array(z.string()),
+    node: z.string().optional().describe('only this replica'),
+  }),
+  isDirect: true,
+  async plan({ name, containers, node }, { api }) {
+    for (const container of containers)
+      await api.call('services.restart-container', { name, container, node, dryRun: true });
+    const where = node === undefined ? '' : ` on ${findMember((await api.call('status', {})).nodes, node).name}`;
+    return { steps: containers.map((each) => `restart the container ${each} of ${name}${where}`), resolved: null };
+  },
+  async run(_, context) {
+    const { api, input } = context;
+    const { name, containers, node } = input;
+    for (const container of containers)
+      await reportingWaits(api, name, context, api.call('services.restart-container', { name, container, node }));
+    return { message: `Restarted ${containers.join(', ')} of ${name}.`, result: {} };
+  },
+});

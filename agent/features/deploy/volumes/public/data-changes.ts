@@ -1,0 +1,84 @@
+/** The changes that restore, move or recover the data of volumes. */
+import * as z from 'zod';
+import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { describeSetAside } from './describe-restore.ts';
+
+const describeRestore = ({ service, snapshot, at }: OutputOf<Api['volumes.restore']>): string =>
+  `the volumes of ${service} to snapshot ${snapshot} of ${formatTimestamp(at)}`;
+
+export const restoreVolumes = methodChange({
+  method: 'volumes.restore',
+  summary: "Return a service's volumes to a snapshot.",
+  steps: (restored) => [
+    `stop ${restored.service}, and restore ${describeRestore(restored)}`,
+    `set aside ${describeSetAside(restored.service, restored.isAbandoned)}`,
+  ],
+  outcome(restored) {
+    const { service, isAbandoned, undo } = restored;
+    const details =
+      undo === null
+        ? []
+        : [
+            `Set aside ${describeSetAside(service, isAbandoned)}.`,
+            `To undo it, run \`robonet volume restore ${service} --snapshot ${undo}\`.`,
+          ];
+    return { message: `Restored ${describeRestore(restored)}.`, details, result: restored };
+  },
+});
+
+function describeMove({ service, from, to, lostSince }: OutputOf<Api['volumes.move']>): string {
+  const loss = lostSince === null ? '' : `, without the changes after ${formatTimestamp(lostSince)}`;
+  return `${service} and its volumes from ${from} to ${to}${loss}`;
+}
+
+export const moveVolumes = methodChange({
+  method: 'volumes.move',
+  summary: 'Move a service and its volumes to another node.',
+  steps: (move) => [move.from === move.to ? `leave ${move.service} on ${move.to}` : `move ${describeMove(move)}`],
+  outcome(move) {
+    if (move.from === move.to) return { message: `The volumes of ${move.service} are already on ${move.to}.` };
+    const hints = ['A service that ran is starting there now; `robonet service list` shows when it is healthy.'];
+    return { message: `Moved ${describeMove(move)}.`, hints, result: move };
+  },
+});
+
+type FoundVolumes = OutputOf<Api['volumes.recover']>[number];
+
+const describeFound = ({ service, volumes, folder }: FoundVolumes): string =>
+  `the volumes of ${service} (${volumes.join(', ')}) from ${folder}`;
+const recoverable = (found: readonly FoundVolumes[]): string[] =>
+  found.filter(({ skipped }) => skipped === null).map(describeFound);
+
+export const recoverVolumes = defineChange({
+  name: 'volumes.recover',
+  summary: "Bring back the volumes on a reinstalled node's old data disk.",
+  method: 'volumes.recover',
+  input: z.strictObject({ on: z.string().optional(), service: z.string().optional() }),
+  async plan(input, { api }) {
+    const found = await api.call('volumes.recover', { ...input, dryRun: true });
+    const steps = recoverable(found).map((what) => `recover ${what}`);
+    const warnings = found.flatMap((each) =>
+      each.skipped === null ? [] : [`This leaves out ${describeFound(each)}: ${each.skipped}.`],
+    );
+    if (input.service !== undefined && steps.length > 0)
+      warnings.push(`Any present contents of the volumes of ${input.service} are set aside.`);
+    return { steps, warnings, resolved: null };
+  },
+  async run(_, { input, api, output }) {
+    output.note('Copying the volumes. Their old folder stays.');
+    const found = await api.call('volumes.recover', input);
+    return { message: `Recovered ${recoverable(found).join('; ') || 'nothing'}.`, result: { found } };
+  },
+});
+
+export const dismissLosses = methodChange({
+  method: 'volumes.dismiss',
+  summary: 'Stop reporting the changes that failovers lost.',
+  steps: ({ service }, { more = [] }) => [`stop reporting the changes that ${[service, ...more].join(', ')} lost`],
+  outcome: ({ service }, { more = [] }) => ({
+    message: `The changes that ${[service, ...more].join(', ')} lost are no longer reported.`,
+    result: { service },
+  }),
+});

@@ -1,0 +1,18 @@
+/** The nodes on which a grant can be given now. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Party } from './public/task.ts';
+
+export const namesOf = (nodes: readonly Party[]): string => nodes.map(({ name }) => name).join(', ');
+export const idsOf = (nodes: readonly Party[]): readonly string[] => nodes.map(({ aid }) => aid);
+
+export async function onlineNodes(api: ApiCaller, needs: string, on: readonly string[]): Promise<readonly Party[]> {
+  const selected = select(await api.call('status', {}), { needs, on });
+  const online = selected.filter(({ self, liveness }) => self || liveness === 'up');
+  if (online.length === 0)
+    throw new Fault('RN-TASK-002', `${namesOf(selected)}: offline`, {
+      next: 'Bring the node online, or name another with --on.',
+    });
+  return online.map(({ aid, name }) => ({ aid, name }));
+}
