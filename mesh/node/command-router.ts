@@ -71,7 +71,7 @@ export class CommandRouter {
     this.#deps.requests.onBehalfOf(requester, () => this.onCommand(id, command));
   }
 
-  /** `by` is the requesting member; the default is this node. */
+  /** Runs a command on this node or forwards it. `by` is the requesting member, by default this node. */
   onCommand(id: number, command: Command, by: Aid = this.#node.self.aid): void {
     switch (command.kind) {
       case 'found':
@@ -121,7 +121,10 @@ export class CommandRouter {
     }
   }
 
-  /** A command about an applicant runs on the voter where it waits, any other on the leader. */
+  /**
+   * Whether this node must run the command. A command about an applicant runs on the voter where the applicant waits;
+   * any other command runs on the leader.
+   */
   #isForHere(command: Command, mesh: MeshState): boolean {
     const host = this.#deps.admission.hostOf(command);
     return host === null ? mesh.log.decides : host === this.#node.self.text;

@@ -1,6 +1,6 @@
 /**
- * Builds a node's components from the bottom up. Each receives only components built before it. Hooks are the few synchronous
- * checks that a component needs from above; they are never called during construction.
+ * Builds a node's components from the bottom up. Each component receives only components built before it. Hooks are the
+ * few synchronous checks that a component needs from a higher layer; they are never called during construction.
  */
 import type { Millis } from '#core/time/time.ts';
 import { Admissions } from '#mesh/node/admission/admissions.ts';
@@ -98,7 +98,7 @@ export interface Layers {
   readonly departures: Departures;
   readonly views: StatusViews;
   readonly commands: CommandRouter;
-  /** In tick order. */
+  /** The components with timed work, in the order in which they are ticked. */
   readonly timers: readonly Timer[];
 }
 

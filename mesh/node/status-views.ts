@@ -218,7 +218,10 @@ export class StatusViews {
     return isFailing || peer.restriction === 'disconnect' ? 'failing' : 'none';
   }
 
-  /** The peer's address. Prefers that of its link, because a gossiped address may be a copy's. */
+  /**
+   * Returns the peer's address, preferring the address of its link, because a gossiped address may belong to a copy of
+   * the peer.
+   */
   #addressOf({ text, session }: Peer): Address | undefined {
     const known = this.#node.dials.addressesOf(text);
     if (session?.initiator === true && !session.isCarried) return session.remote;

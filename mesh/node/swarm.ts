@@ -1,4 +1,7 @@
-/** One node, composed of all protocol machines. It routes inputs to them and returns effects (step.ts), which the driver or the simulator performs. */
+/**
+ * One node, composed of all its protocol state machines. Routes inputs to the machines and returns effects (step.ts),
+ * which the driver or the simulator performs.
+ */
 import type { Shape } from '#core/msgpack/shape.ts';
 import { type Instant, type Millis, NEVER } from '#core/time/time.ts';
 import { packEntry } from '#mesh/consensus/entry-codec.ts';
@@ -45,7 +48,7 @@ export class Swarm {
     return this.#node.self;
   }
 
-  /** Every key that an identity has had; undefined if this node has never met it. */
+  /** Returns every signing key that an identity has had, or undefined if this node has never met the identity. */
   signKeysOf(aid: string): readonly Uint8Array[] | undefined {
     return (aid === this.self.text ? this.self : this.#node.peers.get(aid))?.established?.signKeys;
   }
@@ -63,14 +66,19 @@ export class Swarm {
     return this.#layers.views.memberView(aid);
   }
 
-  /** Why a member lacks this access here; null where it has it, as this node always does. */
+  /**
+   * Returns why a member lacks this access on this node, or null if it has the access. This node itself always has it.
+   */
   accessRefusal(aid: string, access: Access): string | null {
     if (aid === this.#node.self.text) return null;
     const peer = this.#node.peers.get(aid);
     return peer === undefined ? `${aid} is not a member of this mesh` : this.#layers.access.accessRefusal(peer, access);
   }
 
-  /** A member or this node, without the cost of a full status. `version` is the highest mesh version it is known to support. */
+  /**
+   * Finds a member or this node, without the cost of a full status. `version` is the highest mesh version that the
+   * member is known to support.
+   */
   findMember(
     who: string,
   ): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
@@ -81,7 +89,10 @@ export class Swarm {
     return { aid: member.text, name: member.name, self: member.text === self.text, version };
   }
 
-  /** The remote host of the link to a member, as observed here; null without a direct link, and for a link between sites, whose host is a router. */
+  /**
+   * Returns the remote host of the link to a member, as observed here. Returns null without a direct link, and for a
+   * link between sites, whose remote host is a router.
+   */
   linkedHost(aid: string): string | null {
     const peer = this.#node.peers.get(aid);
     if (peer?.session == null || peer.session.isCarried) return null;
@@ -90,13 +101,13 @@ export class Swarm {
     return isOtherSite ? null : host;
   }
 
-  /** The same, but null for a member with a rate limit or a restriction. */
+  /** Like {@link linkedHost}, but also returns null for a member that is rate-limited or restricted. */
   unlimitedHost(aid: string): string | null {
     const peer = this.#node.peers.get(aid);
     return peer?.restriction === null && this.#layers.access.rightsOf(peer).fullSpeed ? this.linkedHost(aid) : null;
   }
 
-  /** Whether this node or that member is a remote device. */
+  /** Whether this node or the member `aid` is a remote device. False if `aid` is this node. */
   isRemoteLink(aid: string): boolean {
     const { mesh, self } = this.#node;
     return mesh !== null && aid !== self.text && (mesh.isRemote(aid) || mesh.isRemote(self.text));
@@ -117,7 +128,7 @@ export class Swarm {
     return this.#node.mesh === null ? null : policyView(this.#node.mesh.ledger);
   }
 
-  /** The committed state of the mesh; null without one. */
+  /** The committed state of the mesh; null if this node is not in a mesh. */
   get ledger(): Ledger | null {
     return this.#node.mesh?.ledger ?? null;
   }
@@ -127,12 +138,12 @@ export class Swarm {
     return this.#node.mesh?.store ?? null;
   }
 
-  /** Other meshes, as the log knows them; null without a mesh. */
+  /** Returns the federated meshes that the log records; null if this node is not in a mesh. */
   sites(): Sites | null {
     return this.#node.mesh?.ledger.sites ?? null;
   }
 
-  /** Whether this node can commit entries. The federation gateway runs on that node. */
+  /** Whether this node is the leader and can commit entries. The federation gateway runs on the leader. */
   get leads(): boolean {
     return this.#node.mesh?.log.decides ?? false;
   }
@@ -147,7 +158,7 @@ export class Swarm {
     return this.#node.mesh?.log.leader ?? null;
   }
 
-  /** The remaining leader lease (C-60); 0 without one. */
+  /** Returns the remaining time of this node's leader lease (C-60), or 0 if it has no lease. */
   leaseMs(now: Instant): Millis {
     return this.#node.mesh?.log.leaseMs(now) ?? 0;
   }
@@ -180,7 +191,7 @@ export class Swarm {
     return this.#layers.rotations.rotationFault();
   }
 
-  /** Advance by one input. */
+  /** Processes one input and returns its effects. */
   step(input: SwarmInput, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     switch (input.kind) {
@@ -297,7 +308,7 @@ export class Swarm {
 
   // Requests and responses are most of the traffic, so they have entry points that skip the dispatch in `step`.
 
-  /** The input `ask`. The request is encoded before this returns. */
+  /** Sends an RPC request, like the input `ask`. The request is encoded before this method returns. */
   ask<Request>(
     id: number,
     who: string,
@@ -311,14 +322,14 @@ export class Swarm {
     return this.#effects();
   }
 
-  /** The input `answer`. The response is encoded before this returns. */
+  /** Sends an RPC response, like the input `answer`. The response is encoded before this method returns. */
   answer<Response>(call: number, shape: Shape<Response>, answer: Response, now: Instant): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.answer(call, shape, answer);
     return this.#effects();
   }
 
-  /** An optional hint that a connection's output has been written. It has no effects. */
+  /** Notifies a session that its output has been written. Calling this is optional, and produces no effects. */
   afterWrite(connection: number): void {
     this.#node.contexts.get(connection)?.session.afterWrite();
   }

@@ -62,7 +62,7 @@ export class Admissions {
   readonly lobbySessions = new Map<AidText, Session>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** Machines that wait at other voters, by voter. */
+  /** The join requests that wait for approval at other voters, by voter. */
   readonly #remoteRequests = new Map<AidText, readonly AdmissionRequest[]>();
   #promoteAt: Millis = NEVER;
   /** Invitation reuses that have been reported, so that each is reported once. */
@@ -108,7 +108,7 @@ export class Admissions {
         registry: mesh.registry,
         lobby: this.lobby,
         now: this.#node.now,
-        // A member with an approved vote cannot be suspended (C-62).
+        // A member whose vote was approved counts as trust level 2, so that it cannot be suspended (C-62).
         levelOf: (aid) =>
           mesh.ledger.approvers.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid)),
       },
@@ -147,7 +147,10 @@ export class Admissions {
     }
   }
 
-  /** The applicant's handshake waits until the admission is committed, which is immediate with a sole voter. */
+  /**
+   * Commits an admission and returns the handshake verdict. The verdict is `wait` until the commit, which is immediate
+   * with a sole voter.
+   */
   #admit(context: Connection, peer: PeerIdentity, payload: HandshakePayload, change: LedgerChange): PeerVerdict {
     const { session } = context;
     let verdict: PeerVerdict = { kind: 'wait' };
@@ -156,7 +159,7 @@ export class Admissions {
       const { mesh } = this.#node;
       // A verdict for a closed connection would displace the applicant's newer one.
       if (session.state === 'closed') return;
-      // Another voter may have admitted it first, which also counts as success (A-47).
+      // Another voter may have admitted the applicant first, which also counts as success (A-47).
       if (mesh?.registry.members.has(peer.text) !== true)
         verdict = rejection(
           failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE',
@@ -227,7 +230,10 @@ export class Admissions {
     this.#node.touched.add(session);
   }
 
-  /** A non-voter can neither admit nor advertise waiting machines, so it disconnects them and they ask a voter. */
+  /**
+   * Disconnects the waiting machines if this node is no longer a voter, so that they apply to a voter. A non-voter can
+   * neither admit nor advertise them.
+   */
   #maybeCloseLobby(): void {
     const { mesh, self } = this.#node;
     const remoteRequests = this.#remoteRequests;
@@ -474,7 +480,7 @@ export class Admissions {
     return mesh !== null && mesh.log.isVoter(self.text) && mesh.log.proposes;
   }
 
-  /** The unapproved machines that wait here. */
+  /** Returns the join requests in this node's lobby that are not approved yet. */
   #waitingHere(): readonly AdmissionRequest[] {
     return this.lobby.entries.filter((entry) => entry.approvedBy === null).map(requestView);
   }
@@ -487,7 +493,10 @@ export class Admissions {
     return [...known.values()];
   }
 
-  /** The voter that must run the command, usually the one where its applicant waits; null if the leader runs it. */
+  /**
+   * Returns the voter that must run the command, usually the voter at which the applicant waits. Returns null if the
+   * leader runs the command.
+   */
   hostOf(command: Command): AidText | null {
     // The requester signs a voter invitation itself, and any voter can store the secret.
     if (command.kind === 'invite' && command.options.role === 'voter')
@@ -501,7 +510,7 @@ export class Admissions {
     return null;
   }
 
-  /** Tells all peers which machines wait here. */
+  /** Sends the list of machines that wait in this node's lobby to all connected peers. */
   gossipRequests(): void {
     for (const { session } of this.#node.peers.values()) if (session !== null) this.#sendRequests(session);
   }
@@ -511,7 +520,7 @@ export class Admissions {
       this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
   }
 
-  /** Raises one alert for all attempts of one machine (A11). */
+  /** Raises a single alert for all join attempts that one machine made under many unknown identities (A11). */
   #onStrangers(group: StrangerGroup): void {
     const { mac, addresses, identities, turnedAway, firstAt, lastAt } = group;
     const from = mac === null ? `the address ${addresses.join(', ')}` : `one machine (${mac}; ${addresses.join(', ')})`;

@@ -39,7 +39,7 @@ export class ConflictResolver {
           'RN-MESH-046',
           `${member.name} is on two machines, ${contest.holders.map((one) => bootName(one.meaning)).join(' and ')}: say which is the copy`,
         );
-      // Its history may be frozen only on other nodes, so this voter's view of it is irrelevant.
+      // The member's history may be frozen only on other nodes, so submit the resolution whatever this voter sees.
       return this.#decide(id, member, null, null);
     }
     if (contest === undefined)
@@ -62,13 +62,16 @@ export class ConflictResolver {
     this.#decide(id, member, machines, { name: member.name, copy: bootName(holder.meaning) });
   }
 
-  /** For the sole voter, this machine is the original, and its history of the mesh wins (C-41). */
+  /**
+   * Submits the resolution: for approval if there are several voters, otherwise directly. If a sole voter resolves its
+   * own conflict, this machine is the original, and its log wins (C-41).
+   */
   #decide(id: number, member: Member, machines: ResolvedMachines | null, value: unknown): void {
     const { mesh, now, self } = this.#node;
     const before = mesh?.log.commitIndex ?? 0;
     const change = { kind: 'settle', aid: member.aid, machines, by: self.aid, certificate: null } as const;
     if (mesh !== null && mesh.electorate.voters.length > 1) return this.#deps.requests.decide(id, change, value);
-    // A sole voter's decision is one entry, which it can show to nodes that have no ledger.
+    // A sole voter's decision is a single log entry, which the voter can present to nodes that have no ledger.
     this.#deps.proposals.decide(id, change, { request: null, value });
     if (mesh !== null && member.text === self.text && mesh.log.commitIndex > before)
       this.#deps.replica.onLog(mesh.log.assertOwn(now));

@@ -20,7 +20,10 @@ import type { Peer } from '#mesh/node/state/peer.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Session } from '#mesh/session/session.ts';
 
-/** A machine that is not admitted yet, which must be named by its full identity. */
+/**
+ * Parses the full identity of a machine that is not admitted yet, using its fingerprint as its name. Returns undefined
+ * if `text` is not an identity.
+ */
 function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'name'> | undefined {
   const aid = parseAid(text.trim());
   return aid === undefined
@@ -42,13 +45,13 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** The view of a member that a removal replies with. */
+  /** Returns the description of a member that is sent in the reply to its removal. */
   readonly describe: (peer: Peer) => NodeView;
 }
 
 interface Leave {
   readonly id: number;
-  /** The end of the wait for a leader. */
+  /** The monotonic time at which the command stops waiting for a leader. */
   readonly until: Millis;
 }
 
@@ -62,7 +65,7 @@ export class Departures {
   readonly #hooks: Hooks;
   /** The `leave` command that awaits the leader's response. */
   #leaving: Leave | null = null;
-  /** The `leave` commands that wait for the leader. */
+  /** The `leave` commands that are retried later, because no leader was ready. */
   #postponed: readonly Postponed[] = [];
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
@@ -165,7 +168,7 @@ export class Departures {
   }
 
   leave(id: number, votersLost: boolean, mesh: MeshState): void {
-    // A node that all members refuse cannot record its departure.
+    // A node that all members refuse cannot have its departure recorded in the log.
     if (this.#node.health.refused !== null) return this.#leftUnrecorded(id, 'its members refuse this node');
     if (votersLost) return this.#abandon(id, mesh);
     this.#requestLeave(id, this.#node.now.mono + LIMITS.leaveWaitMsMax, mesh);
@@ -316,7 +319,7 @@ export class Departures {
     return true;
   }
 
-  /** False while this node stops or leaves. */
+  /** Whether this node may open connections. False while it is stopping or leaving the mesh. */
   get mayDial(): boolean {
     return !this.#node.health.stopping && this.#leaving === null;
   }

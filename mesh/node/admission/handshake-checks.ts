@@ -137,7 +137,10 @@ export class HandshakeChecks {
     return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
 
-  /** Detects an unannounced relay: without NAT on the link, the peer must see this node at its own address (W-27). */
+  /**
+   * Returns the reason to refuse a connection that passes through an unannounced relay, or null. Without NAT on the
+   * link, the peer must see this node at this node's own address (W-27).
+   */
   #noteRelay(context: Connection, peer: PeerIdentity, payload: HandshakePayload): string | null {
     const { session, local, route } = context;
     const { seenAt } = payload;
@@ -207,7 +210,11 @@ export class HandshakeChecks {
       : rejection('MESH_MISMATCH', tagText(hello.meshTag));
   }
 
-  /** An outdated agent may not join. An outdated member may connect to fetch an update, except at version 1, which skips entries it cannot read. */
+  /**
+   * Returns a rejection if the peer's agent is too old for the mesh version. An outdated agent may not join. An
+   * outdated member may connect to fetch an update, except at version 1, which skips the log entries that it cannot
+   * read.
+   */
   #checkVersion({ peerVersion, mode }: Session): Rejection | undefined {
     const version = this.#node.mesh?.version ?? 1;
     if (peerVersion >= version || (mode === 0 && peerVersion > 1)) return undefined;
@@ -222,7 +229,7 @@ export class HandshakeChecks {
     return session.mode !== 0 && this.#node.mesh !== null;
   }
 
-  /** Whether this node has presented itself to a voter and awaits the answer. */
+  /** Whether this node has sent its identity to a voter in a handshake and awaits the voter's decision. */
   #isApplying(): boolean {
     return [...this.#node.contexts.values()].some(
       ({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null,
@@ -307,7 +314,10 @@ export class HandshakeChecks {
     );
   }
 
-  /** Records an unknown identity, unless it was admitted by invitation or by an open mesh. */
+  /**
+   * Counts the connection of an unknown identity towards Sybil detection, unless the identity was just admitted by
+   * invitation or by an open mesh.
+   */
   #recordUnknown(context: Connection, peer: PeerIdentity, verdict: PeerVerdict): void {
     if (this.#node.mesh?.member(peer.text) !== undefined) return;
     const machine = { key: context.machine, mac: context.mac, address: context.session.remote.host };
@@ -334,7 +344,7 @@ export class HandshakeChecks {
     const mesh = this.#node.mesh;
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const voterKeys = this.#voterKeys(mesh);
-    // The local log may not have its admission yet, so accept a membership record signed by a voter.
+    // The local log may not have the peer's admission yet, so accept a membership record signed by a voter.
     const standing = this.#node.peers.get(peer.text);
     if (standing?.trust.standing === 'convicted')
       return {
@@ -374,7 +384,10 @@ export class HandshakeChecks {
     return undefined;
   }
 
-  /** Also accepts a voter's newest proven key, because the local ledger may not have its rotation yet. */
+  /**
+   * Returns a lookup of each voter's signing keys: the keys in the ledger, and the newest key that the voter has
+   * proven, because the local ledger may not have its rotation yet.
+   */
   #voterKeys(mesh: MeshState): VoterKeys {
     const sealed = voterKeysOf(mesh.registry);
     return (voter) => {
@@ -395,7 +408,10 @@ export class HandshakeChecks {
     );
   }
 
-  /** A direct dial has reached the peer, so its relayed link ends before the shared history is compared. */
+  /**
+   * Closes the relayed link to a peer that a direct dial has reached, before the shared history is compared. Returns a
+   * rejection of the direct connection if a call is in progress on the relayed link.
+   */
   #replaceRelayed(context: Connection, peer: PeerIdentity): Rejection | undefined {
     const known = this.#node.peers.get(peer.text);
     if (known?.session == null || known.via === null || context.route !== undefined) return undefined;

@@ -28,11 +28,15 @@ export class InvitationSecrets {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #psks = new Map<string, Uint8Array>();
-  /** When each secret without a log entry was first seen. Its entry may be in flight or await approval. */
+  /** The time at which each secret without a log entry was first seen. The entry may be in flight or await approval. */
   readonly #doubtful = new Map<string, Millis>();
-  /** A new secret must be written, once, at the end of the step (C-79). */
+  /**
+   * Whether a new secret must be written to disk. All new secrets are written together at the end of the step (C-79).
+   */
   #hasNew = false;
-  /** The file holds an expired secret, whose removal is not urgent (C-80). */
+  /**
+   * Whether the stored file still holds the secret of a revoked invitation. Removing the secret is not urgent (C-80).
+   */
   #hasStale = false;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -52,7 +56,7 @@ export class InvitationSecrets {
     for (const [id, psk] of tokenSecrets === null ? [] : (readSecrets(tokenSecrets) ?? [])) this.#psks.set(id, psk);
   }
 
-  /** An invitation's pre-shared key, by its id. */
+  /** Returns the pre-shared key of the committed invitation `id`, or undefined if this node does not have it. */
   of(id: string): Uint8Array | undefined {
     // An invitation is usable only once it is committed.
     return this.#node.mesh?.registry.tokens.has(id) === true ? this.#psks.get(id) : undefined;
@@ -72,7 +76,7 @@ export class InvitationSecrets {
 
   /** Persists the secrets received in this step. */
   endStep(): void {
-    // A node that left the mesh in this step must not store them.
+    // A node that left the mesh in this step must not store the secrets.
     if (this.#hasNew && !this.#node.health.stopping) this.#store();
   }
 
@@ -91,7 +95,10 @@ export class InvitationSecrets {
     for (const peer of peers.values()) if (peer.session !== null) this.#onLinkOpen(peer, peer.session);
   }
 
-  /** Secrets go only from voter to voter. Any holder could use them to admit machines. */
+  /**
+   * Sends the secrets only if both this node and the peer are voters, because any holder could use them to admit
+   * machines.
+   */
   #sendSecrets(session: Session, peer: Peer, secrets: Secrets): void {
     const { mesh, self } = this.#node;
     if (

@@ -99,7 +99,8 @@ export class Joining {
       meshTag,
       pins: token?.pins ?? [],
       host: peer.established,
-      // Unless an invitation or a fingerprint identifies the host, it is trusted on first use, and counts as a voter only once the ledger confirms it.
+      // Unless an invitation or a fingerprint identifies the host, the host is trusted on first use. It counts as a
+      // voter only once the ledger confirms that it is one.
       hostVotes: true,
     });
     if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
@@ -176,13 +177,19 @@ export class Joining {
     this.#queueAt(where);
   }
 
-  /** While an address from the invitation or the user is answering, other members are dialled slowly. Any other host could stall on purpose. */
+  /**
+   * Slows the dials to other members while the host at `where` responds, if the invitation or the user named that
+   * address. Any other host could stall the join on purpose.
+   */
   #queueAt(where: string): void {
     if (this.#joiner !== null && this.#isNamed(this.#joiner, where))
       this.#node.dials.queueAt(where, this.#node.now.mono);
   }
 
-  /** A voter that admits many machines can be too busy to ask for a retry. Its timeouts then count as no failures. */
+  /**
+   * Treats a handshake timeout at a named address as a busy signal, not a failure, while the mesh is growing. A voter
+   * that admits many machines can be too busy to request a retry.
+   */
   #onTimeout(joiner: Joiner, address: Address): void {
     const { dials, now } = this.#node;
     const where = addressText(address);

@@ -1,4 +1,4 @@
-/** The link of a machine that waits for approval. Its history is discarded. */
+/** Creates the temporary link of a machine that waits for approval. The link's history is discarded when it closes. */
 import { labelled } from '#mesh/hcth/labels.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { PeerIdentity } from '#mesh/session/host.ts';

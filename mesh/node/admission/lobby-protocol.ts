@@ -48,7 +48,7 @@ export class LobbyProtocol {
       }
       return;
     }
-    // It was approved during its handshake, when the welcome could not be sent yet.
+    // The applicant was approved during its handshake, when the welcome could not be sent yet.
     const member = this.#node.mesh?.member(peer.text);
     if (member !== undefined) {
       this.#deps.admission.lobbySessions.set(peer.text, session);

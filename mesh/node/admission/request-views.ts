@@ -1,4 +1,4 @@
-/** Join requests and invitations for display. */
+/** Converts join requests and invitations to the views that clients display. */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { LobbyEntry } from '#mesh/admission/lobby.ts';

@@ -42,22 +42,22 @@ import { Signal } from '#mesh/node/state/signal.ts';
 import type { Refusal } from '#mesh/node/state/step.ts';
 import { withRequester } from '#mesh/approvals/requester.ts';
 
-/** Error codes after which the command may have taken effect. */
+/** The error codes that leave the outcome unknown: the command may or may not have taken effect. */
 const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
 
 interface Asked extends ProposalOptions {
-  /** The deadline of the reply. */
+  /** The monotonic time at which the request fails with an unknown outcome, unless it is in the log by then. */
   readonly until: Millis;
-  /** The request is in the log. Reply once its immediate effects are applied. */
+  /** Whether the request is in the log. The reply is sent once the request's immediate effects are applied. */
   stands: boolean;
-  /** Why it had no effect although it was approved. */
+  /** The reason why the request had no effect although it was approved; otherwise null. */
   void: string | null;
 }
 
 export interface ProposalOptions {
-  /** A user on this node made the request, which counts as this voter's manual approval. */
+  /** Whether a user on this node made the request, which counts as this voter's manual approval. */
   readonly person: boolean;
-  /** Call `done` when the request has finished, instead of when it is in the log. */
+  /** If set, `done` is called when the request has finished, instead of when it is in the log. */
   readonly untilSettled?: true;
   readonly done: (failed: Refusal | undefined, request: string) => void;
 }
@@ -70,19 +70,19 @@ interface Dependencies {
 }
 
 export class ApprovalRequests {
-  /** A request is on its way to the leader. */
+  /** Emitted when this node is about to forward a request to the leader. */
   readonly forwarding = new Signal<[entry: RequestEntry, mesh: MeshState]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** The requests made here in this run, by id. */
+  /** The requests made on this node that still await their reply, by request id. */
   readonly #asked = new Map<string, Asked>();
   /** The ids of requests being proposed to the log. */
   readonly #entering = new Set<string>();
-  /** The ids of requests that a user made. */
+  /** The ids of the requests that a user made on this node. */
   readonly #personal = new Set<string>();
-  /** The command that is only being checked. */
+  /** The id of the command that is being handled as a dry run; otherwise null. */
   #dryRunId: number | null = null;
-  /** The operator whose command is being handled. */
+  /** The name of the operator whose command is being handled; otherwise undefined. */
   #requester: string | undefined;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -92,7 +92,10 @@ export class ApprovalRequests {
     deps.replica.idle.on(() => this.#answer());
   }
 
-  /** Makes a change, requesting approval if it needs it. Replies with `value` once the request is in the log. */
+  /**
+   * Makes a ledger change, requesting approval if the change needs it. Replies with `value` once the request is in the
+   * log.
+   */
   decide(id: number, change: LedgerChange, value: unknown, reason = ''): void {
     const operation = governedAs(change);
     const { mesh } = this.#node;
@@ -194,7 +197,7 @@ export class ApprovalRequests {
       ...rest,
       keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)),
     };
-    // The basis is ahead of the local log while that catches up.
+    // While the local log catches up, the request's basis index is ahead of it, so validate the request at its basis.
     const fault = requestFault(crypto, mesh.approvals, electorate, entry, entry.request.basis + 1);
     if (fault !== undefined) return invalid(fault);
     const missing = this.#shortfall(mesh, electorate, entry);
@@ -219,17 +222,20 @@ export class ApprovalRequests {
       reason,
       basis,
     };
-    // The leader refuses the full validity while its own disk is behind the basis.
+    // Use slightly less than the full validity, which the leader refuses while its own disk is behind the basis.
     const notAfterIndex = basis + Math.floor(0.99 * validityEntries(mesh.electorate));
     return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex }, order);
   }
 
-  /** Whether a user made the request on this node, in this run. */
+  /** Whether a user made the request on this node since the agent started. */
   isPersonal(request: Uint8Array): boolean {
     return this.#personal.has(hex(request));
   }
 
-  /** Fails at once if too few voters are online, instead of waiting ten minutes for the request to expire. */
+  /**
+   * Returns an error message if too few voters are online to approve the request, so that it fails at once instead of
+   * expiring after ten minutes.
+   */
   #shortfall(mesh: MeshState, electorate: Electorate, { order }: RequestEntry): string | undefined {
     const { length: voters } = electorate.voters;
     const needed = neededForRequest(mesh.approvals, order, voters) ?? 0;
@@ -255,7 +261,7 @@ export class ApprovalRequests {
     });
   }
 
-  /** Like {@link submit}, without a reply. */
+  /** Proposes a signed request to the log like {@link submit}, but sends no reply. */
   take(entry: RequestEntry, mesh: MeshState): void {
     const number = hex(entry.request.id);
     if (this.#entering.has(number)) return;
@@ -263,7 +269,10 @@ export class ApprovalRequests {
     this.#enter(entry, mesh, () => this.#entering.delete(number));
   }
 
-  /** Commits the initiator's key first, so that every node can verify the request. */
+  /**
+   * Validates a request and proposes it to the log. Commits the initiator's key first, so that every node can verify
+   * the request.
+   */
   #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
     this.#deps.proposals.introduce(entry.request.initiator, mesh, (failed) => {
       if (failed !== undefined) return done(failed);
@@ -322,7 +331,7 @@ export class ApprovalRequests {
   }
 }
 
-/** Why the request failed; undefined if it is pending or succeeded. */
+/** Returns the reason why the request failed, or undefined if it is pending or succeeded. */
 function failureOf({ phase }: RequestState, why: string | null): string | undefined {
   if (phase === 'vetoed') return 'it was denied';
   if (phase === 'expired') return 'too few voters approved it in time';

@@ -1,4 +1,7 @@
-/** A voter's part in approvals: it approves, denies or asks a person. The leader commits the collected decisions. */
+/**
+ * Decides on approval requests as a voter: approves, denies, or waits for a person's decision. The leader commits the
+ * collected decisions.
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts';
@@ -40,7 +43,10 @@ import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
 import { requesterText, splitReason } from '#mesh/approvals/requester.ts';
 
-/** How long a voter waits for an operator's signature, which follows its request, before it refuses or asks a person. */
+/**
+ * How long a voter waits for an operator's signature, which arrives after the request, before it denies the request or
+ * asks a person.
+ */
 const SIGNATURE_WAIT_MS = 3_000;
 
 interface Dependencies {
@@ -70,7 +76,7 @@ export class Approver {
   readonly #waiting = new Map<string, readonly string[]>();
   /** The ids of requests whose certificate or veto has been proposed. */
   readonly #proposed = new Set<string>();
-  /** When this node learned of each open request (monotonic). */
+  /** The monotonic time at which this node learned of each open request, by request id. */
   readonly #heardAt = new Map<string, Millis>();
   #wakeAt: Millis = NEVER;
 
@@ -96,7 +102,7 @@ export class Approver {
     this.#consider(mesh);
   }
 
-  /** How long this node has known of an open request; 0 for any other. */
+  /** Returns how long this node has known of an open request, or 0 if the request is not open. */
   #openFor(request: Uint8Array): Millis {
     return this.#node.now.mono - (this.#heardAt.get(hex(request)) ?? this.#node.now.mono);
   }
@@ -105,7 +111,10 @@ export class Approver {
     return this.#wakeAt;
   }
 
-  /** Retries periodically: the automatic check may change, links may have been down, and a proposal may have been lost with its leader. */
+  /**
+   * Periodically resends this voter's decisions and reconsiders the open requests. The result of the automatic check
+   * may change, links may have been down, and a proposal may have been lost with its leader.
+   */
   tick(): void {
     const { mesh, now } = this.#node;
     if (now.mono < this.#wakeAt) return;
@@ -192,7 +201,7 @@ export class Approver {
     return bytesEqual(voter, request.initiator) || bytesEqual(voter, request.host);
   }
 
-  /** A member that may start work counts as T2. */
+  /** Returns the trust level of a request's initiator. A member with the right to start work counts as at least T2. */
   #initiatorLevel(aid: Aid): number {
     const peer = this.#node.peers.get(aidText(aid));
     return Math.max(this.#levelOf(aid), peer !== undefined && this.#deps.access.rightsOf(peer).work ? 2 : 0);
@@ -247,12 +256,12 @@ export class Approver {
     return this.#collector.of(state, mesh.electorate);
   }
 
-  /** The ids of open requests that have enough decisions. */
+  /** Returns the ids of the open requests that have enough decisions to be certified or vetoed. */
   ripe(mesh: MeshState): readonly string[] {
     return this.#collector.ripe(mesh.approvals, mesh.electorate).map(({ state }) => hex(state.request.id));
   }
 
-  /** Why the request needs a manual decision here; null if it does not. */
+  /** Returns the reasons why the request needs a manual decision on this voter, or null if it does not. */
   #waitsHere(request: Uint8Array): readonly string[] | null {
     return this.#waiting.get(hex(request)) ?? null;
   }
@@ -275,7 +284,7 @@ export class Approver {
     for (const decision of this.#collector.all()) this.#send(session, decision);
   }
 
-  /** Sends a decision to the voters. Each forwards a new one once, because two voters may have no link. */
+  /** Sends a decision to the voters. Each voter forwards a new decision once, because two voters may have no link. */
   #spread(decision: Decision, mesh: MeshState, except: string | null): void {
     for (const { aid } of mesh.electorate.voters) {
       const text = aidText(aid);
@@ -387,7 +396,10 @@ export class Approver {
     }
   }
 
-  /** A request's view, with this node's local knowledge. */
+  /**
+   * Returns the view of a request, including what only this node has: uncommitted decisions and the liveness of
+   * members.
+   */
   liveView(mesh: MeshState, state: RequestState): CommandView {
     const said = this.#decisionsOn(state, mesh);
     return commandView(mesh.ledger, state, {
@@ -398,7 +410,10 @@ export class Approver {
     });
   }
 
-  /** Finds the request that a user may answer this way on this node, or returns why not. */
+  /**
+   * Finds the request whose id begins with `typed`. Returns a refusal if a user cannot give this approval or denial on
+   * this node.
+   */
   #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
     const state = findRequest(mesh.approvals, typed);
     if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };

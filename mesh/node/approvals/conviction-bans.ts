@@ -21,7 +21,7 @@ export class ConvictionBans {
     this.#deps = deps;
     deps.evidence.convicted.on(() => this.banConvicted());
     deps.replica.votersChanged.on(() => {
-      // A voter is barred only after its vote was taken.
+      // A voter can be banned only after it has been removed from the voters.
       this.banConvicted();
     });
   }

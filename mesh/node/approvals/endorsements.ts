@@ -1,6 +1,6 @@
 /**
- * Carries confirmations and cancellations into the log. They go to every linked peer until the log has them, so a cancellation
- * holds a command back even while the mesh has no quorum.
+ * Commits endorsements (signed confirmations and cancellations of requests) to the log. Each endorsement is sent to
+ * every linked peer until the log has it, so a cancellation stops a command even while the mesh has no quorum.
  */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
@@ -53,7 +53,10 @@ export class Endorsements {
     );
   }
 
-  /** Replies once the endorsement is verified; the request shows when the log has it. */
+  /**
+   * Verifies an endorsement and starts delivering it. Replies without waiting for the commit, which shows later in the
+   * request's state.
+   */
   submit(id: number, body: Uint8Array, mesh: MeshState): void {
     const tooOld = versionRefusal(mesh.ledger.version, 2, 'signing or cancelling a request');
     if (tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);

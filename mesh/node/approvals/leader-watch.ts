@@ -1,4 +1,7 @@
-/** Detects a leader that withholds requests or approvals from the log. After two minutes voters ignore it, which forces an election. */
+/**
+ * Detects a leader that withholds requests or approvals from the log. After two minutes the voters ignore that leader,
+ * which forces an election.
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { requestFault } from '#mesh/approvals/apply.ts';
@@ -30,7 +33,7 @@ export class LeaderWatch {
   readonly #deps: Dependencies;
   /** Requests announced to the voters that are not in the log yet, by id. */
   readonly #announced = new Map<string, AnnouncedRequest>();
-  /** Since when each request has had enough decisions, by id. */
+  /** The time since which each open request has had enough decisions, by request id. */
   readonly #decidedSince = new Map<string, Millis>();
   #ignored: { readonly leader: string; readonly until: Millis } | null = null;
   #wakeAt: Millis = NEVER;
@@ -134,7 +137,7 @@ export class LeaderWatch {
     );
   }
 
-  /** Whether this voter currently ignores that leader. */
+  /** Whether this voter currently ignores the leader with the identity `text`. */
   ignores(text: string): boolean {
     return this.#ignored !== null && this.#ignored.leader === text && this.#node.now.mono < this.#ignored.until;
   }

@@ -25,7 +25,7 @@ import type { ApprovalRequests } from './approval-requests.ts';
 import type { Endorsements } from './endorsements.ts';
 
 interface StoredStep extends Fence {
-  /** Null while the step runs. */
+  /** The step's result, or null while the step runs. */
   readonly result: OutcomeResult | null;
   readonly why: string;
 }
@@ -63,9 +63,12 @@ export class Rollout {
   #taken: StoredStep;
   /** The id of the call that is running the current step. */
   #acting: number | null = null;
-  /** When this run applied a certificate, by its index. */
+  /** The time at which each certificate was applied since the agent started, by its log index. */
   readonly #certifiedAt = new Map<number, Millis>();
-  /** Due at once after a start, because a step may have been running when the last run ended. */
+  /**
+   * The time of the next check for a step to run. A check is due at once after a start, because a step may have been
+   * running when the agent stopped.
+   */
   #wakeAt: Millis;
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -87,7 +90,10 @@ export class Rollout {
     if (effects.length > 0) this.#act();
   }
 
-  /** A snapshot may contain a command for this node. */
+  /**
+   * Schedules an immediate check after a snapshot is restored, because the snapshot may contain a command for this
+   * node.
+   */
   #onRestored(): void {
     this.#wakeAt = this.#node.now.mono;
   }
@@ -136,7 +142,8 @@ export class Rollout {
         return;
       case 'acted':
         if (this.#taken.result !== null) return this.#sendOutcome(turn.state, this.#taken.result, this.#taken.why);
-        // An earlier run began this step. If the command causes a restart, ask the agent for its outcome; otherwise it failed.
+        // The step began before the agent restarted. If the command causes a restart, ask the agent for its outcome;
+        // otherwise the step failed.
         return REPORTED_AFTER_RESTART.has(turn.state.order.operation)
           ? this.#call(turn.state, AFTER)
           : this.#sendOutcome(turn.state, 'failed', 'the node stopped before it was done');
@@ -156,7 +163,10 @@ export class Rollout {
     }
   }
 
-  /** A node that was offline must not run a command whose cancellation it has yet to read. */
+  /**
+   * Whether this node has applied every commit that the linked voters reported. A node that was offline must not run a
+   * command whose cancellation it has yet to read.
+   */
   #isCaughtUp(mesh: MeshState): boolean {
     const { log, approvals } = mesh;
     if (approvals.index < log.commitIndex) return false;
@@ -247,7 +257,7 @@ export class Rollout {
     }
   }
 
-  /** On the leader, handles a target's outcome. */
+  /** On the leader, proposes the signed outcome of a target node's step to the log. */
   #onOutcome(body: Uint8Array): void {
     const { mesh } = this.#node;
     const outcome = mesh?.log.decides === true ? unpackOutcome(body.slice()) : undefined;

@@ -21,7 +21,7 @@ import type { PeerIdentity, Rejection } from '#mesh/session/host.ts';
 import type { IdentityConflicts } from './identity-conflicts.ts';
 import type { KnownCopies } from './known-copies.ts';
 
-/** The reason that `status` shows when the resolution cannot be proved to this machine. */
+/** The reason that `status` shows when members report that this machine is the copy, but cannot prove it. */
 const SAID_TO_BE_COPY =
   'other members report that the owner declared this machine the copy; if so, run `robonet leave` to give it a new identity';
 
@@ -36,7 +36,7 @@ interface Dependencies {
 export class ConflictResolutions {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** The sole voter's resolutions about itself that have been applied. */
+  /** The signatures of the already applied resolutions that a sole voter made about its own identity. */
   readonly #appliedResolutions = new Set<string>();
   #isRefused = false;
   /** Members that have reported this machine to be the copy. */
@@ -94,7 +94,7 @@ export class ConflictResolutions {
     }
   }
 
-  /** Clears the faults caused by the copy, and closes any link to it. */
+  /** Clears the trust faults that the copy caused for `peer`, and closes any link to the copy. */
   #keepOriginal(peer: Peer): void {
     const { text } = peer;
     const before = peer.trust.level;
@@ -114,7 +114,10 @@ export class ConflictResolutions {
     this.#node.storePeer(peer, true);
   }
 
-  /** Refuses a copy and shows it the resolution, whose voter signatures make it give up its identity. */
+  /**
+   * Returns a rejection if the peer is a declared copy. The rejection carries the resolution, whose voter signatures
+   * make the copy give up its identity.
+   */
   refusalFor(peer: PeerIdentity): Rejection | undefined {
     const index = this.#deps.copies.resolutionOf(peer.boot, peer.bootObject);
     if (index === undefined) return undefined;
@@ -129,7 +132,10 @@ export class ConflictResolutions {
     return mesh === null ? [] : entriesBehind(mesh.ledger, (at) => mesh.log.entryAt(at), index);
   }
 
-  /** The latest resolution about an identity, by which a copy that has since restarted can recognize itself. */
+  /**
+   * Returns the log entries of the latest resolution about an identity, by which a copy that has since restarted can
+   * recognize itself.
+   */
   newestAbout(aid: Aid): readonly SignedObject[] {
     const { mesh } = this.#node;
     if (mesh === null) return [];
@@ -146,12 +152,15 @@ export class ConflictResolutions {
     return newest === 0 ? [] : this.#shown(newest);
   }
 
-  /** Records that a member refused this machine because another one is using its identity. */
+  /** Records that a member refused this machine because another machine is using the same identity. */
   keptOut(): void {
     this.#isRefused = true;
   }
 
-  /** The sole voter's resolution about itself, for the handshake. The copy holds the links, and no other node could deliver the entry. */
+  /**
+   * Returns the resolution about its own identity that this node, as a refused sole voter, sends in handshakes;
+   * otherwise null. The copy holds the links, so no other node could deliver the entry.
+   */
   ownWord(): SignedObject | null {
     const { mesh, self } = this.#node;
     if (!this.#isRefused || mesh === null || mesh.log.config.voters.join() !== self.text) return null;
@@ -159,8 +168,9 @@ export class ConflictResolutions {
   }
 
   /**
-   * Handles such a resolution. Both machines have the signing key, so it is accepted only once, while its term is later than the local log's. The log is then
-   * taken from the machine that brought it (C-41).
+   * Handles a resolution that the sole voter sent about its own identity in a handshake. Both machines have the signing
+   * key, so the resolution is accepted only once, and only if its term is not behind the local log's. The log is then
+   * taken from the machine that sent the resolution (C-41).
    */
   onWord(peer: PeerIdentity, word: SignedObject): void {
     const { crypto, mesh } = this.#node;
@@ -182,7 +192,7 @@ export class ConflictResolutions {
     this.#keepOriginal(known);
   }
 
-  /** Handles a resolution shown with a refusal. Returns true if this machine gave up its identity. */
+  /** Handles a resolution that a peer sent with a refusal. Returns true if this machine gave up its identity. */
   onShown(by: PeerIdentity, objects: readonly SignedObject[]): boolean {
     const { mesh, self } = this.#node;
     if (mesh === null) return false;
@@ -193,8 +203,10 @@ export class ConflictResolutions {
   }
 
   /**
-   * A copy does not receive the log, so it may not know the current voters or keys. It then accepts the report of a quorum of the voters it knows, each over
-   * its own link (C-35). If that quorum would need its own vote, the reports may be false, so it shows them to the owner and does not act.
+   * Whether enough voters have reported that this machine is the copy. A copy does not receive the log, so it may not
+   * have the current voters or keys. It therefore accepts the reports of a quorum of its known voters, each over its
+   * own link (C-35). If that quorum would need this node's vote, the reports may be false, so they are only shown to
+   * the owner.
    */
   #isVouchedFor(by: PeerIdentity, objects: readonly SignedObject[], mesh: MeshState): boolean {
     const change = decisionClaimed(this.#node.crypto, objects);
@@ -217,13 +229,16 @@ export class ConflictResolutions {
     return machines !== undefined && this.#deps.copies.weAre(machines) === 'copy';
   }
 
-  /** The machines that the shown entries declare original and copy. */
+  /**
+   * Returns the machines that the signed entries declare to be the original and the copy of `aid`, or undefined if they
+   * prove no such resolution.
+   */
   #machinesIn(objects: readonly SignedObject[], aid: Aid, { ledger }: MeshState): ResolvedMachines | undefined {
     const change = decisionShown(this.#node.crypto, ledger, objects);
     return change?.kind === 'settle' && bytesEqual(change.aid, aid) ? (change.machines ?? undefined) : undefined;
   }
 
-  /** Sets the identity's state aside, and requests admission under a new identity. */
+  /** Gives up this machine's identity: archives its mesh state, and requests admission under a new identity. */
   #giveUp(why: string, aside: AsideReason): void {
     if (this.#node.health.stopping) return;
     const peers = [...this.#node.peers.values()].flatMap((peer) =>

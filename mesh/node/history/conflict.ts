@@ -11,22 +11,25 @@ export interface IdentityConflict {
   readonly establishment: readonly EstablishmentEvent[];
   holders: readonly [KnownHolder, KnownHolder];
   readonly since: Millis;
-  /** The identities that reported it, including this node if it saw both machines. */
+  /** The identities that reported the conflict, including this node if it saw both machines. */
   readonly observers: Set<string>;
-  /** The reported pairs of boots. A machine may restart, or a third may appear. */
+  /**
+   * The pairs of boots reported so far. There can be several, because a machine may restart or a third machine may
+   * appear.
+   */
   readonly pairs: Set<string>;
-  /** Whether this node acts on it: it was seen or verified here, or reported by a voter or by two members. */
+  /** Whether this node acts on the conflict: this node saw or verified it, or a voter or two members reported it. */
   believed: boolean;
   kept: Uint8Array | null;
 }
 
-/** `4-ab12cd34 at 10.0.0.9 (02:00:…)`. */
+/** Describes a machine by boot id, address and MAC addresses, such as `4-ab12cd34 at 10.0.0.9 (02:00:…)`. */
 export function holderWords(holder: KnownHolder): string {
   const address = holder.address === null ? '' : ` at ${holder.address}`;
   return `${bootName(holder.meaning)}${address}${holder.macs.length === 0 ? '' : ` (${holder.macs.join(', ')})`}`;
 }
 
-/** The message for status and events. */
+/** Returns the sentence that describes a conflict in status and events. */
 export function describeConflict(
   name: string,
   { holders: [first, second] }: Pick<IdentityConflict, 'holders'>,
@@ -34,7 +37,7 @@ export function describeConflict(
   return `${name} is one identity on two machines: ${holderWords(first)} was here first, ${holderWords(second)} came later and is refused`;
 }
 
-/** The commands that resolve it, one for each choice. */
+/** Returns the two commands that resolve a conflict, one for each machine that could be the copy. */
 export function resolveAdvice(name: string, [first, second]: readonly string[]): string {
   return `\`robonet identity settle ${name} --copy ${second ?? 'BOOT'}\` if the second is the copy, \`--copy ${first ?? 'BOOT'}\` if the first is`;
 }
@@ -61,7 +64,9 @@ export function conflictView(
   };
 }
 
-/** Finds a machine by boot id, address or MAC. Undefined unless exactly one matches. */
+/**
+ * Finds one of the two machines in a conflict by boot id, address or MAC. Returns undefined unless exactly one matches.
+ */
 export function findHolder(contest: IdentityConflict, typed: string): KnownHolder | undefined {
   const wanted = typed.trim().toLowerCase();
   const found = contest.holders.filter(

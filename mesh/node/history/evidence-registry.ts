@@ -1,4 +1,7 @@
-/** Verifies, stores and spreads proofs of equivocation. Anyone may bring one; only the work it causes is limited. */
+/**
+ * Verifies, stores and spreads proofs of equivocation. Any peer may send a proof; only the work that it causes is
+ * limited.
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
@@ -27,7 +30,7 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import { NewsIntake } from './news-intake.ts';
 import type { Penalties } from './penalties.ts';
 
-/** Names of evidence files; convictions are evicted last. */
+/** The name prefix of the evidence files that hold a conviction's proof. These files are evicted last. */
 export const PROOF_PREFIX = 'proof-';
 
 interface Conviction {
@@ -48,7 +51,7 @@ export class EvidenceRegistry {
   readonly convicted = new Signal<[]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** One proof per identity is enough. */
+  /** The conviction of each identity. Only the first proof is kept, because one is enough. */
   readonly #convictions = new Map<AidText, Conviction>();
   readonly #intake = new NewsIntake();
   readonly #kept = new Map<AidText, readonly KeptEvidence[]>();
@@ -68,7 +71,7 @@ export class EvidenceRegistry {
     }
   }
 
-  /** Digest of the proof that convicts an identity. */
+  /** Returns the digest of the proof that convicts an identity, or undefined if it is not convicted. */
   proofOf(text: AidText): Uint8Array | undefined {
     return this.#convictions.get(text)?.digest;
   }
@@ -78,13 +81,13 @@ export class EvidenceRegistry {
     return this.#convictions.get(text)?.bytes;
   }
 
-  /** The two conflicting signatures, shown to the convicted identity when it connects. */
+  /** Returns the two conflicting signed objects, which are sent to the convicted identity when it connects. */
   shown(text: AidText): readonly SignedObject[] {
     const proof = this.#convictions.get(text)?.proof;
     return proof === undefined ? [] : [proof.first, proof.second];
   }
 
-  /** Handles a contradiction found by this node. Returns whether it convicts. */
+  /** Handles two contradictory signed objects that this node found. Returns whether they convict the signer. */
   found(kind: ProofKind, established: Established, objects: readonly SignedObject[], why: string): boolean {
     const [a, b] = objects;
     const proof =
@@ -103,7 +106,7 @@ export class EvidenceRegistry {
   #sendProofs(session: Session): void {
     let told = 0;
     for (const [text, { bytes }] of this.#convictions) {
-      // Every node learns of a ban from the ledger, so its proof is no longer sent.
+      // Every node learns of a ban from the ledger, so the proof against a banned identity is no longer sent.
       if (this.#node.mesh?.removal(text)?.how === 'bar' || told >= LIMITS.proofsSentMax) continue;
       told += 1;
       this.#send(session, bytes);
@@ -228,7 +231,10 @@ export class EvidenceRegistry {
     this.#node.touched.add(session);
   }
 
-  /** Verifies two of this node's own signatures that a peer showed with the code EQUIVOCATION. */
+  /**
+   * Convicts this node itself if the two signed objects, which a peer sent with the code EQUIVOCATION, prove that it
+   * contradicted itself.
+   */
   onOwnContradiction(objects: readonly SignedObject[]): void {
     const [a, b] = objects;
     if (a === undefined || b === undefined || bytesEqual(a.body, b.body)) return;
@@ -247,7 +253,8 @@ export class EvidenceRegistry {
 
   onEquivocation(session: Session, aid: Aid, proof: readonly SignedObject[], why: string): void {
     const established = this.#node.peerOf(aid).established;
-    // The conflict is at the newest local rotation that it contradicts. The earlier key log is common to both.
+    // The conflict is at the newest locally known rotation that the proof contradicts. Both key logs are equal before
+    // that rotation.
     if (established !== null) this.found('rotation', established, proof, why);
     void session;
   }

@@ -1,4 +1,7 @@
-/** Verifies and repairs this node's stored history at start, and handles the damage that peers report in theirs. */
+/**
+ * Verifies and repairs this node's stored history at start, and handles the damage that peers report in their own
+ * histories.
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Boot, bootDigest, decodeBoot } from '#mesh/hcth/boot-event.ts';
 import { BREAK_RULES, type BreakClass } from '#mesh/hcth/breaks.ts';
@@ -28,7 +31,10 @@ import { NewsIntake } from './news-intake.ts';
 import type { Penalties } from './penalties.ts';
 import type { Statements } from './statements.ts';
 
-/** The prefix of evidence files about stored histories. There is one per report, so each is processed once. */
+/**
+ * The name prefix of the evidence files about damaged histories. Each report has its own file, so that it is processed
+ * only once.
+ */
 const PREFIX = 'past-';
 
 interface Dependencies {
@@ -43,15 +49,15 @@ export class HistoryAudit {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #intake = new NewsIntake();
-  /** Processed reports, by file name. */
+  /** The evidence file names of the damage reports that have been processed. */
   readonly #judged: Set<string>;
-  /** Damage found at this start. It is signed and reported only after a peer has been reached. */
+  /** The damage found at this start, until it is reported. The report is signed only after a peer has been reached. */
   #toReport: PastDamage | null = null;
   /** This node's damage reports from all runs, oldest first. */
   #reports: readonly SignedObject[] = [];
   /** Each peer's commit index at its last link, by identity. */
   readonly #ledgers = new Map<string, number>();
-  /** This node's boot events that its log had lost and peers have shown. */
+  /** The digests of this node's boot events that were missing from its statement log and that peers have presented. */
   readonly #missed = new Set<string>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -91,7 +97,7 @@ export class HistoryAudit {
   #onLinkOpen(peer: Peer, session: Session): void {
     const damage = this.#toReport;
     this.#toReport = null;
-    // A new report is sent on this link too.
+    // `#report` sends a new report on this link too, so the loop skips it.
     if (damage !== null) this.#report(damage);
     for (const object of this.#reports.slice(0, damage === null ? undefined : -1)) this.#sendStatement(session, object);
     const { unexplained } = peer;
@@ -119,7 +125,7 @@ export class HistoryAudit {
     );
   }
 
-  /** Handles a lost statement that a peer has returned. */
+  /** Reports the loss of one of this node's statements, after a peer has returned that statement. */
   #recalled(statement: Statement, digest: Uint8Array): void {
     const place = { incarnation: statement.incarnation, number: statement.number };
     const index = (this.#node.options.statements ?? []).length;
@@ -153,7 +159,10 @@ export class HistoryAudit {
     return true;
   }
 
-  /** Penalizes the gap in a peer's boot event, when its first message was not a report or the link ended. */
+  /**
+   * Penalizes a peer whose boot event skips an earlier boot, if the peer's first message was not a damage report or the
+   * link ended first.
+   */
   #penalizeGap(peer: Peer): void {
     const { unexplained } = peer;
     const held = unexplained === null ? undefined : decodeBoot(unexplained.held.body);
@@ -176,7 +185,9 @@ export class HistoryAudit {
     this.#reportBreak(peer, 'B2', why, { ...data, evidence: name });
   }
 
-  /** Checks whether the local log had lost an earlier boot event that a peer shows. */
+  /**
+   * Raises an event if a peer presents an earlier boot event of this node that is missing from the local statement log.
+   */
   onOwnBootShown(by: string, boot: Boot, digest: Uint8Array): void {
     const { crypto, options, self } = this.#node;
     const known = [...ownBoots(options.statements ?? [], crypto), bootDigest(crypto, self.bootObject)];
@@ -235,7 +246,7 @@ export class HistoryAudit {
   }
 }
 
-/** The peer's earlier signed history, as evidence. */
+/** Returns the signed objects that this node holds from its earlier history with the peer, for use as evidence. */
 function halvesOf(peer: Peer, boot: SignedObject | null): readonly SignedObject[] {
   return [boot, peer.bootObject, peer.statement, ...peer.peerCheckpoints, ...peer.ownCheckpoints].filter(
     (object) => object !== null,

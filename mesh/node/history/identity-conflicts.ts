@@ -1,4 +1,7 @@
-/** Detects and reports one identity on two machines. Until the owner resolves it, the first keeps its links and neither decides. */
+/**
+ * Detects and reports one identity on two machines. Until the owner resolves the conflict, the first machine keeps its
+ * links, and neither machine takes part in decisions.
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
 import {
@@ -100,8 +103,9 @@ export class IdentityConflicts {
   }
 
   /**
-   * Handles a refusal that shows another machine's boot event under this node's key. It is believed if this node did not sign that event, or if a voter or two
-   * members report it (H-41), unless the owner has declared the other machine the copy.
+   * Handles a refusal that carries another machine's boot event under this node's key, and returns whether the conflict
+   * is confirmed. It is confirmed if this node did not sign that event, or if a voter or two members report it (H-41),
+   * unless the owner has declared the other machine the copy.
    */
   refused(by: PeerIdentity, incumbent: SignedObject, meaning: Boot): boolean {
     if (this.#deps.copies.isCopy(meaning, incumbent)) return false;
@@ -177,7 +181,7 @@ export class IdentityConflicts {
       this.#questions.set(question, { notice, from: from.text, session });
   }
 
-  /** Handles the answer to a liveness probe. */
+  /** Handles the response to a liveness probe, which may confirm a reported conflict. */
   #onAnswer({ text, session }: Peer, question: number): void {
     const asked = this.#questions.get(question);
     if (asked === undefined || text !== aidText(asked.notice.aid)) return;
@@ -186,7 +190,10 @@ export class IdentityConflicts {
       this.#note(asked.notice, asked.from, true, true);
   }
 
-  /** Handles a report of another holder of this node's key. A boot event that this node did not sign proves it (self-report rule). */
+  /**
+   * Handles a report that another machine holds this node's key. A boot event that this node did not sign proves the
+   * report (self-report rule).
+   */
   #aboutSelf(notice: VerifiedNotice, from: Peer): void {
     const strange = notice.holders.find((holder) => !this.#isOwnBoot(holder.digest));
     if (strange === undefined) return;
@@ -301,7 +308,10 @@ export class IdentityConflicts {
     return this.#conflicts.get(text);
   }
 
-  /** Clears all conflicts when this machine takes a new identity. Peers report them again if it rejoins. */
+  /**
+   * Clears all conflicts when this machine takes a new identity. Peers report the conflicts again if the machine
+   * rejoins.
+   */
   forget(): void {
     for (const text of [...this.#conflicts.keys()]) this.over(text);
   }
@@ -312,7 +322,7 @@ export class IdentityConflicts {
     this.#node.fx.persist({ kind: 'evidence', name: `${CONFLICT_PREFIX}${text}`, record: null });
   }
 
-  /** Whether this machine, in this run or one before, signed that boot event. */
+  /** Whether this machine signed the boot event with this digest, at this start or an earlier one. */
   #isOwnBoot(digest: Uint8Array): boolean {
     return (
       bytesEqual(digest, bootDigest(this.#node.crypto, this.#node.self.bootObject)) ||
@@ -347,12 +357,12 @@ export class IdentityConflicts {
   }
 }
 
-/** Whether an answer on this link, to a question asked now, shows that two machines live. */
+/** Whether a response on this session, to a probe sent now, proves that two machines with the identity are running. */
 function provesBoth({ state, peer }: Session, { holders }: VerifiedNotice): boolean {
   return state === 'open' && peer !== null && holders.some(({ meaning }) => provesTwoHolders(peer.boot, meaning));
 }
 
-/** Names two runs, in either order. */
+/** Returns a key for the pair of boots in a conflict, independent of their order. */
 function pairOf({ holders }: Pick<IdentityConflict, 'holders'>): string {
   return holders
     .map(({ digest }) => hex(digest))

@@ -1,4 +1,7 @@
-/** Learns, spreads and commits key rotations, and refuses replaced keys. A rotation proves itself, so any peer may bring it. */
+/**
+ * Learns, spreads and commits key rotations, and refuses replaced keys. A rotation is verified by its own signatures,
+ * so any peer may deliver it.
+ */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
 import type { Member } from '#mesh/admission/registry.ts';
@@ -42,16 +45,19 @@ export class KeyRotations {
   readonly rotated = new Signal<[peer: Peer]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** When each session under a replaced key is closed. A member normally closes it first. */
+  /**
+   * The time at which this node closes each session that uses a replaced key. The member normally closes the session
+   * first.
+   */
   readonly #ending = new Map<ConnectionId, Millis>();
   /** On the leader, the key logs with rotations that are not committed yet. */
   readonly #unsealed = new Map<AidText, Established>();
   #sealAt: Millis = NEVER;
-  /** The latest rotation reported as an event, by member. */
+  /** The number of the latest rotation that was reported as an event, by member. */
   readonly #reported = new Map<AidText, number>();
-  /** Old keys that were reported: identity, rotation, source. */
+  /** The uses of replaced keys that have been reported, keyed by identity, reason and source address. */
   readonly #oldKeys = new Set<string>();
-  /** Events served per link since `since`. */
+  /** The number of key events sent on each link in the rate-limit window that began at `since`. */
   readonly #served = new Map<ConnectionId, { events: number; since: Millis }>();
   #asked = false;
   #superseded: string | null = null;
@@ -123,7 +129,10 @@ export class KeyRotations {
     }
   }
 
-  /** Members may ask for the logs of members, each log about once a minute. */
+  /**
+   * Sends the requested part of a member's key log. Requests are rate-limited per link, to about one whole log a
+   * minute.
+   */
   onEstFetch(session: Session, message: EstFetch): void {
     const { mono } = this.#node.now;
     const own = bytesEqual(message.aid, this.#node.self.aid);
@@ -156,7 +165,9 @@ export class KeyRotations {
     );
   }
 
-  /** Reports the use of a replaced key: a stolen or restored card, or a copy that missed the rotation. */
+  /**
+   * Reports the use of a replaced key, which indicates a stolen or restored disk, or a copy that missed the rotation.
+   */
   onOldKey(session: Session, aid: Aid, why: string): void {
     const text = aidText(aid);
     const key = `${text}/${why}/${session.source}`;
@@ -187,7 +198,10 @@ export class KeyRotations {
     this.#maybeSeal(established);
   }
 
-  /** Ends an identity's conflict after a rotation. Only the owner has the next key, so copies are locked out. */
+  /**
+   * Ends an identity's conflict or freeze after a rotation. Only the owner has the next key, so the rotation locks out
+   * any copy.
+   */
   #settle(peer: Peer): void {
     const { standing } = peer.trust;
     this.rotated.emit(peer);
@@ -264,7 +278,10 @@ export class KeyRotations {
     return 'no member has been reached since this node started, so it cannot check whether its identity was already rotated';
   }
 
-  /** Handles a member's check of this node's key log: it is current, or the member shows the rotation that replaced it. */
+  /**
+   * Handles the result of a member's check of this node's key log: either the log is current, or `evidence` holds a
+   * rotation that replaced this node's key.
+   */
   onJudged(code: RefusalCode | null, evidence: readonly SignedObject[]): void {
     const rotations = code === 'IDENTITY_STALE' ? evidence.flatMap((object) => decodeRotation(object.body) ?? []) : [];
     const [first] = rotations;
@@ -313,7 +330,8 @@ export class KeyRotations {
   }
 
   /**
-   * Commits the rotations that are missing from the ledger when this node becomes leader. Its own come first, because its other entries are verified with them.
+   * Commits the rotations that are missing from the ledger when this node becomes leader. This node's own rotations
+   * come first, because its other entries are verified with them.
    */
   sealKnown(): void {
     this.#maybeSeal(this.#node.self.established);
@@ -342,7 +360,7 @@ export class KeyRotations {
       (!this.#asked && mesh.members().some((member) => member.text !== this.#node.self.text))
     )
       return;
-    // Another node leads now, and commits them.
+    // Another node is the leader now, and commits the rotations.
     if (mesh.log.leader !== this.#node.self.text) return this.#unsealed.clear();
     for (const [text, established] of [...this.#unsealed]) {
       const change = decideSeal(mesh.registry, established);

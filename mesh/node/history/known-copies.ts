@@ -8,19 +8,19 @@ import type { NodeContext } from '#mesh/node/state/node-context.ts';
 
 export class KnownCopies {
   readonly #node: NodeContext;
-  /** Later boots of copies, by the digest of their boot event. */
+  /** The log index of the resolution that applies to each later boot of a copy, by the digest of the boot event. */
   readonly #copies = new Map<string, number>();
 
   constructor(node: NodeContext) {
     this.#node = node;
   }
 
-  /** Whether this boot was declared a copy, or continues one that was. */
+  /** Whether this boot was declared a copy, or follows a boot that was. */
   isCopy(boot: Boot, object: SignedObject): boolean {
     return this.resolutionOf(boot, object) !== undefined;
   }
 
-  /** The log index of the resolution that makes this boot a copy's. */
+  /** Returns the log index of the resolution that marks this boot as a copy, or undefined if there is none. */
   resolutionOf(boot: Boot, object: SignedObject): number | undefined {
     const digest = hex(bootDigest(this.#node.crypto, object));
     const settled = this.#node.mesh?.registry.settled;
@@ -33,7 +33,10 @@ export class KnownCopies {
     return index;
   }
 
-  /** Which of the two machines this is. Both share the boots from before the copy, so the later match decides. */
+  /**
+   * Returns whether this machine is the copy, the original or neither in a resolution. Both machines share the boots
+   * from before the copy was made, so the latest matching boot decides.
+   */
   weAre(machines: ResolvedMachines): 'copy' | 'original' | 'neither' {
     const past = [...this.#node.options.ownBoots, bootDigest(this.#node.crypto, this.#node.self.bootObject)].reverse();
     for (const own of past) {

@@ -49,7 +49,8 @@ export class LinkHistory {
         if (other.probe?.peer.text === peer.text) this.#probeOver(other, 'silent');
     });
     deps.links.pong.on((peer, id) => {
-      // An answer to an older probe may have been sent before the peer lost power, so it does not show that the peer is alive.
+      // A response to an older probe may have been sent before the peer lost power, so it does not show that the peer
+      // is alive.
       for (const other of [...this.#node.contexts.values()])
         if (other.probe?.peer.text === peer.text && other.probe.question === id) this.#probeOver(other, 'answers');
     });
@@ -125,7 +126,8 @@ export class LinkHistory {
       return { kind: 'wait' };
     }
     if (decision.kind === 'probe') return rejection('IDENTITY_CONTESTED', 'an earlier session cannot be asked');
-    // Its position may have been current when it was sent. A peer that is really behind shows it again on its next connection.
+    // The peer's position may have been current when it was sent. A peer that is really behind sends the same position
+    // on its next connection.
     if (decision.kind === 'refuse' && decision.case === 'R6' && context.openedAt < peer.linkedAt)
       return rejection('DUP_CONN', 'another connection has overtaken this one');
     if (decision.kind === 'refuse' && decision.case === 'R6' && !rechecked) {
@@ -234,7 +236,7 @@ export class LinkHistory {
     if (decision.peerCheckpoint !== null && peer.peerCheckpoints.at(-1) !== decision.peerCheckpoint)
       peer.keepPeerCheckpoint(decision.peerCheckpoint);
     peer.proved(identity.established, identity.boot, identity.bootObject);
-    // Close the earlier connection: if it opened, it would advance the sending chain without this one knowing.
+    // Close the earlier connection: if it opened, it would advance the sending chain unnoticed by the new connection.
     if (peer.judged !== session && peer.judged?.state === 'opening')
       this.#node.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
@@ -273,7 +275,10 @@ export class LinkHistory {
     this.#node.touched.add(session);
   }
 
-  /** Continues after the stored record was reread. If that was wrong, the peer's position has been discarded. */
+  /**
+   * Continues a handshake after the stored peer record was reread. If the record was wrong, the stored position of the
+   * peer has been discarded.
+   */
   #afterRecheck(context: Connection, { peer, block, probed }: Recheck): void {
     const { session } = context;
     // A responder has not sent its block yet, so it builds a new one.

@@ -5,7 +5,7 @@ import { TokenBucket } from '#mesh/session/token-bucket.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
 export class NewsIntake {
-  /** Items already processed, valid or not. */
+  /** The names of the items already processed, valid or not. */
   readonly #seen = new Set<string>();
   readonly #budgets = new Map<AidText, TokenBucket>();
 

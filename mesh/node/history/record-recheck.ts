@@ -19,7 +19,10 @@ export class RecordRecheck {
     this.#node = node;
   }
 
-  /** R6: the peer of this connection waits for the outcome. */
+  /**
+   * Starts rereading the stored record after a position mismatch (R6). The connection's handshake waits for the
+   * outcome.
+   */
   begin(
     context: Connection,
     identity: PeerIdentity,
@@ -76,7 +79,7 @@ export class RecordRecheck {
     return read === undefined ? { kind: 'unreadable' } : { kind: 'record', record: read };
   }
 
-  /** Discards the local record of the peer's position, so that the peer's applies (R7). */
+  /** Discards the local record of the peer's position, so that the position reported by the peer applies (R7). */
   #discardOwnRecord(peer: Peer, fault: string): void {
     peer.forgetPlace();
     this.#node.event(

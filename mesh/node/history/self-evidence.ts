@@ -1,4 +1,7 @@
-/** Handles what peers show this node about itself. Its own signatures are proof; a peer's claim counts for little (H-10, H-31, H-41, H-57). */
+/**
+ * Handles evidence that peers present about this node. This node's own signatures count as proof; a peer's unproven
+ * claim counts for little (H-10, H-31, H-41, H-57).
+ */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { HOUR } from '#core/time/time.ts';
 import { bootDigest, verifyBoot } from '#mesh/hcth/boot-event.ts';
@@ -61,7 +64,9 @@ export class SelfEvidence {
     if (this.#intake.admits(peer.text, name, this.#node.now.mono)) this.#onShown(peer, 'IDENTITY_STALE', evidence);
   }
 
-  /** Handles a refusal that shows this node's own signatures (self-report rule). */
+  /**
+   * Handles a peer's refusal of this node, whose evidence may contain this node's own signatures (self-report rule).
+   */
   #onRefused(peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]): void {
     const { mesh } = this.#node;
     if (code === 'EQUIVOCATION') return this.#deps.evidence.onOwnContradiction(evidence);
@@ -73,11 +78,15 @@ export class SelfEvidence {
     if (code === 'IDENTITY_STALE' || code === 'CHAIN_MISMATCH') this.#onShown(peer, code, evidence);
   }
 
-  /** A claim of removal has no proof and one voter may lie, so a second voter must confirm it if there is one (A-21). */
+  /**
+   * Handles a voter's claim that this node was removed or banned. The claim has no proof and one voter may lie, so a
+   * second voter must confirm it if there is one (A-21).
+   */
   #onRemovalClaim(by: PeerIdentity, voters: readonly string[]): void {
     this.#removalClaims.add(by.text);
     const others = voters.filter((voter) => voter !== this.#node.self.text);
-    // With two voters, the other's claim is ignored while any member keeps its link to this node.
+    // If this node is one of two voters, the other voter's claim is ignored while any other member keeps its link to
+    // this node.
     const isKept =
       others.length < voters.length &&
       [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
@@ -103,7 +112,8 @@ export class SelfEvidence {
           this.#deps.conflicts.markOwnConflict('another live machine uses this identity');
         return;
       }
-      // The other machine has this very boot, so memory was cloned. Both signing in it would convict the identity, so start a new incarnation.
+      // The other machine has the same boot event, so memory was cloned. If both machines signed in this incarnation,
+      // the identity would be convicted, so start a new incarnation.
       if (this.beginAnew(`${name} has a live link to another machine in this very run: its memory was copied`)) return;
       if (mesh.isVoter(by.text))
         this.#deps.conflicts.markOwnConflict(
@@ -113,7 +123,10 @@ export class SelfEvidence {
     }
   }
 
-  /** Checks shown signatures of this node's key for any that it does not know. */
+  /**
+   * Checks a peer's evidence for signatures of this node's key that this node has no record of, which indicate a
+   * restore or a clone.
+   */
   #onShown(peer: PeerIdentity, code: 'IDENTITY_STALE' | 'CHAIN_MISMATCH', evidence: readonly SignedObject[]): void {
     const { crypto, self } = this.#node;
     for (const object of evidence) {
@@ -121,7 +134,8 @@ export class SelfEvidence {
         verifyBoot(crypto, self.established, object) ?? openCheckpoint(crypto, self.established, peer.aid, object);
       if (shown === undefined) continue;
       if ('why' in shown) this.#deps.audit.onOwnBootShown(peer.text, shown, bootDigest(crypto, object));
-      // This boot signed it, but this node does not remember it: its memory was restored or cloned.
+      // The checkpoint was signed in this boot, but this node has no record of it: the node's memory was restored or
+      // cloned.
       if ('sequence' in shown && this.#isForgotten(peer.text, shown)) {
         const text = `a member holds a signature of this run that this node does not remember; it goes on as ${self.boot.incarnation + 1}`;
         this.#node.event('STATE_RESTORED', 'warning', text, self.text, null);
@@ -140,7 +154,8 @@ export class SelfEvidence {
           'a member holds a signature of this identity that this node did not make',
         );
     }
-    // Without this node's signature it is only a peer's claim. A peer that has rechecked its record names the boot that it means.
+    // Without this node's signature, the mismatch is only a peer's claim. A peer that has rechecked its record includes
+    // this node's current boot event.
     const demanded = evidence.some((object) => sameObject(object, self.bootObject));
     const mayBelieve = demanded || !this.#deps.links.spoken || this.#node.now.mono - this.#node.startedAt >= HOUR;
     const known = this.#node.peers.get(peer.text);
@@ -165,7 +180,10 @@ export class SelfEvidence {
     if (verdict.kind === 'advance') this.#advance(shown.incarnation);
   }
 
-  /** Continues after an incarnation that this node is shown to have signed, with a larger step if its own counter was lost. */
+  /**
+   * Restarts at an incarnation above `shown`, which a peer has proven that this node signed. The step is larger if the
+   * stored incarnation counter was lost.
+   */
   #advance(shown: number): void {
     const atLeast =
       shown + (this.#node.options.startReason === 'unreadable' ? HCTH_LIMITS.incarnationUnreadableStep : 1);
@@ -189,7 +207,10 @@ export class SelfEvidence {
     return past.kind === 'not-yet' || (past.kind === 'head' && !bytesEqual(past.head, head));
   }
 
-  /** Starts a higher incarnation on a peer's unproven claim, with back-off for repeats (H-31). Returns whether it does. */
+  /**
+   * Starts a higher incarnation on a peer's unproven claim, with back-off for repeats (H-31). Returns whether a new
+   * incarnation was started.
+   */
   beginAnew(why: string): boolean {
     const restores = restoresInARow(this.#node.options.statements ?? [], this.#node.self.boot);
     if (this.#node.health.contested !== null || this.#node.now.mono - this.#node.startedAt < hearsayWaitMs(restores))

@@ -1,4 +1,7 @@
-/** This node's signed statement log. Peers keep its newest statement, so a restored disk can learn what it had signed (H-13). */
+/**
+ * This node's signed statement log. Peers keep this node's newest statement, so that after a disk restore the node can
+ * learn what it had signed (H-13).
+ */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { decodeCheckpointRoot, encodeCheckpointRoot, linkHeadsRoot } from '#mesh/hcth/checkpoint-root.ts';
@@ -25,7 +28,9 @@ import type { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import type { EvidenceRegistry } from './evidence-registry.ts';
 
-/** Statements of these kinds are persisted before they are sent. Others are not waited for. */
+/**
+ * The kinds of statement that must be on disk before they are sent. Other kinds are sent without waiting for the write.
+ */
 const DURABLE: ReadonlySet<StatementKind> = new Set(['vote', 'approve', 'accuse', 'report']);
 
 interface Dependencies {
@@ -35,21 +40,21 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** Handles a peer's damage report; false if it is invalid. */
+  /** Handles a peer's damage report. Returns false if the report is invalid. */
   readonly acceptReport: (peer: Peer, object: SignedObject, statement: Statement) => boolean;
 }
 
 export class Statements {
-  /** A peer returned a statement that this node had lost. */
+  /** Emitted when a peer returns a statement that this node had lost. */
   readonly recalled = new Signal<[statement: Statement, digest: Uint8Array]>();
-  /** A statement bears this node's signature, but this node did not make it. */
+  /** Emitted for a statement that bears this node's signature although this node did not make it. */
   readonly foreignStatement = new Signal<[statement: Statement, isThisRun: boolean]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   #tip: StatementTip;
   #newest: SignedObject | null = null;
-  /** The statements that this node knows it has made, in all runs. */
+  /** The record of the statements that this node has made, since this start and before it. */
   readonly #memory: OwnMemory;
   #rootAt: Millis;
 
@@ -69,7 +74,7 @@ export class Statements {
     deps.gossip.handle(GOSSIP_TOPIC.STATEMENT, (peer, body, origin) => this.#onStatement(peer, body, origin));
   }
 
-  /** The newest statement of this run. */
+  /** The newest statement since the agent started, or null if there is none. */
   get newest(): SignedObject | null {
     return this.#newest;
   }
@@ -103,12 +108,16 @@ export class Statements {
     if (this.#node.mesh !== null && !this.listening && !this.#node.health.isLogPaused) this.say('bye', this.#root());
   }
 
-  /** Sends this node's newest statement, and returns any of the peer's that it has lost. */
+  /**
+   * Sends this node's newest statement on a new link. Also sends back the peer's newest statement if the peer has lost
+   * it.
+   */
   #onLinkOpen(peer: Peer, session: Session): void {
     if (this.#newest !== null) this.#sendStatement(session, this.#node.self.aid, this.#newest, this.#tip.number);
     const { statement, boot } = peer;
     if (statement === null || boot === null) return;
-    // The peer's boot event names the newest statement it knew. This node holds a different one, from an earlier boot.
+    // The peer's boot event names the newest statement that the peer had. If this node holds a different statement from
+    // an earlier boot, the peer has lost it.
     const said = decodeStatement(statement.body);
     const knows = bytesEqual(boot.previousStatement, objectDigest(this.#node.crypto, LABELS.statement, statement.body));
     if (said !== undefined && said.incarnation < boot.incarnation && !knows)
@@ -126,7 +135,10 @@ export class Statements {
     if (bytesEqual(origin, peer.aid)) this.#onTheirs(peer, session, object, statement);
   }
 
-  /** The commit index that statements of earlier runs say this node had reached. */
+  /**
+   * Returns the commit index that this node had reached according to its statements from before this start, or 0 if
+   * they record none.
+   */
   ledgerExpected(): number {
     for (const record of [...(this.#node.options.statements ?? [])].reverse()) {
       const object = unpackStatement(record);
@@ -195,7 +207,8 @@ export class Statements {
     if (!self.established.signKeys.some((key) => verifyObject(crypto, key, LABELS.statement, object))) return;
     const digest = this.#digestOf(object);
     const recognition = this.#memory.recognise(statement, digest);
-    // This node remembers all statements of this run, so an unknown one comes from a clone of its memory or key.
+    // This node remembers all its statements since it started, so an unknown statement comes from a clone of its memory
+    // or key.
     if (recognition === 'foreign') return this.foreignStatement.emit(statement, this.#memory.isOfThisLife(statement));
     if (recognition !== 'news') return;
     this.#memory.remember(statement, digest);

@@ -13,19 +13,19 @@ interface Outgoing {
   readonly deadline: Millis;
 }
 
-/** A peer, with the number of its calls being served. */
+/** The number of one peer's incoming calls that are being served. */
 export interface Caller {
   served: number;
 }
 
 /** An incoming call that a handler works on. */
 export interface Serving {
-  /** Null for this node's own rollout step. */
+  /** The id of the connection on which the call arrived, or null for this node's own rollout step. */
   readonly connection: number | null;
   readonly peer: string;
   readonly caller: Caller;
   readonly wireId: number;
-  /** Idempotency key as text, null where the caller gave none. */
+  /** The idempotency key as text, or null if the caller gave none. */
   readonly key: string | null;
 }
 
@@ -56,7 +56,7 @@ export class CallTable {
     return call.request;
   }
 
-  /** Requests whose deadline has passed, with their wire numbers for a CANCEL. */
+  /** Removes and returns the outgoing calls whose deadline has passed, with the wire ids needed to send a CANCEL. */
   sweep(now: Millis): readonly {
     readonly request: number;
     readonly peer: string;
@@ -86,9 +86,9 @@ export class CallTable {
     return lost;
   }
 
-  /** Register an incoming call; `undefined` when this peer has too many open. */
+  /** Registers an incoming call and returns its id. Returns undefined if the peer has too many calls open. */
   serve(serving: Serving): number | undefined {
-    // A caller never holds more slots than are still free, so a few busy members cannot lock the others out.
+    // A caller never holds more slots than are still free, so a few busy members cannot lock out the other members.
     if (serving.caller.served >= Math.min(LIMITS.servingPerPeerMax, LIMITS.servingMax - this.#serving.size))
       return undefined;
     serving.caller.served += 1;

@@ -23,7 +23,7 @@ import { chooseToShed, type Holder } from './shed.ts';
 /** The runner's error code for a refused connection. */
 const REFUSED = 'ECONNREFUSED';
 
-/** Receives the inputs of a connection that no session reads. */
+/** Receives the events of a connection that was detached from its session, such as a join forwarded to a voter. */
 interface Diversion {
   readonly received: (bytes: Uint8Array) => void;
   readonly backlog: (bytes: number) => void;
@@ -37,24 +37,24 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** How to dial while this node is joining. */
+  /** Returns the join attempt in progress, which determines how to dial, or null if this node is not joining. */
   readonly joinAttempt: () => Readonly<Pick<Joiner, 'mode' | 'intent' | 'lobby'>> | null;
-  /** Answers the checks of a handshake. */
+  /** Returns the object that runs a session's handshake checks and receives its events. */
   readonly sessionHost: () => SessionHost;
 }
 
 export class Connections {
   readonly dialFailed = new Signal<[target: DialTarget, refusal: Refusal]>();
-  /** A dial was accepted, and the handshake starts. */
+  /** Emitted when an outgoing connection is established and its handshake starts. */
   readonly reached = new Signal<[address: Address]>();
-  /** An address was discovered while this node has no mesh. */
+  /** Emitted when an address is discovered while this node has no mesh. */
   readonly hinted = new Signal<[address: Address, meshTag: string | null]>();
   /** Detects machines that connect under many unknown identities. */
   readonly strangers = new StrangerWatch();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** Bytes of unfinished frames, over all connections. */
+  /** The total bytes of incomplete frames buffered on all connections. */
   #inboundBytes = 0;
   #nextDial = -1;
   readonly #diverted = new Map<ConnectionId, Diversion>();
@@ -82,13 +82,16 @@ export class Connections {
     this.#answeredBy.set(target.key, session.peer.text);
   }
 
-  /** Whether the member that last answered at this address or name has a direct link. */
+  /** Whether this node has a direct link to the member that last responded at this address or host name. */
   isConnectedTo(address: Address): boolean {
     const peer = this.#node.peers.get(this.#answeredBy.get(addressText(address)) ?? '');
     return peer?.session != null && peer.via === null;
   }
 
-  /** Starts a session inside a link. Undefined if it is refused. */
+  /**
+   * Starts a session over a relay circuit, which runs inside another link. Returns undefined if the connection is
+   * refused.
+   */
   onCircuit(ends: Ends, isInitiator: boolean): Connection | undefined {
     const id = this.#nextDial;
     this.#nextDial -= 1;
@@ -96,7 +99,10 @@ export class Connections {
     return this.#node.contexts.get(id);
   }
 
-  /** Ends a session and keeps its connection. Returns the function that closes that. */
+  /**
+   * Ends a session but keeps its connection open, passing further input to `diversion`. Returns a function that closes
+   * the connection.
+   */
   divert(session: Session, diversion: Diversion): () => void {
     session.disconnected('it was forwarded to a voter');
     this.#diverted.set(session.id, diversion);
@@ -179,7 +185,7 @@ export class Connections {
     }
     const { remote, local, mac, route } = ends;
     const machine = mac ?? sourceKey(remote.host);
-    // Circuits have limits of their own.
+    // Relay circuits have their own limits, so the connection gate does not count them.
     const isGated = initiate === null && route?.kind !== 'relayed';
     if (isGated && !this.#mayAccept(id, ends, machine)) return;
     const isExpected = initiate !== null || this.#node.isKnownHost(remote.host);
@@ -247,7 +253,10 @@ export class Connections {
     return false;
   }
 
-  /** An operator's login does not count against the connection rate of strangers. */
+  /**
+   * Ends the session of a connection that turned out to be an operator's login, and refunds it to the connection rate
+   * limit for strangers.
+   */
   onReleased(id: ConnectionId): void {
     const context = this.#node.contexts.get(id);
     if (context === undefined) return;
@@ -304,7 +313,10 @@ export class Connections {
     });
   }
 
-  /** A refused connection concerns a member only at the address of its last link. Another address may belong to another machine. */
+  /**
+   * Whether the member's last link was at this host. A refused connection is evidence about the member only at that
+   * host, because any other address may belong to another machine.
+   */
   #wasLinkedAt(id: string, address: Address): boolean {
     return this.#node.peers.get(id)?.linkedHost === address.host;
   }
@@ -334,7 +346,10 @@ export class Connections {
     return mesh.log.config.voters.some((voter) => this.#node.peers.get(voter)?.session != null);
   }
 
-  /** Voters of a partial mesh pass on every member's address, so dialling each announcement would only rebuild the full mesh. */
+  /**
+   * Whether this node gets member addresses from the voters of a partial mesh. It then ignores mDNS announcements,
+   * because dialling each of them would rebuild the full mesh.
+   */
   #learnsFromVoters(mesh: MeshState): boolean {
     const { self, peers } = this.#node;
     const isReached = (voter: string): boolean => voter === self.text || peers.get(voter)?.session != null;
@@ -378,7 +393,7 @@ export class Connections {
       }
       if (this.#node.now.mono >= context.aliveBy)
         this.#node.giveUp(session, 'a request on this connection was not answered');
-      // While reading is paused, the peer's silence means nothing.
+      // While reading is paused, the peer's silence is no sign of failure.
       const unread = context.paused && session.peer !== null ? this.#node.peers.get(session.peer.text) : undefined;
       if (unread?.session === session) this.#deps.presence.onHeard(unread);
       if (context.paused && this.#node.now.mono >= context.pausedUntil) {

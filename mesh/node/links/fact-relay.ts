@@ -1,4 +1,7 @@
-/** Voters pass on the capabilities and conditions of members that others have no link to: all in a partial mesh, and remote devices. */
+/**
+ * On a voter, relays the facts (capabilities and conditions) of a member to the members that have no link to it. This
+ * applies to every member of a partial mesh, and to remote devices.
+ */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { MEMBERSHIP_LIMITS as LIMITS } from '#mesh/membership/limits.ts';
@@ -15,14 +18,14 @@ export class FactRelay {
   readonly #facts = new WeakMap<Peer, Map<number, Uint8Array>>();
   #requestAt: Millis = 0;
   #requests = 0;
-  /** Null while this node has a link to a voter. */
+  /** The time since which this node has had no link to any voter, or null while it has one. */
   #noVoterSince: Millis | null = null;
 
   constructor(node: NodeContext) {
     this.#node = node;
   }
 
-  /** A member stated facts about itself. */
+  /** Stores the facts that a member sent about itself, and relays them to the other linked members if they changed. */
   onFacts(from: Peer, topic: number, body: Uint8Array): void {
     const facts = this.#facts.get(from) ?? new Map<number, Uint8Array>();
     const known = facts.get(topic);
@@ -33,7 +36,7 @@ export class FactRelay {
       if (peer !== from && !peer.isRemote && peer.session !== null) this.#send(peer.session, from, topic, body);
   }
 
-  /** A member that links again may have missed changes. */
+  /** Sends all relayed facts on a new link, because the member may have missed changes while it was unlinked. */
   onLinked(session: Session): void {
     for (const about of this.#node.peers.values()) if (this.#relays(about)) this.#sendFacts(session, about);
   }
@@ -44,7 +47,10 @@ export class FactRelay {
     this.#send(session, about, GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#node.dials.addressesOf(about.text)));
   }
 
-  /** Asks the voters in turn for facts that arrived before the log named their member. Without a voter, dials the member. */
+  /**
+   * Requests the missing facts of unlinked members, from a different voter each time. Facts are missing if they arrived
+   * before the local log had their member. If no voter is linked for long, dials the member instead.
+   */
   requestMissing(isUp: (peer: Peer) => boolean): void {
     const { mesh, peers, dials, now } = this.#node;
     if (mesh === null || this.#node.isRemote || now.mono < this.#requestAt) return;

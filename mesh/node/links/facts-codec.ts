@@ -22,7 +22,7 @@ import {
 
 const TEXT_MAX = 256;
 const LIST_MAX = 64;
-/** For the node's name, which shares the message. */
+/** The bytes reserved for the node's name, which is sent in the same message as its capabilities. */
 const NAME_BYTES = 128;
 const STORAGE_KINDS = ['sd', 'emmc', 'nvme', 'ssd', 'hdd', 'virtual', 'unknown'] as const;
 const SEVERITIES = ['notice', 'warning', 'critical'] as const;
@@ -38,7 +38,7 @@ const CONDITION_KINDS: readonly ConditionKind[] = [
   'hardware-changed',
 ];
 
-/** Body of the topic CAPABILITIES. */
+/** Encodes a node's name and capabilities as the body of the gossip topic CAPABILITIES. */
 export function encodeCapabilities(name: string, capabilities: Capabilities): Uint8Array {
   return encodeRmp({ n: name, c: capabilitiesInput(capabilities) });
 }
@@ -52,19 +52,22 @@ export function decodeCapabilities(
   return name === undefined || capabilities === undefined ? undefined : { name, capabilities };
 }
 
-/** Body of the topic CONDITIONS. */
+/** Encodes a node's conditions as the body of the gossip topic CONDITIONS. */
 export function encodeConditions(conditions: readonly Condition[]): Uint8Array {
   return encodeRmp(conditions.slice(0, LIST_MAX).map((condition) => ({ ...condition })));
 }
 
-/** Skips conditions that this agent does not know. */
+/**
+ * Decodes the body of the topic CONDITIONS, skipping conditions that this agent does not recognize. Returns undefined
+ * if the body is malformed.
+ */
 export function decodeConditions(body: Uint8Array): readonly Condition[] | undefined {
   const decoded = decodeRmp(body);
   const list = decoded.kind === 'ok' ? listOf(decoded.value, LIST_MAX) : undefined;
   return list?.flatMap((value) => readCondition(value) ?? []);
 }
 
-/** Body of the topic ADDRESSES. */
+/** Encodes a node's addresses as the body of the gossip topic ADDRESSES. */
 export function encodeAddresses(addresses: readonly Address[]): Uint8Array {
   return encodeRmp(addresses.slice(0, LIMITS.addressesMax).map(addressText));
 }
@@ -75,7 +78,10 @@ export function decodeAddresses(body: Uint8Array): readonly Address[] | undefine
   return list?.flatMap((value) => parseAddress(strOf(value, TEXT_MAX) ?? '', 0) ?? []);
 }
 
-/** Body of the topic MEMBERSHIP: this voter's join requests. Only the newest that fit one small frame have their hardware. */
+/**
+ * Encodes this voter's join requests as the body of the gossip topic MEMBERSHIP. The capabilities of the oldest
+ * requests are omitted until the body fits one small frame.
+ */
 export function encodeRequests(requests: readonly AdmissionRequest[]): Uint8Array {
   for (let omitted = 0; ; omitted += 1) {
     const body = encodeRmp(
@@ -94,12 +100,12 @@ export function decodeRequests(body: Uint8Array): readonly AdmissionRequest[] | 
   return list === undefined ? undefined : all(list, readRequest);
 }
 
-/** Capabilities alone, as carried by an admission request. */
+/** Encodes capabilities without a node name, as an admission request carries them. Null gives an empty body. */
 export function encodeCapabilitiesAlone(capabilities: Capabilities | null): Uint8Array {
   return capabilities === null ? new Uint8Array(0) : encodeRmp(capabilitiesInput(capabilities));
 }
 
-/** Null if there are none. */
+/** Decodes the capabilities of an admission request. Returns null if the body is empty or invalid. */
 export function decodeCapabilitiesAlone(body: Uint8Array): Capabilities | null {
   return readCapabilities(root(body)) ?? null;
 }
@@ -119,14 +125,17 @@ function all<T>(values: readonly RmpValue[], read: (value: RmpValue) => T | unde
   return out;
 }
 
-/** The leading skills that fit the list limit and a newcomer's frame. A larger message would be dropped entirely. */
+/**
+ * Returns the first skills that fit both the list limit and the frame size allowed to a new member. A larger message
+ * would be dropped entirely.
+ */
 export function advertisedSkills(of: Capabilities): readonly string[] {
   const skills = of.skills.slice(0, LIST_MAX);
   while (skills.length > 0 && encodeRmp(capabilitiesInput(of, skills, [])).length > LIMITS.factsBytesMax) skills.pop();
   return skills;
 }
 
-/** The leading devices that fit beside the skills. */
+/** Returns the first devices that fit in the capabilities message together with the advertised skills. */
 export function advertisedDevices(of: Capabilities): readonly Device[] {
   const skills = advertisedSkills(of);
   const devices = of.devices?.slice(0, LIST_MAX) ?? [];

@@ -34,7 +34,7 @@ interface Dependencies {
 }
 
 export class GossipRouter {
-  /** This node is sending its facts to a peer. */
+  /** Emitted when this node sends its own facts on a session, so that other components can send theirs too. */
   readonly announcing = new Signal<[session: Session]>();
   readonly nameHeard = new Signal<[aid: Aid, name: string]>();
   readonly #node: NodeContext;
@@ -44,7 +44,7 @@ export class GossipRouter {
   #factsSerial = 0;
   readonly #rng: Rng;
   readonly #relay: FactRelay;
-  /** Linked members that have not had their turn in this round of repetitions. */
+  /** The linked members to which this node has not yet resent its facts in the current round. */
   #round: AidText[] = [];
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -71,12 +71,12 @@ export class GossipRouter {
     this.#relay.onLinked(session);
   }
 
-  /** In a partial mesh: ask for the facts of members without a link. */
+  /** Requests the facts of members to which this node has no link, as in a partial mesh. */
   #requestMissingFacts(): void {
     this.#relay.requestMissing(({ text }) => this.#deps.presence.livenessOf(text) === 'up');
   }
 
-  /** Repeats the unchanged facts to one member, whatever the size of the mesh (M-23). */
+  /** Resends this node's unchanged facts to one linked member, so that the cost does not grow with the mesh (M-23). */
   #repeatFacts(): void {
     this.#factsAt = this.#node.now.mono + LIMITS.factsRepeatMs;
     const linked = this.#linked
@@ -96,7 +96,10 @@ export class GossipRouter {
     );
   }
 
-  /** The linked members that exchange addresses and repetitions. Remote devices take no part. */
+  /**
+   * The linked members with which this node exchanges addresses and periodically resends facts. Remote devices take no
+   * part.
+   */
   get #linked(): readonly Peer[] {
     if (this.#node.isRemote) return [];
     return [...this.#node.peers.values()].filter(({ session, isRemote }) => session !== null && !isRemote);
@@ -113,7 +116,10 @@ export class GossipRouter {
     this.announcing.emit(session);
   }
 
-  /** Members that multicast does not reach learn of each other through those they are linked with. */
+  /**
+   * Sends the addresses of the given peers on a session, so that members that multicast does not reach can find each
+   * other.
+   */
   #sendAddresses(session: Session, of: readonly Peer[]): void {
     for (const peer of of) {
       const addresses = this.#node.dials.addressesOf(peer.text);
@@ -147,7 +153,10 @@ export class GossipRouter {
     if (topic === GOSSIP_TOPIC.CONDITIONS) this.#onConditions(peer, decodeConditions(body) ?? []);
   }
 
-  /** Facts about a third member are accepted only from a voter, and only without a link to that member. */
+  /**
+   * Handles a request for, or a copy of, the facts of a third member. Such facts are accepted only from a voter, and
+   * only if this node has no link to that member.
+   */
   #onRelayed(from: Peer, topic: number, body: Uint8Array, about: Peer | undefined): void {
     const { mesh } = this.#node;
     if (about === undefined || from.session === null || mesh === null) return;
@@ -164,7 +173,7 @@ export class GossipRouter {
     const addresses = (decodeAddresses(body) ?? []).filter((address) => isDialable(address.host, this.#node.addresses));
     if (addresses.length === 0) return;
     const news = this.#deps.members.noteAddresses(about, addresses);
-    // Forward only what a member said about itself, so that it travels one hop.
+    // Forward only the addresses that a member sent about itself, so that they travel one hop.
     if (!news || about !== from.text) return;
     this.#deps.members.storePeerCache();
     for (const peer of this.#linked) {
@@ -212,14 +221,14 @@ export class GossipRouter {
     this.#handlers.set(topic, handler);
   }
 
-  /** Registers the handler of a topic that counts only when it comes from its origin. */
+  /** Registers the handler of a topic whose messages are accepted only directly from their origin. */
   handleFirstHand(topic: number, handler: GossipHandler): void {
     this.handle(topic, (peer, body, origin, serial) => {
       if (bytesEqual(origin, peer.aid)) handler(peer, body, origin, serial);
     });
   }
 
-  /** Sends a fact about this node. */
+  /** Sends a gossip message whose origin is this node. */
   send(session: Session, topic: number, body: Uint8Array): void {
     session.send({ kind: 'gossip', topic, origin: this.#node.self.aid, serial: this.#factsSerial, body });
     this.#node.touched.add(session);

@@ -22,7 +22,10 @@ import type { Presence } from './presence.ts';
 /** Handshake refusals that occur in every normal join (M-24). */
 const HARMLESS: ReadonlySet<RefusalCode> = new Set(['DUP_CONN', 'QUORUM_UNREACHABLE']);
 
-/** Violations that a newer agent's valid message could cause. They cost such a peer no trust. */
+/**
+ * The protocol violations that a valid message from a newer agent could cause. They do not lower the trust in a peer
+ * with a newer agent.
+ */
 const UNREADABLE: ReadonlySet<RefusalCode> = new Set(['RMP_INVALID', 'FRAME_TYPE', 'FRAME_FLAGS']);
 
 interface Dependencies {
@@ -34,33 +37,36 @@ interface Dependencies {
 export class Links {
   readonly lobbyOpened = new Signal<[context: Connection, identity: PeerIdentity]>();
   readonly lobbyMessage = new Signal<[context: Connection, identity: PeerIdentity, message: LinkMessage]>();
-  /** A link has opened and nothing was sent on it yet. */
+  /** Emitted when a link has opened, before anything is sent on it. */
   readonly opening = new Signal<[peer: Peer, session: Session]>();
-  /** Time to tell the peer what it may have missed. */
+  /** Emitted after `opening`. Handlers send the peer whatever it may have missed while unlinked. */
   readonly opened = new Signal<[peer: Peer, session: Session]>();
-  /** Follows `opened`, with the commit index that the peer reported. */
+  /** Emitted after `opened`, with the commit index that the peer reported in its handshake. */
   readonly ready = new Signal<[peer: Peer, commit: number]>();
-  /** The peer has missed its chance to explain a gap in its history. */
+  /**
+   * Emitted when a peer can no longer explain a gap in its history, because it sent another message first or its link
+   * ended.
+   */
   readonly explanationDue = new Signal<[peer: Peer]>();
   readonly violated = new Signal<[peer: Peer, why: string]>();
-  /** An authenticated peer refused our handshake. */
+  /** Emitted when an authenticated peer refuses this node. */
   readonly rejected = new Signal<[peer: PeerIdentity, code: RefusalCode, evidence: readonly SignedObject[]]>();
-  /** Any connection has ended, whether or not it became a link. */
+  /** Emitted when any connection ends, whether or not it became a link. */
   readonly ended = new Signal<[context: Connection]>();
-  /** A link has ended; the failure detector does not know yet. */
+  /** Emitted when a link has ended, before the failure detector is notified. */
   readonly closing = new Signal<[peer: Peer]>();
-  /** Follows `closing`. */
+  /** Emitted after `closing`, once the failure detector has been notified. */
   readonly closed = new Signal<[peer: Peer]>();
   readonly pong = new Signal<[peer: Peer, id: number]>();
   readonly handshakeFailed = new Signal<[context: Connection, ending: Ending, code: RefusalCode | null]>();
   readonly messages = new MessageRouter();
-  /** A dialled peer asked this node to retry later. */
+  /** Emitted when a dialled peer asks this node to retry later. */
   readonly peerBusy = new Signal<[address: Address]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #spoken = false;
   #nextPing = 1;
-  /** The last slot in which challenges were sent. */
+  /** The last trust slot (a 60-second period) in which challenges were sent. */
   #slot = -1;
   /** Caches the sender of the current frame, for consecutive calls and responses. */
   #speaker: { readonly session: Session; readonly peer: Peer } | null = null;
@@ -91,7 +97,7 @@ export class Links {
     const link = session.link;
     if (identity === null || link === null) return;
     if (context.lobby !== null) return this.lobbyOpened.emit(context, identity);
-    // It may have been removed while the two acceptances crossed.
+    // The peer may have been removed from the mesh while the two ACCEPT messages were in flight.
     if (this.#node.mesh?.member(identity.text) === undefined) {
       session.refuse(rejection('IDENTITY_BARRED', 'it is not a member any more'));
       return;
@@ -153,7 +159,7 @@ export class Links {
     this.#deps.presence.onHeard(peer);
   }
 
-  /** The peer of a session; undefined for a lobby link, which carries no calls. */
+  /** Returns the peer that sends calls on a session, or undefined for a lobby link, which carries no calls. */
   speakerOf(session: Session): Peer | undefined {
     if (this.#speaker?.session === session) return this.#speaker.peer;
     const identity = session.peer;
@@ -317,7 +323,10 @@ export class Links {
     }
   }
 
-  /** A remote device's links save traffic, unless it still has to earn its rights. */
+  /**
+   * Sets how often a link is challenged. Links of a remote device are challenged rarely, to save traffic, unless the
+   * device still needs trust to gain its rights.
+   */
   #paceChallenges(peer: Peer, link: Link): void {
     const isRare = this.#node.isRemote || (peer.isRemote && this.#deps.access.rightsOf(peer).own);
     link.isRemote = this.#node.isRemote || peer.isRemote;

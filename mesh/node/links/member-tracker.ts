@@ -20,7 +20,7 @@ import { SlotMeter } from '#mesh/trust/slot-meter.ts';
 import type { PeerAccess } from './peer-access.ts';
 import type { Presence } from './presence.ts';
 
-/** In the address cache, an entry point has this in place of an identity. */
+/** The placeholder identity of an entry point in the address cache: any member may respond at that address. */
 const ANY_MEMBER = '';
 
 interface Dependencies {
@@ -60,7 +60,10 @@ export class MemberTracker {
     );
   }
 
-  /** Stops tracking a former member. `leave`: it left. `forget`: it was removed. */
+  /**
+   * Stops tracking a former member and closes its link. `how` is `leave` if it left, `forget` if it was removed, and
+   * `bar` if it was banned.
+   */
   unwatch(text: AidText, how: 'leave' | 'forget' | 'bar'): void {
     const peer = this.#node.peers.get(text);
     const session = peer?.session ?? null;
@@ -71,7 +74,7 @@ export class MemberTracker {
     this.#node.dials.removeMember(text);
     this.#node.fx.persist({ kind: 'peer', key: text, record: null, urgent: false });
     if (session === null) return;
-    // Close gracefully for a member that leaves. The ledger entry may arrive before its own LEAVE message.
+    // Close gracefully for a member that leaves, because the ledger entry may arrive before the member's LEAVE message.
     if (how === 'leave') session.close('LEAVE');
     else session.refuse(rejection('IDENTITY_BARRED', how === 'bar' ? 'it is banned' : 'it is no longer a member'));
     this.#node.touched.add(session);
@@ -122,7 +125,10 @@ export class MemberTracker {
     this.#node.fx.persist({ kind: 'document', name: 'peer-cache', record: utf8(text) });
   }
 
-  /** Handles a record with a valid checksum that this node did not sign. It is ignored and kept as evidence. */
+  /**
+   * Handles a stored peer record that has a valid checksum but was not signed by this node. The record is ignored, and
+   * kept as evidence.
+   */
   #onForged(record: Uint8Array): void {
     const { crypto, self } = this.#node;
     const claimed = unpackObject(record, RECORD_BYTES_MAX);
@@ -165,7 +171,7 @@ export class MemberTracker {
     for (const address of [...addresses].reverse()) this.#node.dials.addressOf(about, address, this.#node.now.mono);
   }
 
-  /** Remembers the addresses of an identity that may not be a member yet. True if they changed. */
+  /** Records the addresses of an identity that may not be a member yet. Returns true if they changed. */
   noteAddresses(about: AidText, addresses: readonly Address[]): boolean {
     const text = addresses.map(addressText).join(' ');
     const news = this.#heardAddresses.get(about) !== text;

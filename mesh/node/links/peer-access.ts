@@ -1,4 +1,4 @@
-/** What each peer may do and send here: its trust level, rights, rate and frame size. */
+/** Determines each peer's trust level, rights, rate limit and maximum frame size on this node. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { admissionOf } from '#mesh/admission/admission-kind.ts';
 import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
@@ -18,7 +18,7 @@ import { PAYLOAD_BYTES_MAX_MEMBER, payloadBytesMaxAt } from '#mesh/wire/limits.t
 export class PeerAccess {
   readonly trustChanged = new Signal<[]>();
   readonly #node: NodeContext;
-  /** A registry is immutable, so its medians are computed once. */
+  /** A cache of the voters' median trust score for each member, valid for one immutable registry. */
   #meshScores: { readonly registry: Registry; readonly scores: Map<AidText, Score | null> } | undefined;
 
   constructor(node: NodeContext) {
@@ -26,8 +26,9 @@ export class PeerAccess {
   }
 
   /**
-   * In a partial mesh, or at another site, a member shares little history with most others, so it uses the voters' median score where that is
-   * higher. Null where its own score counts, as it always does once it has seen the peer misbehave.
+   * Returns the voters' median trust score for a peer, or null if this node's own score applies. The median is used if
+   * it is higher and this node shares little history with most members: in a partial mesh, or when either end is a
+   * remote device. It is never used once this node has seen the peer misbehave.
    */
   votersScoreOf(peer: Peer): Score | null {
     const { mesh } = this.#node;
@@ -64,7 +65,10 @@ export class PeerAccess {
     return levelOf(Math.min(ceiling, Math.max(floor, this.earnedLevelOf(peer))));
   }
 
-  /** What decides a member's rights here. `peer` is null for this node, which cannot know how far others trust it. */
+  /**
+   * Returns the inputs that determine a member's rights on this node. `peer` is null for this node itself, which has no
+   * record of how far other members trust it.
+   */
   rightsBasis(peer: Peer | null): RightsBasis {
     const member = this.#node.mesh?.member((peer ?? this.#node.self).text);
     const evidence =
@@ -90,7 +94,10 @@ export class PeerAccess {
     return this.rightsBasis(peer).suspended !== null;
   }
 
-  /** Why a peer lacks this access here, with the command that resolves it; null where it has it. */
+  /**
+   * Returns why a peer lacks this access on this node, with the command that grants it. Returns null if the peer has
+   * the access.
+   */
   accessRefusal(peer: Peer, access: Access): string | null {
     const member = this.#node.mesh?.member(peer.text);
     if (member === undefined) return `${this.#node.nameOf(peer.text)} is not a member of this mesh`;
@@ -99,7 +106,7 @@ export class PeerAccess {
     return `${member.name} may not ${access === 'read' ? 'query' : 'start work on'} other members: ${remedyFor(basis, member)}`;
   }
 
-  /** The largest frame that a peer may send. */
+  /** Returns the largest frame payload, in bytes, that a peer may send. */
   payloadBytesMaxOf(peer: Peer): number {
     return this.rightsOf(peer).fullSpeed ? PAYLOAD_BYTES_MAX_MEMBER : payloadBytesMaxAt(this.levelOf(peer));
   }
@@ -107,16 +114,20 @@ export class PeerAccess {
   applyLevel(peer: Peer): void {
     const { session } = peer;
     if (session === null) return;
-    // The advertised frame size stays valid for the whole link, because the peer cannot know that its trust has fallen.
+    // The advertised frame size stays valid for the life of the link, because the peer is not notified when its trust
+    // falls.
     const context = this.#node.contexts.get(session.id);
     const told = context?.payloadBytesMaxAdvertised ?? 0;
-    // Only a handshake tells the peer that it may send larger frames.
+    // A larger frame size can be advertised only in a handshake, so renew the link.
     if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed)
       context.renewWanted = true;
     session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.#node.now.mono);
   }
 
-  /** A peer's rate limit. Servers keep full speed even when distrusted, because the quorum that resolves their state may need them. */
+  /**
+   * Returns a peer's rate limit. Voters and learners keep a rate high enough for replication even when distrusted,
+   * because the quorum that resolves their state may need them.
+   */
   rateOf(peer: Peer): LevelRate {
     if (this.rightsOf(peer).fullSpeed || (this.#node.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer)))
       return FULL_SPEED;

@@ -1,4 +1,4 @@
-/** Samples the peers' traffic counters and applies restrictions. The agent's Sentinel decides which. */
+/** Samples the peers' traffic counters, and applies the restrictions that the agent's Sentinel chooses. */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { admissionOf } from '#mesh/admission/admission-kind.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';
@@ -12,20 +12,20 @@ export interface MemberSample {
   readonly aid: string;
   readonly name: string;
   readonly voter: boolean;
-  /** Verified or invited. */
+  /** Whether the member was admitted as verified or invited, rather than unattended. */
   readonly isOwnerAdmitted: boolean;
-  /** It created the mesh, so the owner probably works from it. */
+  /** Whether the member created the mesh, in which case the owner probably works from it. */
   readonly isConsole: boolean;
 }
 
 export interface PeerSample extends MemberSample {
   readonly liveness: Liveness;
-  /** Null without a link. */
+  /** How long the current link has been open, or null without a link. */
   readonly linkAgeMs: Millis | null;
   readonly rttMs: Millis | null;
-  /** The incarnation that its chain has reached here; 0 if unknown. */
+  /** The peer's latest incarnation known to this node, or 0 if unknown. */
   readonly incarnation: number;
-  /** Since the previous sample. */
+  /** The peer's traffic counters since the previous sample. */
   readonly traffic: Traffic;
 }
 
@@ -48,7 +48,7 @@ export class PeerMonitor {
     return this.#node.mesh !== null;
   }
 
-  /** Resets the counters. Null without a mesh. */
+  /** Returns a sample of all members and resets the traffic counters. Returns null if this node is not in a mesh. */
   sample(): MeshSample | null {
     const { mesh, now } = this.#node;
     if (mesh === null) return null;
@@ -71,7 +71,7 @@ export class PeerMonitor {
     return { self, quorum: mesh.log.quorum, peers };
   }
 
-  /** Counts a call to a method that this node lacks, or (null) a malformed request. */
+  /** Counts a peer's call to a method that this node lacks, or a malformed request if `method` is null. */
   countInvalid(aid: string, method: string | null): void {
     const traffic = this.#node.peers.get(aid)?.traffic;
     if (traffic === undefined) return;

@@ -17,14 +17,17 @@ import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 export class Presence {
   readonly memberDown = new Signal<[id: AidText, incarnation: number]>();
   readonly memberUp = new Signal<[id: AidText, incarnation: number]>();
-  /** Any member's liveness has changed. */
+  /** Emitted when any member's liveness changes. */
   readonly changed = new Signal<[]>();
-  /** A peer, or (null) this node, has become a remote device or ceased to be one. */
+  /** Emitted when a peer becomes a remote device or stops being one. Null stands for this node. */
   readonly markChanged = new Signal<[peer: Peer | null]>();
-  /** These two concern only members that this node does not probe. */
+  /** Emitted when a member that this node does not probe comes up. `unlinked` also concerns only such members. */
   readonly reportedUp = new Signal<[peer: Peer]>();
   readonly unlinked = new Signal<[peer: Peer, hasStopped: boolean]>();
-  /** The members that this node does not probe: remote devices, and on a remote device all. */
+  /**
+   * The liveness of the members that this node does not probe: remote devices, or all members if this node is a remote
+   * device.
+   */
   #reported = new Map<AidText, Liveness>();
   readonly #node: NodeContext;
   readonly #rate: number;
@@ -58,7 +61,10 @@ export class Presence {
     );
   }
 
-  /** Members came or went, or their marks may have changed. */
+  /**
+   * Schedules an update of the failure detector, because members were added or removed, or their remote-device status
+   * may have changed.
+   */
   membersChanged(): void {
     this.#isStale = true;
   }
@@ -108,7 +114,10 @@ export class Presence {
     this.#feed({ kind: 'heard', from: peer.text });
   }
 
-  /** `refused`: the host is up, but nothing listens on the port. */
+  /**
+   * Reports a failed dial to the failure detector. `refused` means that the host is up, but nothing listens on the
+   * port.
+   */
   onDialFailed(id: string, refused: boolean): void {
     this.#feed({ kind: 'dial-failed', id, refused });
   }
@@ -116,7 +125,8 @@ export class Presence {
   onMessage(peer: Peer, body: Uint8Array): void {
     const message = decodeSwimMessage(body);
     if (message !== undefined) this.#feed({ kind: 'receive', from: peer.text, message });
-    // The peer's log does not have the mark yet.
+    // The peer still probes this node because its log does not have the remote-device setting yet, so acknowledge the
+    // probe.
     if (message?.kind === 'probe' && this.#reported.has(peer.text))
       this.#sendSwim(peer.text, { kind: 'ack', number: message.number, updates: [] });
   }
@@ -145,7 +155,9 @@ export class Presence {
     return Directory.of(members.filter((text) => !this.#reported.has(text)));
   }
 
-  /** Divides the members into those that are probed and those that are reported. */
+  /**
+   * Divides the members into those that the failure detector probes and those whose liveness is set through `report`.
+   */
   #reviewMembers(swim: Swim, mesh: MeshState): void {
     const node = this.#node;
     const before = this.#reported;
@@ -187,7 +199,7 @@ export class Presence {
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.PRESENCE, origin: this.#node.self.aid, serial: 0, body });
     this.#node.touched.add(session);
     if (message.kind !== 'probe') return;
-    // A connection can be dead while both ends are alive, so close it if a probe gets no answer.
+    // A connection can be dead while both ends are alive, so close the connection if a probe gets no response.
     const context = this.#node.contextOf(session);
     if (context.aliveBy === NEVER && !context.paused)
       context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate * (this.#swim?.congestion ?? 1);
@@ -199,7 +211,7 @@ export class Presence {
     if (to === 'down') this.memberDown.emit(id, incarnation);
     else if (to === 'up') this.memberUp.emit(id, incarnation);
     if (to === 'up' && peer !== undefined && peer.session === null) this.#node.dials.returned(id, this.#node.now.mono);
-    // Only neighbours are probed, so another link to a dead member would stay open.
+    // Only neighbours are probed regularly, so probe a dead non-neighbour once. Its link would otherwise stay open.
     if (to === 'down' && !this.neighbours.includes(id)) this.#sendSwim(id, { kind: 'probe', number: 0, updates: [] });
     this.#announce({ id, from, to, why });
   }

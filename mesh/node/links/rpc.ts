@@ -22,10 +22,15 @@ import type { Topology } from './topology.ts';
 /** Prefix of the methods that run an approved operation. Only this node itself may call them. */
 export const ROLLOUT_METHOD_PREFIX = 'turn.';
 
-/** Serves a method inside the node. It checks the caller's rights itself. */
+/**
+ * A handler of an RPC method that the node serves without the agent. The handler must check the caller's rights itself.
+ */
 type MethodHandler = (session: Session, peer: Peer, wireId: number, body: Uint8Array) => void;
 
-/** A component that makes its own calls. Each function returns whether the call was its own and is handled. */
+/**
+ * A component that makes its own RPC calls. Each callback returns true if the call belonged to the component and has
+ * been handled.
+ */
 interface InternalCaller {
   readonly onResponse: (request: number, body: Uint8Array) => boolean;
   readonly onFailure: (request: number, code: string, text: string) => boolean;
@@ -38,14 +43,14 @@ interface Dependencies {
 }
 
 export class Rpc {
-  /** The agent has answered a call that this node made to it. */
+  /** Emitted when the agent completes a rollout call that this node made to it. `refusal` is null on success. */
   readonly localCallEnded = new Signal<[refusal: CallRefusal | null, text: string]>();
   readonly table = new CallTable();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #handlers = new Map<string, MethodHandler>();
   readonly #callers: InternalCaller[] = [];
-  /** The last access check, reused for the other calls of the same frame. */
+  /** The session of the last access check. The result is reused for the other calls in the same frame. */
   #caller: Session | null = null;
   #callerFrame = 0;
   #callerAccess: Access = 'work';
@@ -69,7 +74,7 @@ export class Rpc {
     });
   }
 
-  /** Sends a request to a peer. The response is an effect with this id. */
+  /** Sends an RPC request to a peer. The response is delivered as an effect with this `id`. */
   ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
     const peer = this.#node.peers.get(who) ?? this.#node.findPeer(who);
     if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
@@ -92,7 +97,7 @@ export class Rpc {
     question: Request,
     timeoutMs: Millis,
   ): void {
-    // Encoded now: the caller may reuse the question's buffers as soon as `ask` returns.
+    // Encode the request now, because the caller may reuse its buffers as soon as `ask` returns.
     const writer = new RmpWriter(256);
     verb.request.write(writer, question);
     const body = writer.copy();

@@ -1,7 +1,7 @@
 /**
- * Decides which links this node keeps. In a small mesh that is all of them. In a large one it keeps standing links to the
- * log's servers and its ring neighbours, dials other members on demand, and releases those links when both ends are idle.
- * A remote device has standing links only to its watcher and the voters.
+ * Decides which links this node keeps. In a small mesh it keeps a link to every member. In a large mesh it keeps
+ * standing (permanent) links to the voters, the learners and its ring neighbours, dials other members on demand, and
+ * releases those links when both ends are idle. A remote device has standing links only to its watcher and the voters.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
@@ -14,7 +14,10 @@ import type { GossipRouter } from './gossip-router.ts';
 import type { Links } from './links.ts';
 import type { Presence } from './presence.ts';
 
-/** Bodies of the RELEASE topic. A peer agrees to a release by closing the link. */
+/**
+ * The two bodies of the gossip topic RELEASE: RELEASE asks to close an idle link, and KEEP declines. A peer agrees by
+ * closing the link.
+ */
 const RELEASE = 0;
 const KEEP = 1;
 
@@ -30,13 +33,13 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** False while this node stops or leaves. */
+  /** Whether this node may open connections. False while it is stopping or leaving the mesh. */
   readonly mayDial: () => boolean;
   /** Whether no call to or from the member is under way. */
   readonly isIdle: (member: AidText) => boolean;
   /** Whether the link carries other links, or is a remote device's uplink. */
   readonly isCarrier: (peer: Peer) => boolean;
-  /** The watcher of this node, if it is a remote device. */
+  /** Returns the member that monitors this node's liveness, if this node is a remote device. */
   readonly watcher: () => Peer | undefined;
   readonly hasNoRelay: (peer: Peer) => boolean;
 }
@@ -46,9 +49,12 @@ export class Topology {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #waiters = new Map<Peer, Waiter[]>();
-  /** Links this node has asked to release. New calls wait for the answer, so that none is lost to the close. */
+  /**
+   * The links that this node has asked to release. New calls wait for the peer's response, so that the close loses no
+   * call.
+   */
   readonly #releasing = new WeakSet<Session>();
-  /** Null while every link is a standing one. */
+  /** The members to which this node keeps a permanent link, or null if it keeps a link to every member. */
   #standing: ReadonlySet<string> | null = null;
   #sweepAt: Millis = NEVER;
   /** When each member's last link ended. */
@@ -63,14 +69,19 @@ export class Topology {
     deps.gossip.handleFirstHand(GOSSIP_TOPIC.RELEASE, (peer, body) => this.#onRelease(peer, body));
   }
 
-  /** The open link to a peer, marked as in use; null where a caller has to wait with {@link withLink}. */
+  /**
+   * Returns the open link to a peer and marks it as in use. Returns null if the caller has to wait with {@link
+   * withLink}.
+   */
   usableLink(peer: Peer): Session | null {
     const { session } = peer;
     peer.usedAt = this.#node.now.mono;
     return session?.state === 'open' && !this.#releasing.has(session) ? session : null;
   }
 
-  /** Calls back once: with a link, dialled if necessary, or with null if there is none in time. */
+  /**
+   * Calls `done` exactly once: with a link to the peer, dialled if necessary, or with null if no link opens in time.
+   */
   withLink(peer: Peer, timeoutMs: Millis, done: Waiter['done']): void {
     const session = this.usableLink(peer);
     if (session !== null) return done(session);
@@ -144,7 +155,10 @@ export class Topology {
     return local.length === peers.length || voters.includes(self.text) ? null : new Set(local);
   }
 
-  /** A remote device is never dialled, and dials rarely, because most private addresses lead nowhere from another site. */
+  /**
+   * Returns the longest back-off between dials to a peer: NEVER to not dial it, or null for the default. A remote
+   * device is never dialled, and itself dials rarely, because most private addresses are unreachable from another site.
+   */
   #dialPaceOf(peer: Peer): Millis | null {
     if (peer.isRemote) return NEVER;
     if (!this.#node.isRemote) return null;

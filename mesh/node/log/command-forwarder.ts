@@ -26,9 +26,12 @@ interface Asked {
   readonly until: Millis;
   readonly key: ProposalKey;
   readonly term: number;
-  /** The current call: its target, its wire id, and whether an earlier call with this key went unanswered. Null between calls. */
+  /**
+   * The current call: its target, its wire id, and whether an earlier call with this key got no response. Null between
+   * calls.
+   */
   readonly call: { readonly to: string; readonly wireId: number; readonly isRepeat: boolean } | null;
-  /** A call was sent and its response is lost, so the log decides the result. */
+  /** Whether a call was sent and its response was lost, so that the result must be read from the log. */
   readonly lost: boolean;
 }
 
@@ -41,9 +44,9 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** The voter that must run a command; null for the leader. */
+  /** Returns the voter that must run a command, or null if the leader runs it. */
   readonly hostOf: (command: Command) => AidText | null;
-  /** Runs a command here. */
+  /** Runs a command on this node. */
   readonly execute: (id: number, command: Command, by?: Aid) => void;
 }
 
@@ -52,7 +55,10 @@ export class CommandForwarder {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #asked = new Map<number, Asked>();
-  /** Callbacks of commands that did not come from the runner, by their negative ids. */
+  /**
+   * The reply callbacks of commands that this node issued itself or received from a peer, by command id. These ids are
+   * negative.
+   */
   readonly #inner = new Map<number, (reply: Reply) => void>();
   #innerCount = 0;
   #retryAt: Millis = NEVER;
@@ -136,7 +142,10 @@ export class CommandForwarder {
     this.#retryAt = Math.min(this.#retryAt, this.#node.now.mono + LIMITS.forwardRetryMs);
   }
 
-  /** Stops waiting for a former leader, which may have lost power. */
+  /**
+   * Retries the commands that were sent in an earlier term, instead of waiting for a former leader that may have lost
+   * power.
+   */
   #onLeaderHeard(mesh: MeshState): void {
     if (this.#asked.size === 0) return;
     const { term } = mesh.log;
@@ -161,7 +170,10 @@ export class CommandForwarder {
     for (const id of [...this.#asked.keys()]) this.#consult(id);
   }
 
-  /** Looks up a lost command's result in the log, which may have had it before the response was lost (C-63). */
+  /**
+   * Looks up the result of a command whose response was lost. The log may have committed the command before the loss
+   * (C-63).
+   */
   #consult(id: number): void {
     const asked = this.#asked.get(id);
     const log = this.#node.mesh?.log;
@@ -182,7 +194,7 @@ export class CommandForwarder {
     if (this.#asked.size === 0) return NEVER;
     const isLeaderless = this.#node.mesh?.log.leader === null;
     let earliest = isLeaderless ? Math.min(this.#retryAt, this.#checkedAt + LIMITS.forwardRetryMs) : this.#retryAt;
-    // A call has a deadline of its own.
+    // A call in progress times out in the call table.
     for (const { until, call } of this.#asked.values()) if (call === null) earliest = Math.min(earliest, until);
     return earliest;
   }
@@ -239,7 +251,7 @@ export class CommandForwarder {
   #onRefusal(id: number, code: string, text: string): boolean {
     const asked = this.#asked.get(id);
     if (asked === undefined) return false;
-    // The refusal of a retry says nothing about the first call.
+    // The refusal of a retry does not show whether the first call took effect.
     const isOpen = asked.call?.isRepeat === true && (code === 'RN-MESH-036' || code === 'RN-MESH-019');
     if (code === 'RN-MESH-023' || isOpen) this.#lose(id, asked);
     else if (code === 'RN-MESH-036') {
@@ -270,7 +282,7 @@ export class CommandForwarder {
     if (forwarded === undefined)
       return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
     const { command, key, term } = forwarded;
-    // Running it again would return a result that is not in the log, such as a second invitation (C-63).
+    // Running the command again would return a result that is not in the log, such as a second invitation (C-63).
     const index = mesh.log.indexOf(key);
     if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
     if (this.#deps.proposals.isWaiting(key))
@@ -302,7 +314,7 @@ export class CommandForwarder {
     this.#deps.proposals.under(key, () => this.#hooks.execute(id, command, peer.aid));
   }
 
-  /** Delivers the reply to a command with a negative id. */
+  /** Passes a reply to the callback of an internal or forwarded command, whose id is negative. */
   onServed(reply: Reply): void {
     const done = this.#inner.get(reply.id);
     this.#inner.delete(reply.id);

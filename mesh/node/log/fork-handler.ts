@@ -24,7 +24,7 @@ interface Hooks {
 }
 
 export class ForkHandler {
-  /** This node was admitted only in the branch that lost. */
+  /** Emitted when this node was admitted only in the branch of the log that was discarded. */
   readonly admissionDropped = new Signal<[]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
@@ -58,7 +58,7 @@ export class ForkHandler {
     });
   }
 
-  /** The fork that the owner must resolve; normally null. */
+  /** Returns the fork that the owner must resolve, or null if the log has no fork. */
   view(mesh: MeshState): ForkView | null {
     const { fork } = mesh.log;
     return fork === null ? null : this.#viewOf(fork, mesh);
@@ -103,7 +103,10 @@ export class ForkHandler {
     };
   }
 
-  /** Called before the winning history is applied. */
+  /**
+   * Reports that another branch of the log has replaced this node's, and stops tracking the members that only the
+   * discarded branch had.
+   */
   #onReplaced({ common, dropped }: Replaced, before: Registry, mesh: MeshState): void {
     const differences = registryDifference(before, mesh.registry, this.#node.now.wall);
     const what = differences.length === 0 ? 'no visible effect' : differences.join(', ');

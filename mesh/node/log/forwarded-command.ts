@@ -29,11 +29,11 @@ export interface Forwarded {
   readonly command: GovernedCommand;
   /** The requester's key, used for the first entry that the command proposes. */
   readonly key: ProposalKey;
-  /** It is carried out in this term or not at all. */
+  /** The Raft term in which the command must run. The command is refused in any other term. */
   readonly term: number;
 }
 
-/** The request body. */
+/** Encodes a forwarded command as an RPC request body. */
 export function encodeForwarded({ command, key, term }: Forwarded): Uint8Array {
   const fields = command.kind === 'invite' ? { kind: command.kind, options: { ...command.options } } : { ...command };
   return encodeRmp({ ...fields, incarnation: key.incarnation, number: key.request, term });
@@ -54,12 +54,12 @@ export function readForwarded(body: Uint8Array, aid: Uint8Array): Forwarded | un
     : { command, key: { aid, incarnation, request }, term };
 }
 
-/** The response body. The value is what the command line prints as JSON. */
+/** Encodes a command's result as an RPC response body. The value is what the command line prints as JSON. */
 export function encodeAnswer(value: unknown): Uint8Array {
   return encodeRmp(inputOf(value));
 }
 
-/** The value of an answer, with plain objects for maps; `undefined` where the bytes are no answer. */
+/** Decodes a response body, with maps as plain objects. Returns undefined if the bytes are not a valid response. */
 export function readAnswer(body: Uint8Array): { readonly value: unknown } | undefined {
   const decoded = decodeRmp(body);
   return decoded.kind === 'ok' ? { value: plainOf(decoded.value) } : undefined;

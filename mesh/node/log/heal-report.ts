@@ -6,7 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { PartitionAction, SplitAccount } from './split-account.ts';
 
-/** A member and its record; null if it sent none. */
+/** A member and its record of the partition. `account` is null if the member sent no record. */
 export interface Witness {
   readonly aid: AidText;
   readonly name: string;
@@ -18,7 +18,7 @@ export interface ReportedAction extends PartitionAction {
 }
 
 export interface HealedSide {
-  /** Names. */
+  /** The names of the members on this side of the partition. */
   readonly members: readonly string[];
   readonly term: number | null;
   readonly leader: string | null;
@@ -26,7 +26,7 @@ export interface HealedSide {
   readonly voters: SplitAccount['voters'] | null;
   readonly decided: readonly PartitionAction[];
   readonly refused: readonly ReportedAction[];
-  /** Dropped entries. Several members may have held the same one. */
+  /** The uncommitted entries that this side dropped. An entry that several members held is listed once. */
   readonly dropped: readonly PartitionAction[];
 }
 
@@ -34,11 +34,12 @@ export interface HealReport {
   readonly from: Millis;
   readonly until: Millis;
   readonly sides: readonly HealedSide[];
-  /** Members that had no record or could not be reached. */
+  /** The names of the members that had no record of this partition or could not be reached. */
   readonly silent: readonly string[];
 }
 
 /**
+ * Merges the members' records of one partition into a report.
  * @param self the node whose record defines the partition
  * @param others all members named in that record
  */

@@ -54,38 +54,40 @@ interface Hooks {
   readonly isDisputed: (member: AidText) => boolean;
   /** Signs a vote and records it durably. */
   readonly signVote: (vote: Uint8Array) => SignedObject;
-  /** The highest commit index that this node signed for in an earlier run. */
+  /** Returns the highest commit index that this node signed before the agent last started. */
   readonly signedCommitIndex: () => number;
 }
 
 export class LogReplica {
-  /** A snapshot or another log has replaced the ledger. */
+  /** Emitted when a snapshot or another log has replaced the ledger. */
   readonly restored = new Signal<[before: Registry, mesh: MeshState]>();
-  /** An entry has changed members, invitations or settings. */
+  /** Emitted when a committed entry changes members, invitations or settings. */
   readonly changed = new Signal<[effect: EntryEffect, index: number]>();
   readonly faulted = new Signal<[fault: LogFault]>();
-  /** An uncommitted entry was dropped. */
+  /** Emitted when an uncommitted entry is dropped. */
   readonly discarded = new Signal<[sealed: SealedEntry]>();
   readonly votersChanged = new Signal<[]>();
-  /** `refusal` says why the entry had no effect. */
+  /**
+   * Emitted for each committed entry. `refusal` is the reason why the entry had no effect, or undefined if it had one.
+   */
   readonly committed = new Signal<[entry: LogEntry, refusal: string | undefined]>();
   readonly approvalsChanged = new Signal<[approvals: readonly ApprovalEffect[], decided: readonly EntryEffect[]]>();
-  /** Another branch of a forked log has won. */
+  /** Emitted when another branch of a forked log has replaced this node's branch. */
   readonly replaced = new Signal<[replaced: Replaced, before: Registry, mesh: MeshState]>();
   readonly forked = new Signal<[fork: Fork, mesh: MeshState]>();
   readonly responded = new Signal<[responses: LogOutput['answers']]>();
   readonly consensusEvent = new Signal<[event: ConsensusEvent]>();
-  /** One output of the log was applied; the term or leader may have changed. */
+  /** Emitted after each output of the log is applied. The term or the leader may have changed. */
   readonly advanced = new Signal<[mesh: MeshState]>();
-  /** All queued outputs are applied. */
+  /** Emitted when all queued outputs of the log have been applied. */
   readonly idle = new Signal<[]>();
-  /** The whole log was replaced; `restored` follows. */
+  /** Emitted when the whole log has been replaced, just before `restored`. */
   readonly exchanged = new Signal<[]>();
   readonly joined = new Signal<[]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
-  /** The fullness of the state disk. */
+  /** How full the disk that holds this node's state is. */
   #fullness: Fullness = 'ample';
   readonly #queue: LogOutput[] = [];
   #isApplying = false;
@@ -97,7 +99,7 @@ export class LogReplica {
     this.#deps = deps;
     this.#hooks = hooks;
     this.#rng = node.options.rng.fork('consensus');
-    // The marks of remote devices are approved keys of the store.
+    // Remote-device status is stored in store keys that need approval, so any completed request may have changed it.
     this.approvalsChanged.on((effects) => {
       if (effects.some(({ kind }) => kind === 'done')) deps.presence.membersChanged();
     });
@@ -105,7 +107,7 @@ export class LogReplica {
     this.replaced.on(() => deps.presence.membersChanged());
   }
 
-  /** Persist, replicate, apply. */
+  /** Handles one output of the log: persists its records, sends its messages, then applies its committed entries. */
   onLog(output: LogOutput): void {
     for (const write of output.persist)
       this.#node.fx.persist(
@@ -122,7 +124,7 @@ export class LogReplica {
     this.idle.emit();
   }
 
-  /** Send the body of a RAFT frame, where there is a link. */
+  /** Sends a log message to a peer in RAFT frames. Does nothing if there is no link to the peer. */
   send(to: string, body: Uint8Array): void {
     const session = this.#node.peers.get(to)?.session;
     if (session == null) return;
@@ -187,7 +189,7 @@ export class LogReplica {
     );
   }
 
-  /** The mesh state that another log would give. Changes nothing. */
+  /** Returns the mesh state that another log would produce, without changing this node's state. */
   preview({ mesh, ownRecord }: MeshState, { snapshot, entries }: WholeLog): MeshState {
     return new MeshState(this.#node.crypto, {
       mesh,
@@ -201,7 +203,7 @@ export class LogReplica {
     const { self, now } = this.#node;
     const log = { snapshot, entries };
     const { config } = this.#logOf(mesh.mesh, { ...log, hard: null, intact: true });
-    // As one of several voters in that log, this node no longer knows what it has acknowledged (C-22).
+    // If this node is one of several voters in the new log, it no longer has a record of what it acknowledged (C-22).
     const hasForgotten = config.voters.length > 1 && config.voters.includes(self.text);
     const hard = hardStateFor(log, mesh.log.stored.hard, hasForgotten ? self.boot.incarnation : null);
     const before = mesh.registry;
@@ -294,7 +296,10 @@ export class LogReplica {
     return peer !== undefined && this.#deps.access.levelOf(peer) >= 2;
   }
 
-  /** A voter's keys, newest first. A link may prove a key before the log has it, and stored votes may use older ones. */
+  /**
+   * Returns a voter's signing keys, newest first. A link may prove a key before the log has it, and stored votes may
+   * use older keys.
+   */
   #keysOf(voter: string): readonly Uint8Array[] {
     const { mesh, peers, self } = this.#node;
     const proven = voter === self.text ? self.established.signKeys : (peers.get(voter)?.established?.signKeys ?? []);
@@ -347,7 +352,7 @@ export class LogReplica {
       return;
     }
     mesh.ownRecord = self.record;
-    // This also follows a power cut during `init`. Nothing is lost.
+    // A power cut during `init` also leads here. Nothing is lost.
     this.#node.event(
       'STATE_TAIL_REPAIRED',
       'notice',

@@ -18,7 +18,7 @@ interface Dependencies {
 export class NameSync {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** When each member's allowance of renames is full again. */
+  /** The time at which each member's rename rate limit is fully replenished. */
   readonly #refilledAt = new Map<string, Millis>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -45,7 +45,10 @@ export class NameSync {
     this.#deps.proposals.commit({ kind: 'rename', aid, name });
   }
 
-  /** A successor that joined before its predecessor was closed has a suffixed name until now. */
+  /**
+   * Gives a closed identity's successor its plain host name. A successor that joined before its predecessor was closed
+   * has had a suffixed name.
+   */
   #renameSuccessor({ successor }: RemovedIdentity): void {
     const peer = successor === null ? undefined : this.#node.peers.get(aidText(successor));
     if (peer?.name != null) this.maybeRename(peer.aid, peer.name);

@@ -20,10 +20,12 @@ import {
 } from './split-account.ts';
 
 interface Absence {
-  /** When it was last heard, by the local wall clock. */
+  /** The local wall-clock time at which the absent member was last heard from. */
   readonly since: Millis;
   readonly incarnation: number;
-  /** The commit index at that time. A quorum may commit more before the member is declared down. */
+  /**
+   * The commit index when the member was last heard from. A quorum may commit more before the member is declared down.
+   */
   readonly index: number;
 }
 
@@ -36,12 +38,20 @@ interface Dependencies {
 export class PartitionRecorder {
   readonly #node: NodeContext;
   readonly #away = new Map<AidText, Absence>();
-  /** The latest commands refused for lack of a quorum. A partition's are selected when it ends. */
+  /**
+   * The latest commands refused for lack of a quorum. When a partition ends, those within it are copied to its record.
+   */
   #refused: readonly PartitionAction[] = [];
-  /** The latest overwritten entries, with when they were dropped. That can precede the return of any member. */
+  /**
+   * The latest overwritten entries, with the time at which each was dropped. An entry can be dropped before any member
+   * returns.
+   */
   #dropped: readonly { readonly deed: PartitionAction; readonly droppedAt: Millis }[] = [];
   #account: SplitAccount | null = null;
-  /** When the record is complete: no member has returned for a while, and conflicting entries have been dropped. */
+  /**
+   * The time at which the partition's record is final: no member has returned for a while, and conflicting entries have
+   * been dropped.
+   */
   #settlesAt: Millis = NEVER;
 
   constructor(node: NodeContext, deps: Dependencies) {

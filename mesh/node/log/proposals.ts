@@ -36,7 +36,10 @@ interface Waiting {
 const undecided = (text: string): Refusal => ({ code: 'RN-MESH-019', text });
 const forbidden = (text: string): Refusal => ({ code: 'RN-MESH-030', text });
 
-/** Refuses entries when the log cannot be compacted, so that peers cannot grow it until a node fails to start. */
+/**
+ * Returns a refusal if the log has reached its size limit because it cannot be compacted, so that peers cannot grow it
+ * until a node fails to start.
+ */
 function fullness(mesh: MeshState | null, kind: string): Refusal | undefined {
   const { bytes } = mesh?.log ?? { bytes: 0 };
   const isFederation = kind.startsWith('site-');
@@ -55,7 +58,7 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** Why this node's key may no longer sign; null normally. */
+  /** Returns why this node's key may no longer sign, or null if it may. */
   readonly keyRefusal: () => string | null;
 }
 
@@ -91,12 +94,16 @@ export class Proposals {
 
   /** Proposes a change. On a sole voter, `done` is called at once. */
   commit(change: LedgerChange, done: Done = () => undefined): void {
-    // The owner resolves a conflict on the machine that stays, so a voter in conflict may propose that.
+    // The owner resolves an identity conflict on the machine that keeps the identity, so a voter in conflict may
+    // propose its own resolution.
     const isOwnCase = change.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid);
     this.enter(encodeChange(change), done, change.kind === 'rotate' || isOwnCase);
   }
 
-  /** Proposes an entry of any kind. `despiteConflict`: even while this voter is in an identity conflict. */
+  /**
+   * Proposes an entry of any kind. `despiteConflict` allows the proposal even while this voter is in an identity
+   * conflict.
+   */
   enter(entry: EntryText, done: Done, despiteConflict = false): void {
     const { mesh } = this.#node;
     const fault =
@@ -170,8 +177,9 @@ export class Proposals {
   }
 
   /**
-   * A sole voter that has lost the end of its log (a restored card) waits for peers to return it, or it would sign a second entry at one index. The wait is
-   * bounded, so that a dishonest peer cannot block it. Several voters use vote recovery instead (C-20, C-22).
+   * Returns why a sole voter must not propose yet, or undefined if it may. A sole voter that has lost the end of its
+   * log (a restored disk) waits for peers to return the entries, or it would sign a second entry at one index. The wait
+   * is bounded, so that a dishonest peer cannot block the voter. Several voters use vote recovery instead (C-20, C-22).
    */
   #behind(mesh: MeshState): string | undefined {
     if (mesh.log.config.voters.length > 1) return undefined;
@@ -260,7 +268,8 @@ export class Proposals {
 
   tick(): void {
     const { mesh, now } = this.#node;
-    // Learners receive nothing until the sole voter's machine starts, which it may once it is not waiting for lost entries.
+    // A sole voter's consensus state machine starts dormant, and learners receive nothing until it wakes. Wake it once
+    // the voter is not waiting for lost entries.
     if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined)
       this.#deps.replica.onLog(mesh.log.wake(now));
     if (this.#waiting.size === 0) return;

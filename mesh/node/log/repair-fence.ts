@@ -35,21 +35,21 @@ interface Dependencies {
 interface Hooks {
   /** Whether two machines claim this identity. */
   readonly isDisputed: (member: AidText) => boolean;
-  /** Whether this is a leader that withholds requests. */
+  /** Whether this voter ignores the member because, as leader, it withheld requests from the log. */
   readonly isIgnored: (member: AidText) => boolean;
-  /** True if the message belongs to a log that this node is copying. */
+  /** Offers a message to the copying of another node's log. Returns true if the message was consumed. */
   readonly takeCopy: (from: AidText, part: Extract<LogMessage, { kind: 'append' | 'snapshot' }>) => boolean;
 }
 
 export class RepairFence {
   readonly storeMessage = new Signal<[from: AidText, message: StoreMessage]>();
-  /** A peer follows another quorum repair. */
+  /** Emitted when a peer reports that it follows a different quorum repair than this node. */
   readonly diverged = new Signal<[peer: AidText, standing: Standing, mesh: MeshState]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #fragments = new Reassembler();
-  /** The repair that each linked peer follows; null until it reports one. */
+  /** The quorum repair that each linked peer follows, or null if the peer has reported none. */
   readonly #marks = new Map<AidText, RepairMark | null>();
   readonly #surveys = new Set<Survey>();
 
@@ -74,7 +74,9 @@ export class RepairFence {
     this.#step({ kind: 'unlinked', peer });
   }
 
-  /** Handles the replacement of the local log. */
+  /**
+   * Sends this node's new log position to every linked peer and restarts replication, after the local log was replaced.
+   */
   #onExchanged(): void {
     for (const peer of this.#marks.keys()) {
       this.#sendStanding(peer, true);
@@ -99,7 +101,7 @@ export class RepairFence {
     const isApart = this.isApart(peer);
     if (standing.asks) this.#sendStanding(peer, false);
     if (isApart !== wasApart) {
-      // Its earlier messages were about a different log.
+      // The peer's earlier messages were about a different log, so reset its replication state.
       this.#step({ kind: 'unlinked', peer });
       this.#step({ kind: 'linked', peer, commit: isApart ? 0 : standing.commit });
     } else if (standing.asks && !isApart) this.#deps.replica.onLog(mesh.log.remind(peer));
@@ -121,7 +123,7 @@ export class RepairFence {
     return [...this.#marks].flatMap(([peer, repair]) => (this.isApart(peer) ? [{ peer, repair }] : []));
   }
 
-  /** Requests the log position of those peers that are linked. `done` receives the answers that arrive in time. */
+  /** Requests the log position of each of `peers` that is linked. `done` receives the responses that arrive in time. */
   survey(peers: readonly AidText[], done: Survey['done']): void {
     const { mesh, now } = this.#node;
     const asked = peers.filter((peer) => this.#marks.has(peer));

@@ -10,23 +10,23 @@ import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 /** The RPC method that returns a member's record of the last partition, or an empty body. */
 export const SPLIT_METHOD = 'mesh.split';
 
-/** Something that was decided, refused or dropped. */
+/** A change that was committed, refused or dropped during a partition. */
 export interface PartitionAction {
   /** The kind of a decision (`token`, `admit`, …) or of a command (`invite`, …). */
   readonly what: string;
-  /** By the clock of the node that did it. */
+  /** The time of the action, by the wall clock of the node that performed it. */
   readonly at: Millis;
-  /** Its log index; null if it was never appended. */
+  /** The action's log index, or null if it was never appended. */
   readonly index: number | null;
 }
 
-/** The total count, and the latest items. */
+/** The total number of actions of one kind, and the latest of them. */
 export interface PartitionActions {
   readonly count: number;
   readonly newest: readonly PartitionAction[];
 }
 
-/** Times are those of the node's own wall clock. */
+/** One node's record of a network partition. Times are by that node's wall clock. */
 export interface SplitAccount {
   readonly from: Millis;
   readonly until: Millis;
@@ -44,12 +44,12 @@ export interface SplitAccount {
   readonly dropped: PartitionActions;
 }
 
-/** Adds an item, dropping the oldest beyond the limit. */
+/** Returns the list with `deed` added, dropping the oldest actions beyond the limit. */
 export function withAction({ count, newest }: PartitionActions, deed: PartitionAction): PartitionActions {
   return { count: count + 1, newest: [...newest, deed].slice(-LIMITS.deedsMax) };
 }
 
-/** The form on the disk and on the wire. */
+/** Encodes a partition record for storage and for the wire. */
 export function encodeSplitAccount(account: SplitAccount): Uint8Array {
   const { from, until, together, apart, term, leader, voters, decided, refused, dropped } = account;
   const ids = (texts: readonly AidText[]): Uint8Array[] =>

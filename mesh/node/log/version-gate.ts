@@ -26,7 +26,7 @@ export class VersionGate {
     this.#deps = deps;
   }
 
-  /** Ends the rollback window now. Runs at the leader. */
+  /** On the leader, raises the mesh version at once, which ends the period in which agents can be rolled back. */
   finalize(id: number, dryRun: boolean, mesh: MeshState): void {
     const value = { from: mesh.version, to: Math.max(mesh.version, this.#node.supportedVersion) };
     const blockers = value.from === value.to ? [] : this.#blockers(mesh);
@@ -43,7 +43,10 @@ export class VersionGate {
     });
   }
 
-  /** Needs no timer of its own: a member ticks at least once a minute. */
+  /**
+   * Reports that this agent is too old for the mesh, and on the leader raises the version once the rollback window has
+   * passed. Needs no timer, because a member ticks at least once a minute.
+   */
   tick(): void {
     const { mesh, now, peers, startedAt, supportedVersion } = this.#node;
     if (mesh === null) return;
@@ -69,14 +72,20 @@ export class VersionGate {
       this.#deps.proposals.enter(encodeVersionEntry(supportedVersion), () => undefined);
   }
 
-  /** Version 1 agents skip entries they cannot read, so the first raise needs every member. Later ones need the voters and learners. */
+  /**
+   * Returns the members that must run the newer agent before the version is raised. Version 1 agents skip entries they
+   * cannot read, so the first raise needs every member. Later raises need the voters and learners.
+   */
   #required(mesh: MeshState): readonly Member[] {
     return mesh
       .members()
       .filter(({ text }) => text !== this.#node.self.text && (mesh.version === 1 || mesh.log.isServer(text)));
   }
 
-  /** An offline member blocks the raise because it may have been rolled back since it was last seen. */
+  /**
+   * Returns the reasons why the version cannot be raised now. An offline member blocks the raise, because it may have
+   * been rolled back since it was last seen.
+   */
   #blockers(mesh: MeshState): readonly string[] {
     return this.#required(mesh).flatMap(({ text, name }) => {
       const session = this.#node.peers.get(text)?.session;

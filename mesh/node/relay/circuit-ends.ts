@@ -1,4 +1,4 @@
-/** Runs ordinary sessions over circuits, in place of the runner's connections. */
+/** Runs ordinary sessions over relay circuits, in place of network connections. */
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Connections } from '#mesh/node/links/connections.ts';
@@ -10,13 +10,16 @@ import type { Circuit, Circuits } from './circuits.ts';
 import { RELAY_LIMITS as LIMITS } from './limits.ts';
 import type { RelayMessage } from './messages.ts';
 
-/** Keeps the stand-in for an address within the length of a real one. */
+/**
+ * The longest part of a relay's name that is used in a placeholder address (`via-NAME`), so that it is no longer than a
+ * real address.
+ */
 const RELAY_NAME_LENGTH_MAX = 32;
 
 interface End {
   readonly circuit: Circuit;
   readonly context: Connection;
-  /** What has arrived while the peer's rate limit pauses reading. */
+  /** The data that arrived while the peer's rate limit paused reading. */
   readonly unread: Uint8Array[];
   unreadBytes: number;
 }
@@ -64,7 +67,7 @@ export class CircuitEnds {
     const end: End = { circuit, context, unread: [], unreadBytes: 0 };
     this.#ends.set(context.session, end);
     circuit.onData = (bytes) => {
-      // A session keeps views of what it receives.
+      // Copy the bytes, because a session keeps views of what it receives.
       end.unread.push(new Uint8Array(bytes));
       end.unreadBytes += bytes.length;
       this.#read(end);
@@ -82,7 +85,10 @@ export class CircuitEnds {
     }
   }
 
-  /** Moves the output of this step's sessions into their carriers. Call before the carriers' output is collected. */
+  /**
+   * Writes the pending output of relayed sessions into their carriers, the direct links that carry them. Call before
+   * the carriers' output is collected.
+   */
   flush(): void {
     if (this.#ends.size === 0) return;
     const { touched, now } = this.#node;
@@ -98,13 +104,13 @@ export class CircuitEnds {
       }
       if (bytes.length === 0 || circuit.carrier.state !== 'open') continue;
       circuit.carrier.flush(now.mono);
-      // A forwarded join is itself in a circuit, so the loop must visit it again.
+      // The carrier may itself run in a circuit (a forwarded join), so re-add it for this loop to visit again.
       touched.delete(circuit.carrier);
       touched.add(circuit.carrier);
     }
   }
 
-  /** Says goodbye while the carriers are still open. */
+  /** Closes all relayed sessions with SHUTDOWN. Call while their carriers are still open. */
   stop(): void {
     for (const session of this.#ends.keys()) if (session.state === 'open') session.close('SHUTDOWN');
     this.flush();

@@ -1,4 +1,7 @@
-/** Circuits are ordered byte streams inside a direct link, their carrier. They end with it. */
+/**
+ * Manages circuits: ordered byte streams inside a direct link, which is called their carrier. A circuit ends when its
+ * carrier closes.
+ */
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
@@ -14,11 +17,11 @@ const END = new Uint8Array(0);
 
 export interface Circuit {
   readonly carrier: Session;
-  /** Even if the carrier's initiator opened it, else odd. */
+  /** The circuit's number on its carrier: even if the carrier's initiator opened the circuit, otherwise odd. */
   readonly number: number;
-  /** The bytes are valid only during the call. */
+  /** Called with each chunk of received data. The bytes are valid only during the call. */
   onData: (bytes: Uint8Array) => void;
-  /** Called once, whichever end has closed it. */
+  /** Called once when the circuit closes, whichever end closed it. */
   onClosed: () => void;
 }
 
@@ -33,7 +36,7 @@ interface Dependencies {
   readonly gossip: GossipRouter;
 }
 
-/** The link to a peer, if it can carry circuits. */
+/** Returns the link to a peer if it is open, direct and able to carry circuits; otherwise undefined. */
 export function carrierOf(peer: Peer | undefined): Session | undefined {
   const session = peer?.session;
   return session?.state === 'open' && session.peerRelays && peer?.via === null ? session : undefined;
@@ -73,7 +76,10 @@ export class Circuits {
     return (this.#carriers.get(session)?.circuits.size ?? 0) > 0;
   }
 
-  /** Data may follow at once. Undefined without a direct link, or beyond the limit. */
+  /**
+   * Opens a circuit to a peer, on which data may be written at once. Returns undefined if there is no direct link or
+   * the circuit limit is reached.
+   */
   open(to: Peer, announce: (circuit: number) => RelayMessage): Circuit | undefined {
     const session = carrierOf(to);
     if (session === undefined || this.#count >= LIMITS.circuitsMax) return undefined;
@@ -84,7 +90,9 @@ export class Circuits {
     return this.#add(session, number);
   }
 
-  /** Takes a circuit that the peer has announced, or refuses it. */
+  /**
+   * Accepts a circuit that the peer has announced. Returns undefined if the number is invalid or a limit is reached.
+   */
   accept(from: Peer, number: number): Circuit | undefined {
     const session = carrierOf(from);
     if (session === undefined) return undefined;
@@ -95,7 +103,10 @@ export class Circuits {
     return undefined;
   }
 
-  /** A carrier cannot pause for one circuit, so a circuit that overfills it is closed. */
+  /**
+   * Writes data to a circuit. Closes the circuit if its carrier has too much unsent data, because a carrier cannot
+   * pause for one circuit.
+   */
   write(circuit: Circuit, bytes: Uint8Array): void {
     const { carrier, number } = circuit;
     if (!this.#isOpen(circuit)) return;

@@ -1,6 +1,7 @@
 /**
- * Liveness without probes. A watcher reports its remote devices to the members that it is linked to, and voters repeat that to all. In turn it tells each
- * device which members are absent. A report lasts as long as the link that brought it.
+ * Tracks liveness to and from remote devices, which are not probed. A device's watcher (the member at the other end of
+ * its uplink) reports the device to its linked members, and voters repeat the report to all members. The watcher also
+ * sends each device the list of absent members. A report is valid for as long as the link that delivered it stays open.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
@@ -16,7 +17,7 @@ import { RELAY_LIMITS as LIMITS } from './limits.ts';
 import { type RelayMessage, shortId } from './messages.ts';
 import type { Uplink } from './uplink.ts';
 
-/** Watchers by device. */
+/** The identity of each remote device's watcher, by device identity. */
 type Attachments = Map<AidText, AidText>;
 type Absent = Extract<RelayMessage, { kind: 'absent' }>;
 
@@ -30,11 +31,14 @@ interface Dependencies {
 export class DeviceReports {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** By reporter. It may name devices that the local log does not have yet. */
+  /**
+   * The device attachments that each member has reported, by reporter. They may name devices that the local log does
+   * not have yet.
+   */
   readonly #heard = new Map<AidText, Attachments>();
-  /** What every linked member has been told. */
+  /** The device attachments that this node has reported to every linked member. */
   #reported: Attachments = new Map();
-  /** Members whose agent has said that it stops. */
+  /** The members whose agent has announced that it is stopping. */
   readonly #stopped = new WeakSet<Peer>();
   readonly #lostAt = new WeakMap<Peer, Millis>();
   readonly #absentHeard = new WeakMap<Session, Absent>();
@@ -65,7 +69,7 @@ export class DeviceReports {
     deps.uplink.changed.on(() => this.#reviewSoon());
   }
 
-  /** The other members that are reported to watch the device. */
+  /** Returns the other members that are reported to be the device's watcher. */
   watchersOf(device: AidText): readonly Peer[] {
     const named = new Set([...this.#heard.values()].flatMap((attachments) => attachments.get(device) ?? []));
     return [...named].flatMap((id) => this.#node.peers.get(id) ?? []).filter(({ isRemote }) => !isRemote);
@@ -116,7 +120,7 @@ export class DeviceReports {
     if (this.#node.now.mono < this.#wakeAt) return;
     const peers = [...this.#node.peers.values()];
     const unprobed = this.#node.isRemote ? peers : peers.filter(({ isRemote }) => isRemote);
-    // No signal says that this node has become a voter.
+    // Review periodically, because no signal is emitted when this node becomes a voter.
     this.#wakeAt = unprobed.length === 0 ? NEVER : this.#node.after(LIMITS.downMs);
     for (const peer of unprobed) this.#judge(peer, this.#node.isRemote ? this.#byWatcher(peer) : this.#byReports(peer));
     this.#report(this.#node.isRemote ? [] : unprobed);
@@ -138,7 +142,10 @@ export class DeviceReports {
     return absent.down.includes(id) ? 'down' : 'up';
   }
 
-  /** A member without a report has time to reconnect, or to find another watcher. */
+  /**
+   * Updates an unprobed member's liveness from its watcher's report. Without a report the member becomes suspect and
+   * then down, after delays that let it reconnect or find another watcher.
+   */
   #judge(peer: Peer, reported: Liveness | undefined): void {
     const { presence } = this.#deps;
     const { mono, wall } = this.#node.now;
@@ -184,7 +191,10 @@ export class DeviceReports {
     return this.#stopped.has(device) || this.#deps.presence.livenessOf(device.text) === 'stopped';
   }
 
-  /** A voter repeats only a watcher's own report, so that no report keeps itself alive. */
+  /**
+   * Returns the watcher that this node reports for a device, or undefined if it reports none. A voter repeats only a
+   * watcher's own report, so that voters cannot keep a stale report alive among themselves.
+   */
   #watcherToReport(device: Peer): AidText | undefined {
     const { self, mesh } = this.#node;
     if (this.#deps.uplink.watches(device)) return self.text;
@@ -202,7 +212,7 @@ export class DeviceReports {
       const { session } = device;
       if (session === null) continue;
       const told = this.#absentTold.get(session);
-      // Other devices come and go in proportion to the fleet, so their changes wait.
+      // Changes among other remote devices grow with the size of the fleet, so they are sent only at intervals.
       if (told?.local === local && (told.all === all || mono < this.#node.after(LIMITS.fleetReportMs, told.at)))
         continue;
       this.#absentTold.set(session, { local, all, at: mono });

@@ -1,4 +1,7 @@
-/** Dials the mesh's public addresses, and those that this node joined by, for as long as it has no way to the voters. Any member may answer there. */
+/**
+ * Dials the mesh's entry points (its public addresses, and the addresses by which this node joined) while this node has
+ * no route to the voters. Any member may respond at an entry point.
+ */
 import { backoffMs } from '#core/time/backoff.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Address, addressText } from '#mesh/membership/address-policy.ts';
@@ -28,7 +31,10 @@ export class EntryPoints {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #skippedUntil = new Map<string, Millis>();
-  /** When this node lost its way, or last dialled; null while it has one. */
+  /**
+   * The time at which this node lost its route to the voters, or last dialled the entry points. Null while it has a
+   * route.
+   */
   #since: Millis | null = null;
   #rounds = 0;
   /** The connection of a join that a member has forwarded to a voter. */
@@ -53,7 +59,7 @@ export class EntryPoints {
     );
   }
 
-  /** A join begins with these addresses at other sites. */
+  /** Records the addresses at other sites with which a join begins, and restarts dialling. */
   remember(addresses: readonly Address[]): void {
     this.#deps.members.entryPoints = addresses.slice(0, LIMITS.entryPointsMax);
     this.restart();
@@ -75,7 +81,7 @@ export class EntryPoints {
 
   tick(): void {
     const { dials, now } = this.#node;
-    // With the log this node can verify the forwarding member, and link to it instead.
+    // Now that it has the log, this node can verify the forwarding member, so link to that member instead.
     if (this.#forwarded !== undefined && this.#knowsMembers) {
       this.#forwarded.close('RENEW');
       dials.addHint(this.#forwarded.remote, now.mono);
@@ -101,7 +107,10 @@ export class EntryPoints {
     return [...(this.#node.facts.publicAddresses ?? []), ...this.#deps.members.entryPoints];
   }
 
-  /** Local addresses have a head start, so that a node at the main site does not link through its router. */
+  /**
+   * The delay before the next round of dials. Local addresses are tried first, so that a node at the main site does not
+   * link through its router.
+   */
   get #delayMs(): Millis {
     const isLinked = [...this.#node.peers.values()].some(({ session, isRemote }) => session !== null && !isRemote);
     const firstMs = this.#node.isRemote && !isLinked ? LIMITS.retryMsMin : LIMITS.directFirstMs;
@@ -131,7 +140,10 @@ export class EntryPoints {
     );
   }
 
-  /** A member dials each address once in a round. */
+  /**
+   * Stops retrying an entry point after a failed dial, because a member dials each address once per round. If the
+   * address led to this node itself (`isOwn`), later rounds skip it for a while.
+   */
   #onFailed(target: DialTarget | null, isOwn: boolean): void {
     if (target?.kind !== 'hint' || this.#node.mesh === null) return;
     if (!this.#addresses.some((address) => addressText(address) === target.key)) return;

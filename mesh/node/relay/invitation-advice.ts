@@ -1,8 +1,14 @@
-/** A device at another site can be reached only once it has joined, so a useless invitation must show before it leaves. */
+/**
+ * Warns about an invitation that cannot work from another site. A device there is reachable only once it has joined, so
+ * the problem must be found before the device is shipped.
+ */
 import { parseToken } from '#mesh/admission/token.ts';
 import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
 
-/** Undefined if the invitation has a name or a public IPv4 address. Routers block a member's own IPv6 address. */
+/**
+ * Returns a warning if the invitation has neither a host name nor a public IPv4 address; otherwise undefined. A
+ * member's own IPv6 address does not count, because routers block it.
+ */
 export function remoteInvitationWarning(invitation: string): string | undefined {
   const outcome = parseToken(invitation);
   if (outcome.kind !== 'token') return undefined;

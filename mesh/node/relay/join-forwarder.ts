@@ -1,4 +1,7 @@
-/** Only voters admit. Another member passes the connection of an invited machine on to one, so that any member's port will do. */
+/**
+ * On a non-voter, forwards the connection of an invited machine to a voter. Only voters admit machines, so this lets a
+ * machine join through any member's port.
+ */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { addressText } from '#mesh/membership/address-policy.ts';
@@ -20,7 +23,7 @@ export class JoinForwarder {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   readonly #deadlines = new Map<Circuit, Millis>();
-  /** How often each source has asked. */
+  /** The number of join attempts from each source address. */
   readonly #attempts = new Map<string, number>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -28,7 +31,10 @@ export class JoinForwarder {
     this.#deps = deps;
   }
 
-  /** Undefined if the connection is not forwarded. A first attempt never is, because a machine on the LAN reaches a voter itself. */
+  /**
+   * Returns a verdict that forwards a joining connection to a voter, or undefined if it is not forwarded. A first
+   * attempt is never forwarded, because a machine on the LAN can reach a voter itself.
+   */
   verdictFor(session: Session): HelloVerdict | undefined {
     const { mesh, peers, isRemote } = this.#node;
     if (mesh === null || isRemote || session.isCarried || session.tokenId === null) return undefined;

@@ -2,66 +2,73 @@
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const RELAY_LIMITS = {
-  /** Circuits that one member has opened through a relay; more are refused. */
+  /** The most circuits that one member may have open through a relay; more are refused. */
   circuitsPerMemberMax: 1_024,
-  /** All circuits of a node; more are refused. */
+  /** The most circuits that a node may have open in total; more are refused. */
   circuitsMax: 4_096,
-  /** Circuits that a remote device has opened through a relay. */
+  /** The most circuits that a remote device may have open through a relay. */
   circuitsPerDeviceMax: 32,
-  /** Circuits from one member to another; more are refused. */
+  /** The most circuits from one member to another through a relay; more are refused. */
   circuitsPerPairMax: 2,
-  /** Rate at which one link may open circuits; more are refused. */
+  /** The sustained rate at which one link may open circuits; more are refused. */
   opensPerSecond: 20,
-  /** Circuits that one link may open in a burst. */
+  /** The most circuits that one link may open in a burst. */
   opensBurst: 128,
-  /** Unsent bytes on one link. A circuit that adds to them is closed. */
+  /** The most unsent bytes on one link. A circuit that writes beyond this limit is closed. */
   backlogBytesMax: 3 * 1024 * 1024,
-  /** Unsent bytes on all links with circuits. A circuit that adds to them is closed. */
+  /** The most unsent bytes on all links that carry circuits. A circuit that writes beyond this limit is closed. */
   backlogTotalBytesMax: 32 * 1024 * 1024,
-  /** Unread bytes of a relayed peer that exceeds its rate; then its circuit is closed. */
+  /**
+   * The most bytes buffered for a relayed peer that exceeds its rate limit. Beyond this limit its circuit is closed.
+   */
   unreadBytesMax: 512 * 1024,
-  /** How long direct dials are tried alone. */
+  /** The time for which only direct dials are tried, before a relay or a public address is tried too. */
   directFirstMs: 2 * SECOND,
   /** First delay between attempts to link through a relay. */
   retryMsMin: 500,
   /** Longest delay between attempts to link through a relay. */
   retryMsMax: 2 * MINUTE,
-  /** Attempts after which calls no longer wait for a relayed link. */
+  /** The number of failed attempts after which calls no longer wait for a relayed link. */
   attemptsAwaited: 4,
-  /** Linked members that are asked for a relay at once. */
+  /** The most linked members that are asked at once to name a relay. */
   askedMax: 16,
-  /** A member that has answered a direct dial, or whose first handshake has timed out, gets no relayed one for this long. */
+  /**
+   * The time for which no relayed link is tried to a member that refused a direct handshake, or whose first direct
+   * handshake timed out.
+   */
   answeredMs: 40 * SECOND,
-  /** Joining machines that a member forwards to a voter at once. */
+  /** The most joining machines that a member forwards to a voter at once. */
   forwardedJoinsMax: 8,
-  /** How long a member forwards one joining machine. */
+  /** The longest time for which a member forwards one joining machine's connection. */
   forwardedJoinMsMax: 10 * MINUTE,
-  /** Sources whose first attempt to join is remembered; beyond it the list is cleared. */
+  /** The most source addresses whose first attempt to join is remembered; beyond this limit the list is cleared. */
   joinSourcesMax: 256,
-  /** Silence after which a remote device pings its watcher. Some routers forget a connection after 30 s. */
+  /** The idle time after which a remote device pings its watcher. Some routers drop an idle connection after 30 s. */
   keepAliveMs: 25 * SECOND,
-  /** The same on its other direct links. */
+  /** The idle time after which a remote device pings on its direct links to members other than its watcher. */
   standbyKeepAliveMs: 4 * MINUTE,
-  /** The other end waits this much longer, so that only one of them pings. */
+  /**
+   * The extra idle time that a member waits before it pings a remote device, so that only one end of the link pings.
+   */
   keepAliveSlackMs: 5 * SECOND,
-  /** A link that stays silent for this long after such a ping is closed. */
+  /** The time after a keep-alive ping at which a link that has received nothing is closed. */
   keepAliveTimeoutMs: 20 * SECOND,
-  /** A member that nobody has reported for this long is suspect. */
+  /** The time without a watcher's report after which an unprobed member becomes suspect. */
   suspectMs: 5 * SECOND,
-  /** A member that nobody has reported for this long is down. */
+  /** The time without a watcher's report after which an unprobed member is declared down. */
   downMs: 15 * SECOND,
-  /** Changes of liveness are collected for this long before they are reported. */
+  /** The time for which changes of liveness are collected before they are reported. */
   reportDelayMs: 100,
-  /** Interval at which a remote device hears of changes among the other remote devices. */
+  /** The interval at which a remote device is notified of liveness changes among the other remote devices. */
   fleetReportMs: 15 * MINUTE,
-  /** Absent members that a remote device is told of. */
+  /** The most absent members that are reported to a remote device. */
   absentMax: 256,
-  /** Addresses from a join that are kept for finding the mesh again. */
+  /** The most addresses from a join that are kept for finding the mesh again. */
   entryPointsMax: 16,
-  /** Longest delay between dials to the mesh's public addresses without any direct link. */
+  /** The longest delay between dials to the mesh's public addresses while the node has no direct link. */
   entryRetryMsMax: 30 * SECOND,
-  /** Longest delay between dials to the mesh's public addresses with a direct link. */
+  /** The longest delay between dials to the mesh's public addresses while the node has a direct link. */
   entryLinkedRetryMsMax: 5 * MINUTE,
-  /** A public address that has led to this node itself is not dialled for this long. */
+  /** The time for which a public address is not dialled after it has led back to this node. */
   ownEntryMs: HOUR,
 } as const;

@@ -12,15 +12,18 @@ export type RelayMessage =
   | { readonly kind: 'found'; readonly member: AidText; readonly via: AidText }
   /** Asks the receiver to extend a new circuit to `member`. */
   | { readonly kind: 'connect'; readonly circuit: number; readonly member: AidText }
-  /** A new circuit comes from `member`. */
+  /** Announces a new circuit that comes from `member`. */
   | { readonly kind: 'incoming'; readonly circuit: number; readonly member: AidText }
-  /** A new circuit carries a joining machine's connection, which has these ends at the sender. */
+  /**
+   * Announces a new circuit that carries a joining machine's connection. `remote` and `local` are that connection's
+   * addresses at the sender.
+   */
   | { readonly kind: 'joining'; readonly circuit: number; readonly remote: string; readonly local: string }
-  /** A remote device says whether the receiver is its watcher. */
+  /** Sent by a remote device: `uplink` if the receiver is its watcher, `standby` if not. */
   | { readonly kind: 'uplink' | 'standby' }
   | { readonly kind: 'attached'; readonly member: AidText; readonly via: AidText }
   | { readonly kind: 'detached' | 'stopped'; readonly member: AidText }
-  /** A watcher lists the members that are not up, by {@link shortId}. */
+  /** Sent by a watcher to a remote device: the members that are not up, by {@link shortId}. */
   | { readonly kind: 'absent'; readonly down: readonly string[]; readonly stopped: readonly string[] };
 
 const SHORT_ID_LENGTH = 10;

@@ -1,4 +1,7 @@
-/** Links through a relay to each member that is wanted and alive, but that direct dials do not reach. */
+/**
+ * Opens a link through a relay to each live member to which this node needs a link, but which direct dials do not
+ * reach.
+ */
 import { backoffMs } from '#core/time/backoff.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
@@ -13,7 +16,9 @@ import type { DeviceReports } from './device-reports.ts';
 import { RELAY_LIMITS as LIMITS } from './limits.ts';
 import type { Uplink } from './uplink.ts';
 
-/** A node with this many direct links at most tries them as relays, although they have no link to the target yet. */
+/**
+ * A node with at most this many direct links tries those peers as relays, even if they have no link to the target yet.
+ */
 const FEW_LINKS = 2;
 
 interface Search {
@@ -21,7 +26,7 @@ interface Search {
   attempts: number;
   /** Relays that other members have named and that are not tried yet, oldest first. */
   readonly offers: Set<Peer>;
-  /** The next offer is tried at once. */
+  /** Whether the next relay that a member offers is tried at once. */
   awaitsOffer: boolean;
 }
 
@@ -35,7 +40,7 @@ interface Dependencies {
 }
 
 interface Hooks {
-  /** False while this node stops or leaves. */
+  /** Whether this node may open connections. False while it is stopping or leaving the mesh. */
   readonly mayDial: () => boolean;
 }
 
@@ -44,7 +49,10 @@ export class RelayDialer {
   readonly #deps: Dependencies;
   readonly #hooks: Hooks;
   readonly #searches = new WeakMap<Peer, Search>();
-  /** Members that have refused a direct handshake, as they would a relayed one. */
+  /**
+   * The time until which no relay is tried for each member that refused a direct handshake, because it would refuse a
+   * relayed handshake too.
+   */
   readonly #answersUntil = new WeakMap<Peer, Millis>();
   /** Members whose direct handshake has timed out since their last direct link. */
   readonly #timedOut = new WeakSet<Peer>();
@@ -75,7 +83,10 @@ export class RelayDialer {
     });
   }
 
-  /** Whether several attempts have found no way to the member. */
+  /**
+   * Whether a relayed link to the member is not worth waiting for: several attempts have failed, or the member refuses
+   * direct handshakes.
+   */
   hasFailed(peer: Peer): boolean {
     return this.#answersDirectly(peer) || (this.#searches.get(peer)?.attempts ?? 0) > LIMITS.attemptsAwaited;
   }
@@ -99,7 +110,10 @@ export class RelayDialer {
     }
   }
 
-  /** The member is probably overloaded, and a relay would add to that. Only the first timeout counts, because the address may be another host's. */
+  /**
+   * Postpones relaying to a member whose direct handshake timed out: it is probably overloaded, and a relay would add
+   * load. Only the first timeout counts, because the address may belong to another host.
+   */
   #onTimeout(member: string): void {
     const peer = this.#node.peers.get(member);
     if (peer === undefined || peer.via !== null || this.#timedOut.has(peer)) return;
@@ -117,7 +131,10 @@ export class RelayDialer {
     return (liveness === 'up' || liveness === 'suspect') && !this.#answersDirectly(peer);
   }
 
-  /** In a partial mesh, the voters send a member's addresses with its facts. Until then no direct dial has had a chance. */
+  /**
+   * Whether this node is still waiting for a member's addresses, which the voters of a partial mesh send with its
+   * facts. No direct dial is possible until then.
+   */
   #awaitsAddress(peer: Peer): boolean {
     const { dials, mesh } = this.#node;
     if (mesh?.isPartial !== true || mesh.isVoter(peer.text) || this.#isDistant(peer)) return false;
@@ -183,7 +200,7 @@ export class RelayDialer {
 
   #dial(peer: Peer, relay: Peer | undefined): void {
     if (relay === undefined) return;
-    // The next attempt finds the link.
+    // Without a link to the relay, dial the relay first. The next attempt uses that link.
     if (relay.session === null) this.#node.dials.demand(relay.text, this.#node.now.mono);
     else this.#deps.ends.dial(peer.text, relay);
   }

@@ -1,4 +1,7 @@
-/** Joins the circuits of two members that cannot dial each other, and tells members which relay reaches another. */
+/**
+ * Relays between two members that cannot dial each other by connecting their circuits, and responds to requests for a
+ * relay to a member.
+ */
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
@@ -34,7 +37,7 @@ export class RelayServer {
     if (near === undefined) return;
     const target = this.#node.peers.get(member);
     if (target === undefined || !this.#mayConnect(from, target)) return circuits.close(near);
-    // The caller's next attempt finds the link.
+    // Without a direct link to the target, dial it now, so that the caller's next attempt succeeds.
     if (carrierOf(target) === undefined && !target.isRemote) this.#node.dials.demand(member, this.#node.now.mono);
     const far = circuits.open(target, (circuit) => ({ kind: 'incoming', circuit, member: from.text }));
     if (far === undefined) return circuits.close(near);

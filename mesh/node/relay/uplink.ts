@@ -1,4 +1,7 @@
-/** A remote device chooses one direct link as its uplink. The member at its other end is the device's watcher. Both ends keep their direct links alive. */
+/**
+ * Chooses one direct link of a remote device as its uplink. The member at the other end of the uplink is the device's
+ * watcher. Both ends send keep-alives on the device's direct links.
+ */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
@@ -14,11 +17,14 @@ interface Dependencies {
 }
 
 export class Uplink {
-  /** This device has another watcher, or none. */
+  /** Emitted when this remote device changes or loses its watcher. */
   readonly changed = new Signal<[]>();
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
-  /** A direct link is an uplink until the device says otherwise, because a new device does not know its mark yet. */
+  /**
+   * The direct links of a remote device that are not its uplink. A link counts as an uplink until the device reports
+   * otherwise, because a new device has not yet learned that it is remote.
+   */
   readonly #standby = new WeakSet<Session>();
   #watcher: Peer | undefined;
   #wakeAt: Millis = NEVER;
@@ -38,7 +44,9 @@ export class Uplink {
     deps.links.closed.on(review);
   }
 
-  /** Undefined unless this node is a remote device with an uplink. */
+  /**
+   * The member at the other end of this node's uplink. Undefined unless this node is a remote device with an uplink.
+   */
   get watcher(): Peer | undefined {
     return this.#watcher;
   }
@@ -56,7 +64,7 @@ export class Uplink {
     return isRemote && !this.#node.isRemote && session !== null && via === null && !this.#standby.has(session);
   }
 
-  /** Whether the peer is a voter, or relays this node's link to one. */
+  /** Whether the peer is a linked voter, or relays this node's link to a voter. */
   leadsToVoter({ text }: Peer): boolean {
     const { mesh, peers } = this.#node;
     return (mesh?.log.config.voters ?? []).some((id) => {

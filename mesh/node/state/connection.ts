@@ -17,7 +17,7 @@ export interface Ends {
   readonly remote: Address;
   /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
-  /** Hardware address of the remote end, where the neighbour table knows it. */
+  /** The MAC address of the remote end, or null if the kernel's neighbour table does not have it. */
   readonly mac: string | null;
 }
 
@@ -28,45 +28,45 @@ export interface Recheck {
   readonly probed: 'silent' | 'answers' | null;
 }
 
-/** What the swarm knows about one connection besides the session itself. */
+/** One connection: its session, and the state that the node keeps beside the session. */
 export interface Connection {
   readonly session: Session;
   readonly target: DialTarget | null;
   readonly openedAt: Millis;
   readonly source: string;
-  /** What the peer said in its handshake payload. */
+  /** The peer's handshake payload, or null before it arrives. */
   payload: HandshakePayload | null;
-  /** The resume block that we showed. */
+  /** The resume block that this node sent in the handshake, or null if it has sent none. */
   ourBlock: ResumeBlock | null;
   lobby: 'guest' | 'host' | null;
   counted: 'half-open' | 'open' | 'no';
-  /** Set while the handshake waits for the peer's earlier session to answer this probe. */
+  /** The pending probe while the handshake waits for the peer's earlier session to respond; otherwise null. */
   probe: {
     readonly until: Millis;
     readonly peer: PeerIdentity;
     readonly block: ResumeBlock | null;
     readonly question: number | null;
   } | null;
-  /** Set while the handshake waits for the stored peer record to be reread (R6). */
+  /** The handshake state while the stored peer record is reread (R6); otherwise null. */
   recheck: Recheck | null;
   pings: Map<number, { readonly at: Millis; readonly command: number | null }>;
-  /** Bytes of its unfinished frame, as counted in the sum over all connections. */
+  /** The bytes of this connection's incomplete frame, as counted in the total over all connections. */
   bytesHeld: number;
-  /** The machine it came from: its hardware address where that is known, else its source address. */
+  /** The key of the remote machine: its MAC address if known, otherwise its source address. */
   readonly machine: string;
   readonly mac: string | null;
   /** The local address; null if the runner does not report it. */
   readonly local: Address | null;
-  /** Undefined for a direct connection. */
+  /** How the connection passes through another member, or undefined for a direct connection. */
   route: Route | undefined;
   /** Why the connection appears to pass an unannounced relay; otherwise null. */
   relayed: string | null;
   paused: boolean;
   pausedUntil: Millis;
-  /** The link is closed if nothing is received by this time after a probe. */
+  /** The time at which the link is closed unless something is received after a probe. NEVER if no probe is pending. */
   aliveBy: Millis;
-  /** Renew the session when no call is in progress, to advertise a larger frame size. */
+  /** Whether to renew the session once no call is in progress, in order to advertise a new frame size. */
   renewWanted: boolean;
-  /** What our ACCEPT said the peer may send in one frame. */
+  /** The largest frame payload, in bytes, that this node's ACCEPT message allowed the peer to send. */
   payloadBytesMaxAdvertised: number;
 }

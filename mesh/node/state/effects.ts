@@ -40,11 +40,11 @@ export function isQuiet(effects: SwarmEffects): boolean {
   return effects === QUIET || effects === QUIET_FLUSH;
 }
 
-/** Effects of the step under way; owned by the swarm, emptied by {@link take}. */
+/** Collects the effects of the current step. The swarm owns the collector, and empties it with {@link take}. */
 export class EffectCollector {
   #effects: Mutable<SwarmEffects> | null = null;
   flushWanted = false;
-  /** Replies to commands run for other members, whose ids are negative. */
+  /** The replies to internal commands and to commands run for other members. These commands have negative ids. */
   served: Reply[] = [];
 
   send(connection: ConnectionId, bytes: Uint8Array): void {
@@ -116,7 +116,7 @@ export class EffectCollector {
     now.replies = and(now.replies, reply);
   }
 
-  /** Everything collected; the collector is empty afterwards. */
+  /** Returns all collected effects and empties the collector. */
   take(): SwarmEffects {
     const effects = this.#effects;
     const flushWanted = this.flushWanted;
@@ -127,7 +127,7 @@ export class EffectCollector {
     return effects;
   }
 
-  /** The effects of this step, made on first use. */
+  /** Returns the effects of this step, allocating them on first use. */
   #now(): Mutable<SwarmEffects> {
     this.#effects ??= nothing();
     return this.#effects;

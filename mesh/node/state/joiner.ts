@@ -21,7 +21,7 @@ export interface Intent {
   readonly options: JoinOptions;
   readonly token: Token | null;
   readonly psk: Uint8Array | null;
-  /** Tag of the mesh to join; null for "by name" or "whichever". */
+  /** The tag of the mesh to join, or null if the mesh is chosen by name or any mesh will do. */
   readonly meshTag: Uint8Array | null;
   readonly meshName: string | null;
   /** The expected member's fingerprint; null for trust on first use. */
@@ -68,7 +68,7 @@ export function readIntent(
   };
 }
 
-/** Bytes of a stored intent. A secret: it may hold an invitation. */
+/** Encodes join options for storage. The result is secret, because it may hold an invitation. */
 export function encodeIntent(options: JoinOptions): Uint8Array {
   return options.mode === 'token'
     ? encodeRmp({ m: 'token', p: [...options.peers], t: options.token })
@@ -89,19 +89,19 @@ export function decodeIntent(bytes: Uint8Array): JoinOptions | undefined {
 
 export class Joiner {
   readonly intent: Intent;
-  /** The command that awaits a reply; null once answered, and for a join resumed at start. */
+  /** The id of the command that awaits a reply. Null once the reply is sent, and for a join resumed at start. */
   command: number | null;
   until: Millis;
   readonly #untilMax: Millis;
   readonly #startedAt: Millis;
   readonly #sighted = new Set<string>();
-  /** The mesh has admitted another machine during this join. */
+  /** Whether the mesh has admitted another machine during this join. */
   isMeshGrowing = false;
   /** The most informative refusal so far. */
   refusal: Refusal | null = null;
-  /** {@link refusal} claims to be final. Only another member's acceptance overrides it. */
+  /** Whether {@link refusal} claims to be final. Only another member's acceptance overrides a final refusal. */
   isRefusalFinal = false;
-  /** Addresses of members that answered but cannot admit. */
+  /** The addresses of members that responded but cannot admit machines. */
   readonly undecided = new Set<string>();
   /** The connection on which this node waits in a lobby. */
   lobby: number | null = null;
@@ -118,13 +118,16 @@ export class Joiner {
     this.#untilMax = this.until + LIMITS.joinQueueMsMax;
   }
 
-  /** A voter asked this node to retry later, so the command keeps waiting. */
+  /** Extends the join's deadline after a voter has asked this node to retry later. */
   onBusy(where: string, now: Millis): void {
     this.#extend(now);
     this.refusal ??= { code: 'RN-MESH-035', text: `${where} is busy admitting other machines` };
   }
 
-  /** A member was announced. While new ones appear, the mesh is admitting others, so the command keeps waiting. */
+  /**
+   * Records a discovered member, and extends the join's deadline if it is new. New members show that the mesh is
+   * admitting other machines.
+   */
   onSighted(where: string, now: Millis): void {
     if (this.#sighted.has(where) || this.#sighted.size >= MEMBERSHIP_LIMITS.hintsMax) return;
     this.#sighted.add(where);
@@ -140,12 +143,12 @@ export class Joiner {
     return this.intent.token === null ? 2 : 1;
   }
 
-  /** The tag that our HELLO names. */
+  /** The mesh tag that this node sends in its HELLO message; all zeros for any mesh. */
   get helloTag(): Uint8Array {
     return this.intent.meshTag ?? ANY_MESH;
   }
 
-  /** Whether a hint may lead to the wanted mesh. */
+  /** Whether a discovered address with this mesh tag may lead to the wanted mesh. Also records the tag. */
   wants(meshTag: string | null): boolean {
     if (meshTag === null) return true;
     this.tags.add(meshTag);

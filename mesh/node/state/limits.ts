@@ -4,107 +4,134 @@ import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 export const SWARM_LIMITS = {
   /** Interval for checking the deadlines of calls. */
   callSweepMs: 250,
-  /** Concurrent calls being served in total; more get ERR `BUSY`. */
+  /** The most incoming calls that are served at once; more get ERR `BUSY`. */
   servingMax: 4_096,
-  /** Concurrent calls being served for one peer; more get ERR `BUSY`. */
+  /** The most incoming calls that are served at once for one peer; more get ERR `BUSY`. */
   servingPerPeerMax: 512,
-  /** Time for the first holder of an identity to answer a challenge when a second one connects (R4). */
+  /**
+   * The time in which a linked machine must respond to a probe when a second machine connects with the same identity
+   * (R4).
+   */
   conflictProbeMs: 2 * SECOND,
-  /** Frames from one peer within this time count as one sign of life. */
+  /** The time within which frames from one peer count as a single sign of life. */
   heardMs: 100,
-  /** A link that is silent for this long after a request is closed and redialled. */
+  /** The time after a request at which a link that has received nothing is closed and redialled. */
   silentLinkMs: 8 * SECOND,
-  /** A partition report is complete when no member has returned for this long. */
+  /** The time without a returning member after which a partition report is complete. */
   splitSettlesMs: 10 * SECOND,
-  /** Decisions, refusals and dropped entries in a partition report (the newest of each). */
+  /** The most decisions, refusals and dropped entries, each, in a partition report; the newest are kept. */
   deedsMax: 24,
-  /** Members named in a partition report. */
+  /** The most members named in a partition report. */
   splitNamesMax: 32,
   /** Interval for resending the node's facts to one member in rotation. */
   factsRepeatMs: MINUTE,
-  /** Other members' addresses included when facts are resent. */
+  /** The most addresses of other members that are included when a node resends its facts. */
   addressesRepeatedMax: 3,
-  /** Labels of one node that are gossiped. */
+  /** The most labels of one node that are gossiped. */
   labelsMax: 16,
-  /** Bytes of one node's gossiped capabilities; further skills and labels are left out and named in its status. */
+  /**
+   * The most bytes of one node's gossiped capabilities; further skills and labels are left out and named in its status.
+   */
   factsBytesMax: 3_072,
-  /** On average, the leader logs a new name of one member at most this often. */
+  /** The shortest average interval between renames of one member in the log. */
   renameMsMin: 10 * MINUTE,
-  /** Renames in a row before that limit applies, so that a typo can be corrected. */
+  /** The most renames of one member in a row before their rate is limited, so that a typo can be corrected. */
   renameBurst: 5,
-  /** Identities whose gossiped addresses are remembered; beyond it the cache is cleared. */
+  /** The most identities whose gossiped addresses are cached; beyond this limit the cache is cleared. */
   addressBooksMax: 2_048,
-  /** Addresses that a peer may announce for itself. */
+  /** The most addresses that a peer may announce for itself. */
   addressesMax: 8,
-  /** A join that takes longer is reported as not found; the node keeps trying. */
+  /** The time after which a join reports that no member was found; the node keeps trying. */
   joinMsMax: 30 * SECOND,
-  /** A member that mDNS first shows this late in a join has just been admitted. */
+  /** The time into a join after which a member that mDNS newly discovers is taken to have just been admitted. */
   joinDiscoveryMs: 10 * SECOND,
-  /** How much longer a join waits while voters answer with retry-after or new members appear. */
+  /** The longest extra time that a join waits while voters ask it to retry later or new members appear. */
   joinQueueMsMax: 3 * MINUTE,
-  /** How long a join waits for the log entry that lists this node. */
+  /** The longest time that a join waits for the log entry that lists this node. */
   firstLedgerMsMax: 3 * SECOND,
-  /** Alarms about invitations remembered, so that each is raised once. */
+  /** The most alarms about reused invitations that are remembered, so that each is raised once. */
   alarmsMax: 1_024,
-  /** Grace period before a session whose key was rotated is closed; the member normally closes it first. */
+  /**
+   * The grace period before a session that uses a replaced key is closed; the member normally closes the session first.
+   */
   supersededMs: 2 * SECOND,
-  /** Establishment events sent to one link per period; further EST_FETCH requests are not answered. */
+  /** The most key events sent on one link per period; further EST_FETCH requests get no response. */
   establishmentServedMax: 256,
-  /** The period over which establishment events sent to one link are counted. */
+  /** The period over which the key events sent on one link are counted. */
   establishmentServedMs: MINUTE,
-  /** Uses of old keys reported, once per identity, rotation and source; beyond it the list is cleared. */
+  /**
+   * The most uses of replaced keys that are remembered, so that each identity, rotation and source is reported once;
+   * beyond this limit the list is cleared.
+   */
   oldKeysMax: 256,
-  /** A root over all link heads is signed this often. */
+  /** The interval at which a node signs a root hash over the chain heads of all its links. */
   statementRootMs: 10 * MINUTE,
   /** Time for a peer to send a voter's key log after it sends an entry signed with an unknown key. */
   voterKeyMsMax: 3 * SECOND,
-  /** A change that is not applied within this time is reported as having an unknown outcome. */
+  /** The time after which a change that has not been applied is reported as having an unknown outcome. */
   decisionMsMax: 10 * SECOND,
   /** Interval for resending approvals and outcomes that are not in the log yet. */
   approvalRepeatMs: 5 * SECOND,
-  /** A leader that withholds a request or its approvals from the log for this long is ignored. */
+  /** The longest time that a leader may withhold a request or its approvals from the log before voters ignore it. */
   leaderSlowMs: 2 * MINUTE,
-  /** How long that leader is ignored: twice the longest election timeout. */
+  /** The time for which voters ignore a leader that withholds requests: twice the longest election timeout. */
   leaderIgnoredMs: 12 * SECOND,
   /** Delay before an approved voter change that failed is retried. */
   voterChangeMs: 2 * SECOND,
-  /** Decisions waiting for a quorum at one node; more are refused. */
+  /** The most changes that may wait for a quorum at one node; more are refused. */
   decisionsMax: 256,
   /** Interval at which a voter checks whether its scores need writing to the log. */
   scoreReportMs: 10 * MINUTE,
   /** Interval at which the leader checks whether to add or remove voters. */
   growthMs: 10 * SECOND,
-  /** Burst of one member's commands at the leader, since each can add a log entry; more are refused. */
+  /**
+   * The most commands that one member may send to the leader in a burst, since each can add a log entry; more are
+   * refused.
+   */
   commandsBurst: 256,
   /** Sustained rate of one member's commands at the leader; more are refused. */
   commandsPerMinute: 30,
   /** Delay before a command is forwarded again when no leader was available. */
   forwardRetryMs: 200,
-  /** How long a leaving node waits for a link to the leader, while a quorum is reachable. */
+  /** The longest time that a leaving node waits for a link to the leader, while a quorum is reachable. */
   leaveWaitMsMax: 10 * SECOND,
-  /** Invitation keys in one message between voters; more use further messages. */
+  /** The most invitation secrets in one message between voters; more are sent in further messages. */
   secretsPerMessageMax: 32,
-  /** How long a voter that lacks entries waits to catch up before it decides anything. */
+  /** The longest time that a sole voter with missing entries waits to catch up before it proposes changes. */
   catchUpMs: 10 * SECOND,
-  /** Closed identities shown in the status (the newest); the log keeps all. */
+  /** The most closed identities shown in the status (the newest); the log keeps all. */
   closedShownMax: 64,
-  /** Rate at which one peer's proofs and notices are checked; more are dropped, and resent on the next link. */
+  /**
+   * The rate at which one peer's proofs and conflict notices are checked; more are dropped, and resent on the next
+   * link.
+   */
   proofsPerSecond: 1,
-  /** One peer's proofs and notices that are checked in a burst. */
+  /** The most proofs and conflict notices from one peer that are checked in a burst. */
   proofsBurst: 16,
-  /** Digests of proofs and notices remembered to skip duplicates; beyond it the cache is cleared. */
+  /**
+   * The most digests of proofs and conflict notices that are cached to skip duplicates; beyond this limit the cache is
+   * cleared.
+   */
   proofsSeenMax: 4_096,
-  /** Proofs sent on a new link. */
+  /** The most proofs of equivocation that are sent on a new link. */
   proofsSentMax: 32,
-  /** Evidence items that `trust PEER` shows (the newest); the rest stay on disk. */
+  /** The most evidence items that `trust PEER` shows (the newest); the rest stay on disk. */
   evidenceShownMax: 16,
-  /** Reports of damage in its own history that a node repeats on every new link, the newest. */
+  /** The most reports of damage in its own history that a node repeats on every new link (the newest). */
   reportsSentMax: 4,
-  /** A node that starts degraded signs only handshakes until it reaches a peer, or for this long. */
+  /**
+   * The longest time that a node which starts with damaged state signs only handshakes, while it waits to reach a peer.
+   */
   listenMs: 10 * SECOND,
-  /** Identity conflicts tracked; further ones affect only the trust scores of the nodes that saw them. */
+  /**
+   * The most identity conflicts that are tracked; further conflicts affect only the trust scores on the nodes that saw
+   * them.
+   */
   conflictsMax: 64,
-  /** First time for which a peer is refused after a protocol violation; it doubles with each violation in a day. */
+  /**
+   * The time for which a peer is refused after its first protocol violation; it doubles with each further violation in
+   * a day.
+   */
   violationPauseMsMin: 10 * SECOND,
   /** Longest time for which a peer is refused after a protocol violation. */
   violationPauseMsMax: HOUR,
@@ -114,12 +141,15 @@ export const SWARM_LIMITS = {
   invitationMsMin: MINUTE,
   /** Longest lifetime of an invitation. */
   invitationMsMax: 30 * 24 * HOUR,
-  /** Uses of one invitation. */
+  /** The most uses of one invitation. */
   invitationUsesMax: 100,
   /** Interval for saving peer records. */
   flushMs: MINUTE,
   /** Interval for saving peer records on an idle mesh. */
   flushIdleMs: 5 * MINUTE,
-  /** A link with more frames is busy. An idle one has up to 50, 130 in a partial mesh, and 200 more for the leader's heartbeats. */
+  /**
+   * The most frames per minute on a link that still counts as idle. An idle link carries up to 50, or 130 in a partial
+   * mesh, and 200 more for the leader's heartbeats.
+   */
   idleFramesPerMinuteMax: 350,
 } as const;

@@ -36,7 +36,7 @@ export class MeshState {
   readonly #crypto: CryptoPort;
   #ledger: Ledger;
   #store: StoreState;
-  /** Our own membership record; null for a founder, whom the genesis proves. */
+  /** This node's signed membership record. Null for a founder, whose membership the genesis proves. */
   ownRecord: Uint8Array | null;
   readonly #provisional = new Map<AidText, Member>();
 
@@ -68,7 +68,7 @@ export class MeshState {
     return this.#store;
   }
 
-  /** The ledger and the store, as a snapshot holds them. */
+  /** Encodes the ledger and the store for a snapshot. */
   encode(): Uint8Array {
     return encodeLedger({ ...this.#ledger, storeSnapshot: encodeStore(this.#store) });
   }
@@ -87,7 +87,10 @@ export class MeshState {
     return electorateOf(this.#ledger);
   }
 
-  /** Whether members keep only some links. Version 1 agents dial everybody, so their mesh never does. */
+  /**
+   * Whether this is a partial mesh, in which members keep links to only some other members. Version 1 agents dial every
+   * member, so a version 1 mesh is never partial.
+   */
   get isPartial(): boolean {
     return this.registry.members.size > SWIM_LIMITS.fullViewMembersMax && this.version >= 2;
   }
@@ -116,7 +119,7 @@ export class MeshState {
       if (members.has(text) || removed.has(text)) this.#provisional.delete(text);
   }
 
-  /** Resets the state to that after the first `count` entries. */
+  /** Resets the state to what it was after the first `count` entries. */
   rewind(count: number): void {
     ({ ledger: this.#ledger, store: this.#store } = this.#fold(count));
   }
@@ -215,7 +218,8 @@ export class MeshState {
       admittedAt: at,
       admittedIndex: 0,
       suspended: null,
-      // Only the log can say that it is verified. The voter that admitted this node has no record here yet.
+      // Only the log can show that a member is verified. The voter that admitted this node has no membership record
+      // here yet.
       admission: way.kind === 'open' && bytes !== null ? null : 'invited',
       grants: [],
     });
@@ -241,7 +245,10 @@ export class MeshState {
     );
   }
 
-  /** The record that a founder stores instead of a WELCOME. The genesis proves its membership. */
+  /**
+   * Returns the WELCOME message that a founder stores. It has no membership record, because the genesis proves a
+   * founder's membership.
+   */
   founderWelcome(): Uint8Array {
     return encodeMessage({
       kind: 'welcome',
@@ -252,7 +259,10 @@ export class MeshState {
     });
   }
 
-  /** The WELCOME for a member, as bytes; null for founders, who need none. */
+  /**
+   * Returns the encoded WELCOME message for a member. Returns null for a founder, which needs none, and for a
+   * non-member.
+   */
   welcomeFor(text: string): Uint8Array | null {
     const member = this.registry.members.get(text);
     if (member?.record == null) return null;

@@ -1,4 +1,7 @@
-/** What every layer may use: this node's identity, clock and mesh, its peer and connection tables, and the effects of the current step. */
+/**
+ * The state that all components of a node share: its identity, clock and mesh, its peer and connection tables, and the
+ * effects of the current step.
+ */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
@@ -41,12 +44,12 @@ export interface SwarmOptions {
   readonly degraded: readonly string[];
   readonly facts: SelfFacts;
   readonly port: number;
-  /** Records of `ledger.journal`, of `peers.journal` (newest last), and the small documents. */
+  /** The records of `ledger.journal`. `peers` holds the records of `peers.journal`, newest last. */
   readonly ledger: readonly Uint8Array[];
   readonly peers: readonly Uint8Array[];
   /** Records of `statements.journal`: own boot events and statements, oldest first. */
   readonly statements?: readonly Uint8Array[];
-  /** The number of records before the first bad checksum; absent for an intact file. */
+  /** The number of records in `statements.journal` before the first bad checksum; absent if the file is intact. */
   readonly statementsUnreadableAt?: number;
   readonly documents: {
     readonly membership: Uint8Array | null;
@@ -60,12 +63,14 @@ export interface SwarmOptions {
   };
   /** The evidence store. */
   readonly evidence: readonly StoredEvidence[];
-  /** Digests of the boot events that this machine signed before this run, as far as it remembers. */
+  /** The digests of the boot events that this machine signed before this start, as far as its disk records them. */
   readonly ownBoots: readonly Uint8Array[];
   readonly rates?: readonly LevelRate[];
   /** The minimum trust level of every member, for tests and benchmarks. */
   readonly levelFloor?: TrustLevel;
-  /** Who may call a method that this node serves; `work` where absent. */
+  /**
+   * Returns the access that a peer needs to call a method on this node. Without this option, every method needs `work`.
+   */
   readonly accessOf?: (method: string) => Access;
   readonly handshakesPerSecond: number;
   /** The speed of this node's clock relative to real time, for tests. Default: 1. */
@@ -76,9 +81,9 @@ export interface SwarmOptions {
   readonly choosesVoters?: boolean;
   /** Overrides the snapshot interval of 1,000 entries, for tests. */
   readonly snapshots?: SnapshotPace;
-  /** The mesh version that this node advertises and founds meshes at: for simulating other releases. */
+  /** Overrides the mesh version that this node advertises and founds meshes at, to simulate other releases. */
   readonly supportedVersion?: number;
-  /** The runner syncs store entries in the background and answers with `persisted`. */
+  /** Whether the runner syncs store entries in the background, and reports each sync with the input `persisted`. */
   readonly groupCommit?: boolean;
   /** Overrides the 64 MiB limit on all incomplete frames, for tests. */
   readonly inboundBytesMax?: number;
@@ -104,10 +109,10 @@ export class NodeContext {
   readonly dials: DialPlan;
   readonly contexts = new Map<ConnectionId, Connection>();
   readonly peers = new Map<AidText, Peer>();
-  /** The sending chains to members that were removed in this run and may return. */
+  /** The sending chains to members that were banned since the agent started, kept in case the ban is lifted. */
   readonly formerSending = new Map<AidText, LinkChain>();
   readonly touched = new Set<Session>();
-  /** This node is marked as a remote device. `Presence` copies this from the store. */
+  /** Whether this node is marked as a remote device. `Presence` copies this from the store. */
   isRemote = false;
   #mesh: MeshState | null = null;
   #now: Instant = { mono: 0, wall: 0 };
@@ -143,7 +148,10 @@ export class NodeContext {
     return false;
   }
 
-  /** The end of a span of real time, even when a test speeds up this node's clock. */
+  /**
+   * Returns the monotonic time that lies `spanMs` of real time after `from`, even when a test speeds up this node's
+   * clock.
+   */
   after(spanMs: Millis, from: Millis = this.now.mono): Millis {
     return from + spanMs * (this.options.clockRate ?? 1);
   }
@@ -210,7 +218,10 @@ export class NodeContext {
     this.fx.event({ at: Math.floor(this.now.wall), code, severity, text: printable(text), aid, source, data });
   }
 
-  /** Records an event that remote input can trigger. It is rate-limited per source, and suppressed ones are counted. */
+  /**
+   * Records an event that remote input can trigger. Such events are rate-limited per source, and suppressed events are
+   * counted.
+   */
   incident(
     code: string,
     severity: EventRecord['severity'],
@@ -262,7 +273,7 @@ export class NodeContext {
   }
 }
 
-/** A refusal with its reason, for our own events. */
+/** Creates a handshake or link rejection. `why` is the reason shown in this node's own events. */
 export function rejection(code: RefusalCode, why: string): Rejection {
   return { kind: 'refuse', code, why };
 }

@@ -1,6 +1,6 @@
-/** Conditions that restrict this node. Any layer may report one. */
+/** The conditions that restrict this node. Any component may report a condition. */
 export class NodeHealth {
-  /** Log messages are dropped, as by a network partition. */
+  /** Whether log messages are dropped, as in a network partition, because the log cannot be written. */
   isLogPaused = false;
   readonly #degraded: string[];
   #refused: string | null = null;
@@ -11,7 +11,7 @@ export class NodeHealth {
     this.#degraded = [...degraded];
   }
 
-  /** The stored state that was lost. */
+  /** Descriptions of the stored state that was lost or damaged; empty if there is none. */
   get degraded(): readonly string[] {
     return this.#degraded;
   }
@@ -20,7 +20,7 @@ export class NodeHealth {
     return this.#refused;
   }
 
-  /** Why this node believes that another machine uses its identity. */
+  /** Why this node believes that another machine uses its identity, or null if it does not. */
   get contested(): string | null {
     return this.#contested;
   }

@@ -29,75 +29,91 @@ export class Peer {
   established: Established | null = null;
   bootObject: SignedObject | null = null;
   boot: Boot | null = null;
-  /** Chains of this run; null until the first session of this run. */
+  /** The hash chains shared with the peer; null until the first session since the agent started. */
   link: Link | null = null;
-  /** The sending chain of an earlier membership in this run. It must continue, or this node would sign twice at one position. */
+  /**
+   * The sending chain from an earlier membership of the peer since the agent started. The chain must continue, or this
+   * node would sign twice at one position.
+   */
   formerSending: LinkChain | null = null;
-  /** The highest mesh version it advertised on its latest link; 1 before the first. */
+  /** The highest mesh version that the peer advertised on its latest link; 1 before the first link. */
   version = 1;
-  /** When it first advertised that version in this run; monotonic. */
+  /** The monotonic time at which the peer first advertised `version` since this agent started. */
   versionSince: Millis = 0;
   /** The open session, if any. */
   session: Session | null = null;
-  /** The member that relays its open or last link; null for a direct one. */
+  /** The member that relays the peer's open or last link; null for a direct link. */
   via: AidText | null = null;
-  /** It is marked as a remote device. `Presence` copies this from the store. */
+  /** Whether the peer is marked as a remote device. `Presence` copies this from the store. */
   isRemote = false;
-  /** The connection whose resume position was decided last. Only that one may open (H-39). */
+  /** The connection whose resume position was decided last. Only this connection may open (H-39). */
   judged: Session | null = null;
   /** When the newest link opened, on the monotonic clock. */
   linkedAt: Millis = Number.NEGATIVE_INFINITY;
   /** When the link was last opened or used for a call, on the monotonic clock. */
   usedAt: Millis = 0;
-  /** The peer is refused until then, after a protocol violation. */
+  /** The monotonic time until which the peer is refused after a protocol violation. */
   pausedUntil: Millis = 0;
-  /** The violations within a day of the first, and the time of the first. */
+  /** The time of the peer's first recent protocol violation, and the number of violations within a day of it. */
   violations = { since: 0, count: 0 };
   #theirsForgotten = false;
-  /** The local record of its position was wrong, so the peer's applies (R6, R7). */
+  /**
+   * Whether the local record of the peer's position was discarded as wrong, so that the position reported by the peer
+   * applies (R6, R7).
+   */
   #placeForgotten = false;
-  /** It has once claimed to have received frames that were never sent. Its own record may be damaged. */
+  /**
+   * Whether the peer has already claimed once to have received frames that were never sent. The peer's own record may
+   * be damaged.
+   */
   mismatched = false;
-  /** Positions of an earlier run. */
+  /** The receive position for this peer that was loaded from disk; null if there is none. */
   storedReceived: Position | null = null;
   ownCheckpoints: readonly SignedObject[] = [];
   peerCheckpoints: readonly SignedObject[] = [];
-  /** Its newest statement, kept to return to it if it loses it (H-13). */
+  /** The peer's newest statement, kept so that it can be sent back if the peer loses it (H-13). */
   statement: SignedObject | null = null;
-  /** Checkpoints of it that were verified in this run, oldest first. */
+  /** The peer's checkpoints that were verified since the agent started, oldest first. */
   remembered: readonly OpenedCheckpoint[] = [];
   lastCheckpointAt: Millis | null = null;
   heardWall: Millis | null = null;
-  /** When the failure detector was last told of a frame from it (monotonic). */
+  /** The monotonic time at which a frame from the peer was last reported to the failure detector. */
   heardAt: Millis = Number.NEGATIVE_INFINITY;
-  /** The local commit index at that time. */
+  /** The local commit index at the time `heardAt`. */
   heardCommit = 0;
   /** The remote host of the last direct link. */
   linkedHost: string | null = null;
-  /** The last round trip over a link with it. */
+  /** The last measured round-trip time to the peer; null before the first. */
   rttMs: Millis | null = null;
-  /** The rate limit of its forwarded commands; null before the first. */
+  /** The rate limiter for the peer's forwarded commands; null before the first command. */
   commands: TokenBucket | null = null;
-  /** The number of its calls being served. */
+  /** The number of the peer's calls that are being served. */
   served = 0;
   traffic: Traffic = noTraffic();
   restriction: Restriction | null = null;
   name: string | null = null;
   capabilities: Capabilities | null = null;
   conditions: readonly Condition[] = [];
-  /** A gap in its boot history, until its first message explains it or it is penalized (R8). */
+  /**
+   * A gap in the peer's boot history: the boot event held here, and the event that the peer presented. Cleared when the
+   * peer's first message explains the gap or the peer is penalized (R8).
+   */
   unexplained: { readonly held: SignedObject; readonly shown: SignedObject } | null = null;
-  /** The current link is the first with it, so the damage that it reports predates the shared history. */
+  /**
+   * Whether the current link is the first with this peer, so that any damage it reports predates the shared history.
+   */
   newcomer = false;
-  /** A declared loss was recorded when the present link was resumed. */
+  /** Whether a declared loss (B1) was recorded when the current link was resumed. */
   lossDeclared = false;
-  /** Incarnation and nonce that were refused last, as text. */
+  /**
+   * The incarnation and boot nonce of the peer's last refused handshake, as text, so that each boot is reported once.
+   */
   lastRefused: string | null = null;
-  /** Frames received when the record was last written. */
+  /** The receive sequence number when the peer's record was last written. */
   flushedSequence = 0;
-  /** Whether its record has been stored. */
+  /** Whether the peer's record has been stored. */
   stored = false;
-  /** The record has changed since it was last stored. */
+  /** Whether the peer's record has changed since it was last stored. */
   changed = false;
   /** The commit index that the peer reported when it connected. */
   commit = 0;
@@ -109,7 +125,7 @@ export class Peer {
     this.meter = meter;
   }
 
-  /** Credits the finished slots. Returns whether the level changed. */
+  /** Credits the peer's trust for the finished time slots. Returns whether the trust level changed. */
   advanceTrust(mono: Millis): boolean {
     let changed = false;
     for (const event of this.meter.advance(mono)) {
@@ -119,7 +135,7 @@ export class Peer {
     return changed;
   }
 
-  /** Records an authenticated break. Returns whether the level changed. */
+  /** Records a break, a proven irregularity in the peer's history. Returns whether the trust level changed. */
   broke(breakClass: BreakClass, why: string, mono: Millis, wall: Millis): boolean {
     this.advanceTrust(mono);
     this.meter.onBreak();
@@ -127,12 +143,14 @@ export class Peer {
     return this.trust.record({ kind: 'break', class: breakClass, at: Math.floor(wall), why: why.slice(0, 160) });
   }
 
-  /** The sending chain of this run. */
+  /** The hash chain of the frames sent to the peer since the agent started; null before the first link. */
   get sending(): LinkChain | null {
     return this.link?.sending ?? this.formerSending;
   }
 
-  /** The receive position for this peer, in whichever incarnation. */
+  /**
+   * The position up to which this node has received the peer's chain, in any incarnation; null if unknown or discarded.
+   */
   get received(): Position | null {
     if (this.#theirsForgotten || this.#placeForgotten) return null;
     return this.link?.receiving.position ?? this.storedReceived;
@@ -156,7 +174,7 @@ export class Peer {
     return true;
   }
 
-  /** See {@link received}: null until the next link. */
+  /** Discards the receive position, so that {@link received} is null until the next link. */
   forgetPlace(): void {
     this.#placeForgotten = true;
     this.storedReceived = null;
@@ -203,7 +221,7 @@ export class Peer {
     this.changed = true;
   }
 
-  /** The peer proved itself in a handshake. */
+  /** Records the key log and boot event that the peer proved in a handshake, unless newer ones are known. */
   proved(established: Established, boot: Boot, bootObject: SignedObject): void {
     if (this.established === null || established.rotations >= this.established.rotations)
       this.established = established;
@@ -214,7 +232,7 @@ export class Peer {
     this.changed = true;
   }
 
-  /** Bytes for the journal. */
+  /** Encodes the peer's record for the journal. */
   record(): Uint8Array {
     return encodePeerRecord({
       aid: this.aid,

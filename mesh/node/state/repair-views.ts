@@ -6,25 +6,25 @@ export interface RepairPlan {
   readonly id: string;
   /** Why the mesh has no quorum. */
   readonly why: string;
-  /** This node: the only voter afterwards. */
+  /** The name of this node, which is the only voter after the repair. */
   readonly heir: string;
   /** Voters that cannot be reached. */
   readonly lost: readonly string[];
-  /** The members that answered, including this one; newest log first. */
+  /** The members that responded, including this node, with the newest log first. */
   readonly survivors: readonly {
     readonly name: string;
     readonly voter: boolean;
     readonly entries: number;
     readonly term: number;
   }[];
-  /** The members that did not answer. */
+  /** The names of the members that did not respond. */
   readonly silent: readonly string[];
-  /** The entries that are kept, and how many of them were not known to be committed. */
+  /** The number of log entries that are kept. `undecided` counts those that were not known to be committed. */
   readonly entries: number;
   readonly undecided: number;
   /** The pending and running commands that the repair stops. */
   readonly stopped: readonly string[];
-  /** Its id in `robonet audit`; null for a plan that has not run. */
+  /** The repair's id in `robonet audit`; null for a plan that has not run. */
   readonly repair: string | null;
 }
 
@@ -33,22 +33,26 @@ export interface FollowPlan {
   /** The plan's id. It changes with the member or the repair. */
   readonly id: string;
   readonly from: string;
-  /** The newest repair in that log, verified; null where it has none. */
+  /** The newest quorum repair in the other member's log, verified; null if that log has none. */
   readonly repair: { readonly id: string; readonly heir: string; readonly at: number; readonly reason: string } | null;
   readonly voters: readonly string[];
   readonly entries: number;
-  /** Descriptions of what that log would change. */
+  /** Descriptions of what adopting the other member's log would change. */
   readonly differences: readonly string[];
-  /** This node's current voters still have a quorum. */
+  /** Whether this node's current voters still have a quorum. */
   readonly hasQuorum: boolean;
   readonly done: boolean;
 }
 
 /** A repair decision that the owner must make. */
 export interface RepairAdvice {
-  /** `stalled`: no leader can be elected. `offered`: others follow a repair that this node lacks. `unfollowed`: the reverse. `forked`: C-59. `behind`: C-81. */
+  /**
+   * The kind of problem. `stalled`: no leader can be elected. `offered`: other members follow a repair that this node
+   * lacks. `unfollowed`: this node follows a repair that other members lack. `forked`: the logs diverged before the
+   * oldest entry that either still has (C-59). `behind`: this node cannot verify a voter change that it missed (C-81).
+   */
   readonly kind: 'stalled' | 'offered' | 'unfollowed' | 'forked' | 'behind';
-  /** The other nodes concerned. If this node should follow one, it is the first. */
+  /** The names of the other nodes concerned. If this node should follow one of them, that node is first. */
   readonly nodes: readonly string[];
   readonly text: string;
   readonly next: string;

@@ -8,8 +8,8 @@ const NUMBER_MAX = 0x3fff_ffff;
 const SLOTS_MIN = 64;
 
 /**
- * Invariants: at most half of the slots are taken; a number lies in the slot of its low bits; `#numbers` is 0 where a slot
- * is free.
+ * A ring of items by generated id. Invariants: at most half of the slots are taken; an id is stored in the slot given
+ * by its low bits; `#numbers` is 0 for a free slot.
  */
 export class SlotTable<Item> {
   #items: (Item | undefined)[] = new Array<Item | undefined>(SLOTS_MIN).fill(undefined);
@@ -50,7 +50,7 @@ export class SlotTable<Item> {
     return item;
   }
 
-  /** All of them, in no particular order; a copy. */
+  /** Returns a copy of the list of all items, in no particular order. */
   values(): readonly Item[] {
     return this.#items.filter((item) => item !== undefined);
   }
@@ -64,7 +64,10 @@ export class SlotTable<Item> {
     return items;
   }
 
-  /** All of them with their numbers, in no particular order; a copy, so that items may be taken meanwhile. */
+  /**
+   * Returns all items with their ids, in no particular order. The list is a copy, so items may be removed while
+   * iterating over it.
+   */
   entries(): readonly (readonly [number, Item])[] {
     const entries: (readonly [number, Item])[] = [];
     for (const number of this.#numbers) {
@@ -83,7 +86,7 @@ export class SlotTable<Item> {
     const slots = this.#numbers.length * 2;
     this.#items = new Array<Item | undefined>(slots).fill(undefined);
     this.#numbers = new Array<number>(slots).fill(0);
-    // Numbers that differ in their low bits still do with one bit more.
+    // Ids in different slots stay in different slots with one more bit in the mask, so nothing collides.
     for (const [number, item] of entries) {
       this.#numbers[number & (slots - 1)] = number;
       this.#items[number & (slots - 1)] = item;

@@ -34,7 +34,7 @@ export interface SelfFacts {
   readonly name: string;
   readonly capabilities: Capabilities;
   readonly conditions: readonly Condition[];
-  /** Where devices at other sites reach the mesh. It is not gossiped. */
+  /** The addresses at which devices at other sites reach the mesh. They are not gossiped. */
   readonly publicAddresses?: readonly Address[];
 }
 
@@ -87,7 +87,10 @@ type BasicCommand =
   | { readonly kind: 'identity-document'; readonly who: string | null }
   | { readonly kind: 'bar'; readonly who: string; readonly reason: string }
   | { readonly kind: 'unbar'; readonly who: string }
-  /** Resolves an identity conflict. `copy` names the copy; null unfreezes a single machine's history. */
+  /**
+   * Resolves an identity conflict. `copy` names the machine that is the copy; null unfreezes the history of an identity
+   * that is on a single machine.
+   */
   | { readonly kind: 'settle'; readonly who: string; readonly copy: string | null }
   /** Adds a voter, once it has caught up with the log, or removes one. */
   | { readonly kind: 'add-voter'; readonly who: string; /** It will be a witness. */ readonly witness: boolean }
@@ -95,7 +98,10 @@ type BasicCommand =
   /** Makes this node the only voter, or adopts another member's log. Without a plan id, only returns the plan. Never forwarded. */
   | { readonly kind: 'repair-quorum'; readonly reason: string; readonly plan: string | null }
   | { readonly kind: 'follow'; readonly who: string; readonly plan: string | null }
-  /** Rollouts: a drill changes nothing and tests the approval process; the others take nodes out of service or back. */
+  /**
+   * Starts a rollout. `drill` changes nothing and tests the approval process; `drain` takes nodes out of service, and
+   * `undrain` returns them.
+   */
   | { readonly kind: 'drill' | 'drain' | 'undrain'; readonly targets: readonly string[]; readonly reason: string }
   /** Installs a release on members, one at a time. */
   | { readonly kind: 'push-agent'; readonly targets: readonly string[]; readonly release: PushedRelease }
@@ -106,7 +112,7 @@ type BasicCommand =
       readonly words: readonly string[];
       readonly targets: readonly string[];
       readonly reason: string;
-      /** No person asks, so the request does not count as this voter's confirmation. */
+      /** True if no person issued the command, so that the request does not count as this voter's manual approval. */
       readonly unattended?: boolean | undefined;
     }
   | { readonly kind: 'set-admission'; readonly admission: AdmissionMode }
@@ -116,7 +122,7 @@ type BasicCommand =
   | { readonly kind: 'answer'; readonly request: string; readonly approves: boolean; readonly reason: string }
   /** Begin, change or end a federation with another mesh. */
   | { readonly kind: 'federate' | 'unfederate'; readonly site: SiteOrder }
-  /** A federation entry from the gateway. Only on the leader. */
+  /** Appends a federation entry from the gateway to the log. Valid only on the leader. */
   | { readonly kind: 'site'; readonly change: SiteChange }
   /** Requests any operation of the catalogue, with encoded arguments. */
   | {
@@ -130,7 +136,7 @@ type BasicCommand =
   | { readonly kind: 'cancel'; readonly request: string }
   | { readonly kind: 'request-entry'; readonly request: string }
   | { readonly kind: 'operators' }
-  /** A member's signed request for the log, at the leader. */
+  /** Submits a member's signed approval request to the log. Runs on the leader. */
   | { readonly kind: 'submit'; readonly entry: Uint8Array }
   | { readonly kind: 'finalize-upgrade'; readonly dryRun: boolean }
   | { readonly kind: 'store'; readonly request: StoreRequest }
@@ -152,7 +158,7 @@ export type SwarmInput =
       readonly remote: Address;
       /** The local address. */
       readonly local?: Address;
-      /** Hardware address of `remote`, where the machine's neighbour table knows it. */
+      /** The MAC address of `remote`, if the kernel's neighbour table has it. */
       readonly mac?: string | null;
     }
   | { readonly kind: 'received'; readonly connection: ConnectionId; readonly bytes: Uint8Array }
@@ -164,7 +170,7 @@ export type SwarmInput =
   /** Bytes the transport still holds unsent for a connection. */
   | { readonly kind: 'backlog'; readonly connection: ConnectionId; readonly bytes: number }
   | ({ readonly kind: 'command' } & OwnCommand)
-  /** Several, in this order, with one write for all of them (C-79). */
+  /** Several commands, run in order, with one disk write for all of them (C-79). */
   | { readonly kind: 'commands'; readonly commands: readonly OwnCommand[] }
   /** A request to a peer. The reply has the same id. */
   | {
@@ -186,14 +192,15 @@ export type SwarmInput =
       readonly origin: 'mdns' | 'typed' | 'cache' | 'gossip';
     }
   | { readonly kind: 'listening'; readonly addresses: readonly Address[] }
-  /** An interface came or went. */
+  /** A network interface was added or removed. */
   | { readonly kind: 'network-changed' }
   | { readonly kind: 'restrict'; readonly restrictions: ReadonlyMap<string, Restriction> }
   /** The result of a MAC address lookup. */
   | { readonly kind: 'neighbour'; readonly host: string; readonly mac: string }
-  /** A peer's record as the disk has it now; null where it has none. */
+  /**
+   * A peer's record as reread from disk, in response to the effect `recheck`. `record` is null if the disk has none.
+   */
   | { readonly kind: 'stored-record'; readonly key: string; readonly record: Uint8Array | null }
-  /** The local event loop stalled. */
   /** How full the state disk is. */
   | { readonly kind: 'storage'; readonly fullness: Fullness }
   /** The log cannot be written for the rest of this incarnation. */
@@ -201,12 +208,15 @@ export type SwarmInput =
   /** A background write of the log is durable. */
   | { readonly kind: 'persisted'; readonly ticket: WriteTicket }
   | { readonly kind: 'stalled'; readonly lagMs: Millis }
-  /** End of the runner's turn: everything collected for one connection goes out as one frame. */
+  /** The end of the runner's event-loop turn: everything queued for a connection is sent as one frame. */
   | { readonly kind: 'flush' }
-  /** This node's key rotation is persisted. It is announced and the run ends; the next one uses the new key. */
+  /**
+   * This node's key rotation has been persisted. The swarm announces the rotation and stops; it uses the new key after
+   * its restart.
+   */
   | { readonly kind: 'rotated'; readonly event: SignedObject; /** The rotation's number. */ readonly number: number }
   | { readonly kind: 'stop' }
-  /** Comes before a `stop` that was planned: a leader hands over (C-61). */
+  /** Sent before a planned `stop`, so that a leader can transfer its leadership (C-61). */
   | { readonly kind: 'give-way' };
 
 /** A refusal as data; the driver throws it as a fault. */
@@ -216,30 +226,35 @@ export interface Refusal {
   readonly next?: string;
 }
 
-/** The answer to a command or request. */
+/** The reply to a command or request, with the same id. */
 export type Reply = { readonly id: number } & (
   | { readonly kind: 'done'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 );
 
-/** Something that must be on disk before anything else of the same step happens. */
+/** A change of stored state. It must be on disk before any other effect of the same step is performed. */
 export type Persist =
-  /** With a ticket it may be synced in the background; the runner then answers with `persisted`. */
+  /**
+   * Appends a log record. With a ticket, the runner may sync it in the background, and then sends the input
+   * `persisted`.
+   */
   | { readonly kind: 'ledger'; readonly record: Uint8Array; readonly ticket?: WriteTicket }
-  /** The stored ledger is damaged behind its last good entry: only these records stay. */
+  /** Replaces the stored log with these records, such as after damage behind its last good entry. */
   | { readonly kind: 'ledger-rewrite'; readonly records: readonly Uint8Array[] }
   | { readonly kind: 'peer'; readonly key: string; readonly record: Uint8Array | null; readonly urgent: boolean }
   | { readonly kind: 'statement'; readonly record: Uint8Array; readonly durable: boolean }
   /** Sets the damaged statement log aside, and replaces it with these records. */
   | { readonly kind: 'statements-rewrite'; readonly records: readonly Uint8Array[] }
-  /** Null removes it. */
+  /** Writes an evidence file, or removes it if `record` is null. */
   | { readonly kind: 'evidence'; readonly name: string; readonly record: Uint8Array | null }
   /** A small whole document, replaced atomically; null removes it. */
   | { readonly kind: 'document'; readonly name: DocumentName; readonly record: Uint8Array | null }
   /** Deletes all mesh state; the runner then creates a new identity. With `aside`, the old identity and its statements are kept for inspection. */
   | { readonly kind: 'forget-mesh'; readonly aside?: AsideReason };
 
-/** Why an identity is set aside: this machine was a copy, or was admitted only in a history that lost. */
+/**
+ * Why an identity is archived: this machine was a copy, or was admitted only in a branch of the log that was discarded.
+ */
 export type AsideReason = 'copy' | 'dropped';
 
 export interface StoredEvidence {
@@ -257,7 +272,7 @@ export interface CachedAddress {
 /** Small documents a node keeps besides its journals. */
 export type DocumentName = 'membership' | 'intent' | 'token-secrets' | 'peer-cache' | 'turn' | 'split' | 'seat';
 
-/** A peer's call for a handler above. The request is in `record` from `start` to `end`. */
+/** A peer's RPC call, for a handler outside the swarm. The request body is in `record` from `start` to `end`. */
 export interface IncomingCall {
   readonly call: number;
   readonly from: string;
@@ -273,7 +288,7 @@ export interface CallRefusal {
   readonly text: string;
 }
 
-/** A peer's response. It is in `record` from `start` to `end`. */
+/** A peer's response to an RPC request. The response body is in `record` from `start` to `end`. */
 export interface IncomingResponse {
   readonly id: number;
   readonly record: Uint8Array;
@@ -285,10 +300,13 @@ export interface IncomingResponse {
 export interface SwarmEffects {
   readonly persist: readonly Persist[];
   readonly send: readonly { readonly connection: ConnectionId; readonly bytes: Uint8Array }[];
-  /** Close after the queued data is sent. `abort` closes at once, so that a flood cannot hold descriptors. */
+  /**
+   * The connections to close after their queued data is sent. `abort` closes at once, so that a flood cannot hold file
+   * descriptors.
+   */
   readonly close: readonly { readonly connection: ConnectionId; readonly abort?: true }[];
   readonly dial: readonly { readonly connection: ConnectionId; readonly address: Address }[];
-  /** Pauses or resumes reading from a connection (back-pressure). */
+  /** The connections on which to pause or resume reading (back-pressure). */
   readonly pause: readonly { readonly connection: ConnectionId; readonly paused: boolean }[];
   readonly events: readonly EventRecord[];
   readonly replies: readonly Reply[];
@@ -296,17 +314,19 @@ export interface SwarmEffects {
   readonly answers: readonly IncomingResponse[];
   /** IP addresses to look up in the kernel's neighbour table. */
   readonly neighbours: readonly string[];
-  /** Peers whose record is to be read from the disk again, by their key; the answer is the input `stored-record`. */
+  /**
+   * The keys of the peers whose records must be reread from disk. The runner responds with the input `stored-record`.
+   */
   readonly recheck: readonly string[];
-  /** Restart with at least this incarnation. */
+  /** If not null, the runner must restart the swarm with at least this incarnation. */
   readonly reincarnate: { readonly atLeast: number; readonly why: 'restore' } | null;
-  /** A flush is needed at the end of the event-loop turn. */
+  /** Whether the runner must send the input `flush` at the end of the event-loop turn. */
   readonly flushWanted: boolean;
 }
 
 export interface OwnCommand {
   readonly id: number;
   readonly command: Command;
-  /** The operator whom a high-risk request names. */
+  /** The operator who issued the command, who is named in its approval request. */
   readonly requester?: string | undefined;
 }

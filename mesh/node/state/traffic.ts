@@ -1,27 +1,30 @@
-/** Counters of what a peer sends besides ordered work, and the restrictions that this node can put on a peer. */
+/**
+ * Counters of a peer's traffic apart from work that users requested, and the restrictions that this node can put on a
+ * peer.
+ */
 import { GOSSIP_TOPIC, type LinkMessage } from '#mesh/wire/message.ts';
 
 /** `quarantine` suspends a peer's rights on this node. `disconnect` also refuses its links. */
 export type Restriction = 'quarantine' | 'disconnect';
 
 export interface Traffic {
-  /** Probes and membership gossip. */
+  /** The number of messages unrelated to requested work, such as probes and membership gossip. */
   messages: number;
-  /** Calls refused for lack of a right or of the method. */
+  /** The number of calls refused because the peer lacks a right or this node lacks the method. */
   refused: number;
-  /** Of those, the calls refused for lack of a right, by method. */
+  /** The number of calls refused because the peer lacks a right, by method. */
   readonly refusedMethods: Map<string, number>;
-  /** Requests that no version of the agent sends. */
+  /** The number of requests that no version of the agent would send. */
   malformed: number;
   /** Authenticated violations of the link protocol. */
   violations: number;
-  /** Connections from its address that ended without authenticating. */
+  /** The number of connections from the peer's address that ended without authenticating. */
   bareConnections: number;
-  /** Distinct methods it called that this node lacks. */
+  /** The distinct methods that the peer called and this node lacks. */
   readonly unknownMethods: string[];
 }
 
-/** Pings that a user ordered are numbered from here. */
+/** The lowest id of a ping that a user requested. Automatic pings have lower ids. */
 export const ORDERED_PING_ID_MIN = 2 ** 30;
 
 const UNKNOWN_METHODS_MAX = 64;
@@ -51,7 +54,7 @@ export function noTraffic(): Traffic {
   };
 }
 
-/** Whether messages like this one grow in number with the work that users order. */
+/** Whether a message belongs to the traffic that grows with the work that users request. */
 export function isWorkMessage(message: LinkMessage): boolean {
   if (message.kind === 'ping') return message.id >= ORDERED_PING_ID_MIN;
   return message.kind === 'gossip' ? WORK_TOPICS.has(message.topic) : WORK_KINDS.has(message.kind);

@@ -11,18 +11,21 @@ import type { RepairAdvice } from './repair-views.ts';
 /** A member's liveness, as known here. `stopped` and `left` are announced by the member itself. */
 export type Liveness = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 
-/** `failing`: the wanted link cannot be established, although others may reach the member. `none`: no link is wanted. */
+/**
+ * The state of this node's link to a member. `failing`: a link is needed but cannot be established, although other
+ * members may reach the member. `none`: no link is needed.
+ */
 export type LinkState = 'open' | 'failing' | 'none';
 
 export type NodeState = 'unjoined' | 'joining' | 'lobby' | 'member' | 'contested' | 'refused';
 
-/** T0 stranger … T4 node. */
+/** A trust level, from 0 (T0, a stranger) to 4 (T4, fully trusted). */
 export type TrustLevel = 0 | 1 | 2 | 3 | 4;
 
 /** What a node can do; announced to all members. Unknown facts are null, never guessed. */
 export interface Capabilities {
   readonly agentVersion: string;
-  /** `arm64`, `x64`. */
+  /** The CPU architecture, such as `arm64` or `x64`. */
   readonly arch: string;
   readonly os: string;
   readonly kernel: string;
@@ -42,24 +45,30 @@ export interface Capabilities {
   readonly skills: readonly string[];
   /** MAC addresses of permanent interfaces, sorted, lower case with colons. */
   readonly macs: readonly string[];
-  /** The `labels` of its configuration, such as `place: attic`. */
+  /** The `labels` of the node's configuration, such as `place: attic`. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Set while the node is drained. */
+  /** The stage of the node's drain; absent unless the node is draining or drained. */
   readonly drain?: DrainStage;
-  /** The class that the owner has set. Absent without a setting, and from agents up to release 0.5. */
+  /** The node class that the owner has set. Absent if none is set, and for agents up to release 0.5. */
   readonly class?: NodeClass;
-  /** The node's class is laptop, by its setting or, without one, by its hardware. */
+  /** True if the node is a laptop, by its configured class or, without one, by its hardware. */
   readonly sleeps?: true;
   readonly battery?: true;
-  /** Wi-Fi is its only link. */
+  /** True if Wi-Fi is the node's only network connection. */
   readonly wireless?: true;
-  /** `upgraded`: it ran release 0.5 or earlier before, whose choice of voters stays. Absent from agents of those releases. */
+  /**
+   * How the agent got onto the node. `upgraded` means that the node ran release 0.5 or earlier before, so that
+   * release's choice of voters is kept. Absent for agents of those releases.
+   */
   readonly origin?: (typeof ORIGINS)[number];
-  /** Absent from agents of release 0.3. */
+  /** The hardware devices attached to the node. Absent for agents of release 0.3. */
   readonly devices?: readonly Device[];
 }
 
-/** A server is always on. An edge node is a robot, kiosk or sensor box. A laptop is somebody's computer. */
+/**
+ * The node classes. A server is always on. An edge node is a robot, kiosk or sensor box. A laptop is somebody's
+ * computer.
+ */
 export const NODE_CLASSES = ['server', 'edge', 'laptop'] as const;
 export type NodeClass = (typeof NODE_CLASSES)[number];
 
@@ -69,15 +78,18 @@ export const DEVICE_KINDS = ['serial', 'video', 'sound', 'usb', 'gpio', 'i2c'] a
 
 export interface Device {
   readonly kind: (typeof DEVICE_KINDS)[number];
-  /** Its present file, such as `/dev/ttyUSB0`. */
+  /** The device's current file, such as `/dev/ttyUSB0`. */
   readonly path: string;
-  /** As it calls itself, or empty. */
+  /** The name that the device reports, or an empty string. */
   readonly name: string;
-  /** The paths by which an app follows it. */
+  /** The paths that keep identifying the device when `path` changes, for use by apps. */
   readonly stableNames: readonly string[];
 }
 
-/** What a draining node still has to hand over: tasks and results, then its vote. `done`: it may be unplugged. */
+/**
+ * The stages of a drain. `tasks`: the node is handing over its tasks and results. `vote`: it is handing over its vote.
+ * `done`: it may be unplugged.
+ */
 export const DRAIN_STAGES = ['tasks', 'vote', 'done'] as const;
 export type DrainStage = (typeof DRAIN_STAGES)[number];
 
@@ -101,22 +113,25 @@ export interface Condition {
   readonly value: number | null;
   readonly worst: number | null;
   readonly unit: string | null;
-  /** Wall clock of the reporting node. */
+  /** When the condition began, by the wall clock of the reporting node. */
   readonly since: Millis;
-  /** Set once it has cleared. */
+  /** When the condition cleared, or null while it lasts. */
   readonly until: Millis | null;
 }
 
-/** One identity on two machines. */
+/** An identity conflict: one identity in use on two machines. */
 export interface ConflictView {
   readonly aid: string;
   readonly name: string;
   readonly since: Millis;
-  /** Whether this node acts on it: seen or verified here, told by a voter, or told by two members. */
+  /** Whether this node acts on the conflict: this node saw or verified it, or a voter or two members reported it. */
   readonly believed: boolean;
-  /** The names of the observers. */
+  /** The names of the members that reported the conflict. */
   readonly observers: readonly string[];
-  /** The incumbent first. `boot` is what `robonet identity settle --copy` takes. */
+  /**
+   * The two machines, starting with the one that connected first. `boot` is the value that `robonet identity settle
+   * --copy` takes.
+   */
   readonly holders: readonly {
     readonly boot: string;
     readonly incarnation: number;
@@ -132,62 +147,65 @@ export interface BannedView {
   readonly name: string;
   readonly cause: 'equivocation' | 'owner';
   readonly reason: string;
-  /** Digest of the proof, hexadecimal. */
+  /** The hexadecimal digest of the proof of equivocation, or null if there is no proof. */
   readonly evidence: string | null;
-  /** Kind of the hardware secret that is barred with it. */
+  /** The kind of hardware binding that is banned with the identity, or null if there is none. */
   readonly hardware: string | null;
   readonly at: Millis;
 }
 
 /** One member as seen from this node; the node itself is in the list too (`self: true`). */
 export interface NodeView {
-  /** `rn1…`. */
+  /** The member's identity, in the form `rn1…`. */
   readonly aid: string;
-  /** `XXXX-XXXX-XXXX-XXXX`. */
+  /** The member's fingerprint, in the form `XXXX-XXXX-XXXX-XXXX`. */
   readonly fingerprint: string;
   readonly name: string;
   readonly self: boolean;
   readonly role: string;
   readonly voter: boolean;
-  /** A voter that leads only if no other can. */
+  /** Whether the member is a witness: a voter that leads only if no other voter can. */
   readonly witness: boolean;
   readonly leader: boolean;
   readonly liveness: Liveness;
-  /** It is flapping, which is reported only once. */
+  /** Whether the member is flapping between up and down. Its individual changes are then not reported. */
   readonly unstable: boolean;
-  /** The link between this node and it. */
+  /** The state of the link between this node and the member. */
   readonly link: LinkState;
   /** The name of the member that relays the open link. */
   readonly via?: string;
-  /** Wall clock of this node when it last heard from the peer; null for never. */
+  /** When this node last heard from the member, by this node's wall clock; null if it never has. */
   readonly lastSeen: Millis | null;
   readonly rttMs: number | null;
-  /** `host:port` last used. */
+  /** The member's last used address, as `host:port`; null if none is known. */
   readonly address: string | null;
   readonly trust: TrustView | null;
-  /** Null for a node that is not a member. */
+  /** The member's rights, or null for a node that is not a member. */
   readonly access: AccessView | null;
   readonly incarnation: number | null;
-  /** How often its key has been rotated, as far as known here. */
+  /** How often the member's key has been rotated, as far as this node has learned; null if its keys are unknown. */
   readonly rotation: number | null;
   readonly capabilities: Capabilities | null;
   readonly conditions: readonly Condition[];
   readonly joinedAt: Millis | null;
-  /** Its identity conflict; normally null. */
+  /** The member's identity conflict, or null if it has none. */
   readonly contest: ConflictView | null;
 }
 
-/** What a member may do, as this node sees it. A node's view of itself leaves out the trust it has earned with others. */
+/**
+ * What a member may do, as this node sees it. A node's view of itself leaves out the trust that other members have in
+ * it.
+ */
 export interface AccessView {
   readonly admission: AdmissionKind;
-  /** An admin has marked it as a device at another site. */
+  /** True if an admin has marked the member as a device at another site. */
   readonly remote?: true;
   readonly rights: Rights;
   readonly grants: readonly Grant[];
   readonly suspended: SuspensionCause | null;
-  /** Its trust is low only because its history with this node is short. */
+  /** Whether the member's trust is low only because its history with this node is short. */
   readonly isNew: boolean;
-  /** Why it is suspended or may not start work, with the command that resolves it; otherwise null. */
+  /** Why the member is suspended or may not start work, with the command that resolves this; otherwise null. */
   readonly remedy: string | null;
 }
 
@@ -195,10 +213,13 @@ export interface AccessView {
 export interface TrustView {
   readonly score: number;
   readonly level: TrustLevel;
-  /** Score and level are the voters' median, not this node's own. */
+  /** True if `score` and `level` are the voters' median instead of this node's own. */
   readonly fromVoters?: true;
   readonly standing: 'clear' | 'frozen' | 'contested' | 'convicted';
-  /** Length credit ℓ in frames, time credit A in milliseconds, debt D. */
+  /**
+   * The length credit ℓ, in frames. The score also depends on the time credit A (`timeCreditMs`) and the debt D
+   * (`debt`).
+   */
   readonly lengthCredit: number;
   readonly timeCreditMs: Millis;
   readonly debt: number;
@@ -207,13 +228,16 @@ export interface TrustView {
   readonly sent: { readonly incarnation: number; readonly sequence: number };
   readonly received: { readonly incarnation: number; readonly sequence: number };
   readonly lastCheckpointAt: Millis | null;
-  /** What it may do here, given its admission, level and role. Includes `voter` if it is eligible to become one. */
+  /**
+   * What the peer may do on this node, given its admission, level and role. Includes `voter` if the peer is eligible to
+   * become a voter.
+   */
   readonly may: readonly TrustAction[];
 }
 
 /** Stored evidence that does not convict, with both conflicting objects if this node has them. */
 export interface KeptEvidence {
-  /** File in the folder `evidence`. */
+  /** The name of the file in the folder `evidence`. */
   readonly name: string;
   readonly class: BreakClass;
   readonly why: string;
@@ -223,7 +247,7 @@ export interface KeptEvidence {
 
 /** A machine waiting in the lobby for a person's approval. */
 export interface AdmissionRequest {
-  /** What a person types after comparing it with the machine's own screen. */
+  /** The machine's fingerprint, which a person types after comparing it with the machine's own screen. */
   readonly fingerprint: string;
   readonly aid: string;
   readonly name: string;
@@ -235,15 +259,15 @@ export interface AdmissionRequest {
 
 /** The reply to a high-risk command once it is in the log: the request id, and the command's subject. */
 export interface Ordered<Value> {
-  /** Null where the only voter has decided it at once. */
+  /** The id of the approval request, or null if the only voter decided the command at once. */
   readonly request: string | null;
   readonly value: Value;
 }
 
 export interface MeshView {
-  /** 64 hexadecimal digits. */
+  /** The mesh id, as 64 hexadecimal digits. */
   readonly id: string;
-  /** First 16 of them; what mDNS and HELLO carry. */
+  /** The mesh tag: the first 16 digits of the mesh id, as sent in mDNS announcements and HELLO messages. */
   readonly tag: string;
   readonly name: string;
   readonly admission: AdmissionMode;
@@ -257,27 +281,29 @@ export interface MeshView {
   readonly foundedAt: Millis;
   /** The mesh version. Version 1 agents do not report it. */
   readonly version?: number;
-  /** Why this agent has stopped applying the log; null normally. */
+  /** Why this agent has stopped applying the log until it is upgraded; null if it has not stopped. */
   readonly upgradeRequired?: string | null;
-  /** A member's divergent history; normally null. */
+  /** A fork between this node's log and another member's; null if there is none. */
   readonly parting: ForkView | null;
   /** Repair decisions that the owner must make; normally empty. */
   readonly repairs: readonly RepairAdvice[];
 }
 
-/** Two histories signed by the mesh's sole voter. The owner must choose one. */
+/**
+ * A fork: two different histories of the log, both signed by the mesh's sole voter. The owner must choose one of them.
+ */
 export interface ForkView {
   /** The peer that holds the other history. */
   readonly with: string;
-  /** First entry that differs. */
+  /** The index of the first log entry that differs. */
   readonly entry: number;
-  /** The number of entries from there on, in each history. */
+  /** The number of entries from `entry` on in the peer's history. `ours` is the same count for this node's history. */
   readonly theirs: number;
   readonly ours: number;
   /** Descriptions of what the other history would change. */
   readonly differences: readonly string[];
   readonly text: string;
-  /** The command that decides it. */
+  /** The instruction, with its command, that resolves the fork. */
   readonly next: string;
 }
 
@@ -303,7 +329,7 @@ export interface StatusView {
   readonly requests: readonly AdmissionRequest[];
   /** High-risk commands that wait for approval or are being carried out. */
   readonly approvals: readonly CommandView[];
-  /** Identities that were closed, the newest first; never members again. */
+  /** The permanently closed identities, newest first. They can never be members again. */
   readonly closed: readonly ClosedView[];
   /** Machines that connected under many unknown identities. */
   readonly strangers: readonly StrangerView[];
@@ -315,34 +341,34 @@ export interface ClosedView {
   readonly aid: string;
   readonly fingerprint: string;
   readonly name: string;
-  /** Wall clock of the voter. */
+  /** When the identity was closed, by the voter's wall clock. */
   readonly closedAt: Millis;
-  /** Its replacement, if any. */
+  /** The identity that replaced the closed one, or null. */
   readonly successor: { readonly aid: string; readonly fingerprint: string; readonly name: string | null } | null;
 }
 
-/** A line of the event stream: stable code, then particulars. */
+/** One entry of the event stream: a stable code, a message and details. */
 export interface EventRecord {
-  /** Wall clock, milliseconds. */
+  /** When the event occurred, in wall-clock milliseconds. */
   readonly at: Millis;
   /** A refusal code (mesh/wire/refusal.ts) or an event code, in capitals with underscores. */
   readonly code: string;
   readonly severity: 'info' | 'notice' | 'warning' | 'critical';
   readonly text: string;
-  /** Text form of the identity concerned, when authenticated. */
+  /** The identity that the event concerns, as text; null if there is no authenticated identity. */
   readonly aid: string | null;
-  /** Network address the cause came from, when it came from the network. */
+  /** The network address from which the event's cause came; null if it did not come from the network. */
   readonly source: string | null;
   readonly data: Readonly<Record<string, string | number | boolean | null>>;
 }
 
 /** A machine that connected under many unknown identities. Times are by the local wall clock. */
 export interface StrangerView {
-  /** Hardware address from this node's neighbour table; null where it is not known. */
+  /** The machine's MAC address from this node's neighbour table; null if it is not known. */
   readonly mac: string | null;
   readonly addresses: readonly string[];
   readonly identities: number;
-  /** Attempts from there that were refused. */
+  /** The number of the machine's connection attempts that were refused. */
   readonly turnedAway: number;
   readonly firstAt: Millis;
   readonly lastAt: Millis;
@@ -353,7 +379,7 @@ export interface FoundOptions {
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
-  /** By the trust profile where absent. */
+  /** The Raft timing profile. If absent, the trust profile determines it. */
   readonly timing?: TimingProfile | undefined;
 }
 
@@ -362,14 +388,17 @@ export interface InviteOptions {
   readonly role: 'member' | 'voter' | 'observer';
   readonly uses: number;
   readonly expiresInMs: Millis;
-  /** Shown in lists; e.g. the host it was made for. */
+  /** A note that is shown in lists of invitations, such as the host that the invitation is for. */
   readonly label: string | null;
-  /** For hosts that nobody named: its users get no rights from admission. */
+  /**
+   * True if the invitation is for hosts that nobody named. Machines that join with it get no rights from their
+   * admission.
+   */
   readonly unattended?: boolean | undefined;
 }
 
 export interface Invitation {
-  /** `rnj1.…`; a secret: print it only where asked for, never log it. */
+  /** The invitation token (`rnj1.…`). It is a secret: print it only on request, and never log it. */
   readonly token: string;
   readonly tokenId: string;
   readonly meshId: string;
@@ -379,25 +408,28 @@ export interface Invitation {
   readonly uses: number;
   readonly role: string;
   readonly standing: 'open' | 'used' | 'revoked' | 'expired';
-  /** The note it was made with. */
+  /** The note that was given when the invitation was made, or null. */
   readonly label: string | null;
-  /** Text form of the identities that used it. */
+  /** The identities that have used the invitation, as text. */
   readonly usedBy: readonly string[];
-  /** The request that must be approved before it is valid; null if none is needed. */
+  /** The id of the request that must be approved before the invitation is valid; null if none is needed. */
   readonly request: string | null;
 }
 
 /** An invitation in a list: without its secret. */
 export type InvitationShown = Omit<Invitation, 'token' | 'request'>;
 
-/** How this node gets into a mesh. */
+/** How this node joins a mesh: with an invitation token, or by requesting approval. */
 export type JoinOptions =
   | { readonly mode: 'token'; readonly token: string; readonly peers: readonly string[] }
   | {
       readonly mode: 'request';
-      /** Mesh name, tag or id; null takes the only mesh in sight and refuses when there are several. */
+      /** The name, tag or id of the mesh. Null selects the only discovered mesh, and fails if there are several. */
       readonly mesh: string | null;
-      /** Fingerprint of a member the person has seen on that member's own screen; null is trust on first use. */
+      /**
+       * The fingerprint of a member, as a person has read it on that member's own screen. Null means trust on first
+       * use.
+       */
       readonly expect: string | null;
       readonly peers: readonly string[];
     };

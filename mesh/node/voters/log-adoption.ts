@@ -23,7 +23,7 @@ interface Adoption {
   readonly standing: Standing;
   readonly mesh: MeshState;
   readonly copy: LogCopy;
-  /** Null when a joining node adopts the log automatically. */
+  /** The `follow` command that awaits the result, or null when a joining node adopts the log automatically. */
   readonly command: { readonly id: number; readonly plan: string | null } | null;
   tries: number;
   until: Millis;
@@ -36,7 +36,7 @@ interface Dependencies {
   readonly conflicts: IdentityConflicts;
 }
 
-/** Whether the member still has the log that it had for the earlier copy. */
+/** Whether a new adoption can reuse the earlier copy, because the same member still has the same history. */
 function continues({ from, standing, mesh }: Pick<Adoption, 'from' | 'standing' | 'mesh'>, earlier: Adoption): boolean {
   const repairOf = ({ repair }: Standing): string => (repair === null ? '' : hex(repair.digest));
   const isSameHistory = repairOf(standing) === repairOf(earlier.standing) && standing.commit >= earlier.standing.commit;
@@ -47,9 +47,15 @@ export class LogAdoption {
   readonly #node: NodeContext;
   readonly #deps: Dependencies;
   #copying: Adoption | null = null;
-  /** The last plan's copy, until its `until`. A member refuses to send its whole log more than twice a minute. */
+  /**
+   * The log copy fetched for the last plan, kept for reuse until its `until` time. A member refuses to send its whole
+   * log more than twice a minute.
+   */
   #planned: Adoption | null = null;
-  /** Members whose repair has been reported. Once each, so that a member cannot flood the events. */
+  /**
+   * The members whose repair has been reported as an event. Each is reported once, so that a member cannot flood the
+   * events.
+   */
   readonly #reported = new Set<AidText>();
 
   constructor(node: NodeContext, deps: Dependencies) {
@@ -94,7 +100,7 @@ export class LogAdoption {
     this.#node.event('REPAIR_OFFERED', 'warning', text, from, null);
   }
 
-  /** The voter that admitted this node, until the local log has that admission. */
+  /** Returns the voter that admitted this node, or undefined once the local log has that admission. */
   #hostOf({ ownRecord, registry }: MeshState): AidText | undefined {
     const { text } = this.#node.self;
     const record =
@@ -121,7 +127,7 @@ export class LogAdoption {
     this.#deps.replica.send(copying.from, encodeLogMessage(copying.copy.wants));
   }
 
-  /** False where no log is being copied from there. */
+  /** Adds a fetched part to the log that is being copied. Returns false if no log is being copied from `from`. */
   onPart(from: AidText, part: Fetched): boolean {
     const copying = this.#copying;
     if (copying?.from !== from) return false;

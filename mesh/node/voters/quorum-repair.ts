@@ -86,7 +86,7 @@ export class QuorumRepair {
     return !answers.has(voter) && !['up', 'suspect'].includes(this.#deps.presence.livenessOf(voter));
   }
 
-  /** Why the quorum is not considered lost; undefined if it is. */
+  /** Returns why the quorum is not considered lost, or undefined if it is lost. */
   #whyNotLost(mesh: MeshState, lost: readonly AidText[], answers: Answers): string | undefined {
     const { now, startedAt } = this.#node;
     const { appended, commitIndex } = mesh.log;
@@ -194,7 +194,10 @@ export class QuorumRepair {
     return [...advice, ...(this.#isStalled(mesh) ? this.#whyStalled(mesh) : [])];
   }
 
-  /** Reports only stalls that the quorum margin, which counts committed voters, does not show. */
+  /**
+   * Returns advice on why no leader is elected. Covers only the causes that the quorum margin, which counts committed
+   * voters, does not show.
+   */
   #whyStalled({ log: { appended, config } }: MeshState): readonly RepairAdvice[] {
     const lostOf = ({ voters }: Configuration): readonly AidText[] =>
       voters.filter((voter) => this.#isLost(voter, new Map()));

@@ -42,14 +42,18 @@ export class ScoreReporter {
     this.#deps.proposals.commit({ kind: 'scores', report: makeScoreReport(crypto, self.signKey, report) });
   }
 
-  /** The scores that differ from the log's. If they exceed one entry, the largest changes. */
+  /**
+   * Returns this voter's scores that differ from those in the log by at least one step. If they do not fit one entry,
+   * returns the largest changes.
+   */
   #news(mesh: MeshState): readonly { readonly aid: Uint8Array; readonly score: number }[] {
     const logged = mesh.registry.scores.reports.get(this.#node.self.text)?.scores;
     const moved = [...mesh.registry.members.values()].flatMap((member) => {
       const { aid, text } = member;
       const peer = this.#node.peers.get(text);
       if (peer === undefined) return [];
-      // No right of such a device depends on its score, and each report goes to the whole fleet.
+      // Skip a verified or invited remote device: none of its rights depends on its score, and each report goes to the
+      // whole fleet.
       if (peer.isRemote && !mesh.registry.strict && admissionOf(member) !== 'unattended') return [];
       const { score } = peer.trust;
       const by = Math.abs(score - (logged?.get(text) ?? 0));

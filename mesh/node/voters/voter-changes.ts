@@ -50,7 +50,10 @@ export class VoterChanges {
     deps.replica.consensusEvent.on((event) => this.#onEvent(event));
   }
 
-  /** Requests a vote for a member. After approval, the leader adds it as a learner and promotes it when it has caught up (C-17). */
+  /**
+   * Requests that a member become a voter. After approval, the leader adds the member as a learner, and promotes it
+   * when it has caught up (C-17).
+   */
   add(id: number, who: string, witness: boolean, mesh: MeshState): void {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
@@ -71,7 +74,8 @@ export class VoterChanges {
       return refuse(`${member.name} cannot be reached now; an offline voter would weaken the quorum`);
     if (this.#deps.fence.isApart(member.text))
       return refuse(`${member.name} follows a different set of voters; run \`robonet status\` there for the fix`);
-    // The mesh would move a plain vote away from a laptop, an edge node or a weak machine.
+    // Make a laptop, an edge node or a weak machine a witness, because automatic selection would take an ordinary vote
+    // away from it.
     const capabilities =
       member.text === this.#node.self.text
         ? this.#node.facts.capabilities
@@ -264,7 +268,7 @@ export class VoterChanges {
     this.#lastRefusal = text;
   }
 
-  /** Two votes in one incarnation and term are a proof of equivocation (C-21, H-38). */
+  /** Handles two votes that a voter signed in one incarnation and term, which prove equivocation (C-21, H-38). */
   #onVotedTwice(voter: ServerId, [first, second]: readonly [SignedVote, SignedVote]): void {
     if (this.#deps.evidence.proofOf(voter) !== undefined) return;
     const established = this.#node.peers.get(voter)?.established;
@@ -283,7 +287,10 @@ export class VoterChanges {
   }
 }
 
-/** The next change that brings the configuration towards the approved one. */
+/**
+ * Returns the next change that brings the Raft configuration towards the approved voters and quorum, or null if none is
+ * needed.
+ */
 function nextChange({ ledger, log }: MeshState): ConfigChange | null {
   const { config } = log;
   const { granted, witnesses } = ledger.approvers;

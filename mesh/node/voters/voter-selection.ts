@@ -79,7 +79,8 @@ export class VoterSelection {
     const { voters, quorum } = mesh.log.config;
     if (voters.some((text) => !mesh.ledger.approvers.granted.has(text))) return;
     const standards = this.#criteria(mesh);
-    // A leader of release 0.5 knows no classes, and would give the vote back.
+    // A leader of release 0.5 does not support node classes, and would restore a vote that was moved because of a
+    // class.
     const hasOlderVoter = voters.some((text) => {
       const capabilities = this.#capabilitiesOf(text);
       return capabilities !== null && capabilities.origin === undefined;
@@ -98,7 +99,7 @@ export class VoterSelection {
       },
     );
     if (step === null) return;
-    // An online voter is not removed by others. It requests that itself (Q-15).
+    // Other nodes do not remove an online voter that is resigning. The voter requests its own removal (Q-15).
     const [first] = step.ids;
     const isFarewell =
       step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#resigns(first);
@@ -114,8 +115,9 @@ export class VoterSelection {
   }
 
   /**
-   * When one of two voters is removed, a configuration that was already under way grants its vote again (`followVoters`).
-   * Every version must apply the log alike, so that rule stays, and the voter repeats the removal.
+   * Requests this voter's removal again after it was undone. When one of two voters is removed, a configuration change
+   * already in progress grants its vote again (`followVoters`). Every version must apply the log alike, so that rule
+   * cannot change.
    */
   #resignAgain(): void {
     const order = { operation: 'voter-remove', args: writeVoteArgs(true), targets: [this.#node.self.aid] } as const;
@@ -155,7 +157,7 @@ export class VoterSelection {
     );
   }
 
-  /** Whether this voter would approve a member's vote automatically. */
+  /** Whether this voter would automatically approve making the member a voter. */
   mayVote(text: AidText): boolean {
     const { mesh } = this.#node;
     const member = mesh?.registry.members.get(text);
@@ -182,7 +184,7 @@ export class VoterSelection {
 
   #isVerified(member: Member, mesh: MeshState): boolean {
     const peer = this.#node.peers.get(member.text);
-    // Voters of mesh version 1 would ask a person about such a vote.
+    // Voters of mesh version 1 would ask a person before making a member a voter on these grounds.
     if (mesh.ledger.version < 2 || !isVerified(mesh.registry, member)) return false;
     return (
       this.#deps.requests.isUp(member.aid) &&

@@ -1,4 +1,4 @@
-/** What a node's class and hardware mean for its vote (C-39). Pure. */
+/** Derives from a node's class and hardware how suitable it is as a voter (C-39). Pure. */
 import { GROWTH_LIMITS as LIMITS } from '#mesh/consensus/growth/limits.ts';
 import type { Candidate } from '#mesh/consensus/growth/plan-voters.ts';
 import type { Capabilities } from '#mesh/node/state/views.ts';
@@ -7,7 +7,8 @@ type Traits = Required<Pick<Candidate, 'isEdge' | 'keepsVote' | 'sleeps' | 'weak
 
 export function traitsOf(capabilities: Capabilities | null | undefined): Traits {
   const { class: setting, sleeps, battery, wireless, origin, memoryBytes = Infinity } = capabilities ?? {};
-  // Up to release 0.5 a battery made a laptop. Such a node votes as before until the owner sets its class.
+  // Up to release 0.5, any node with a battery counted as a laptop. Such a node votes as before until the owner sets
+  // its class.
   const wasLaptop = setting === undefined && battery === true && origin === 'upgraded';
   const weakness = 2 * Number(memoryBytes < LIMITS.memoryBytesMin) + Number(wireless === true);
   return {
@@ -18,7 +19,7 @@ export function traitsOf(capabilities: Capabilities | null | undefined): Traits 
   };
 }
 
-/** Whether the mesh may move this node's vote to another node. The node then requests that itself. */
+/** Whether the mesh may move this node's vote to another node. The node then requests its own removal as a voter. */
 export function givesWay({ sleeps, isEdge, weakness, keepsVote }: Traits): boolean {
   return sleeps || isEdge || (weakness > 0 && !keepsVote);
 }
