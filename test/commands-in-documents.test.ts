@@ -78,7 +78,7 @@ test('every command in a document, an example or an advice is understood', () =>
     ...tree.flatMap(([path, text]) => [...quotedIn(text), ...(path.endsWith('.md') ? blocksIn(text) : [])]),
     ...Object.values(programs).flatMap((program) => [
       ...examplesOf(program),
-      ...(program.everyday ?? []).map(([command]) => command),
+      ...Object.values(program.everyday ?? {}).flatMap((commands) => commands.map(([command]) => command)),
     ]),
   ]);
   expect(lines.size).toBeGreaterThan(200);

@@ -31,7 +31,8 @@ test('--help fits a terminal of 80 by 24, and names every topic', async () => {
   expect(code).toBe(0);
   expect(lines.length).toBeLessThanOrEqual(24);
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
-  expect(lines.filter((line) => line.startsWith('  robonet '))).toHaveLength(20);
+  expect(lines.filter((line) => line.startsWith('  '))).toHaveLength(20);
+  expect(out).toMatch(/^ {2}Update +app update APP .*\n +update-packages --all .*\n +update start /m);
   for (const { name } of helpTopics) expect(lines.at(-1)).toContain(`|${name}`);
   expect((await robonet('help')).out).toBe(out);
   expect(await robonet()).toEqual({ code: 64, out: '', err: out });
@@ -58,6 +59,29 @@ test('every command shows its own help', async () => {
         code: 0,
         out: expect.stringContaining(`Usage: robonet ${name}`),
       });
+});
+
+test.each(['node', 'app'])('%s --help lists every subcommand under the heading of a job', async (name) => {
+  const { out } = await robonet(name, '--help');
+  for (const verb of commands.find((command) => command.name === name).verbs) {
+    expect(verb.topic, verb.name).not.toBe('Other');
+    expect(out).toContain(`\n${verb.topic}:\n`);
+  }
+});
+
+test('a topic lists its everyday commands first', async () => {
+  expect((await robonet('help', 'work')).out).toMatch(/^Run work:\n {2}app /);
+});
+
+test.each([
+  ['node', ['drain', 'retire', 'forget', 'close', 'bar']],
+  ['node', ['confirm', 'verify', 'prepare']],
+])('the help of each %s command of %j names another one for the same job', (parent, names) => {
+  const { verbs } = commands.find(({ name }) => name === parent);
+  for (const name of names) {
+    const others = names.filter((other) => other !== name).join('|');
+    expect(verbs.find((verb) => verb.name === name).description, name).toMatch(new RegExp(`${parent} (${others})`));
+  }
 });
 
 test('help lists the backup commands only under backup', async () => {
@@ -92,6 +116,8 @@ test.each([
   ['nosuchcommand --help', "unknown command 'nosuchcommand'"],
   ['--context home statsu -h', 'did you mean status?'],
   ['restore wiki', 'did you mean volume restore or backup restore or node restore?'],
+  ['rollback wiki', 'did you mean app rollback?'],
+  ['start wiki', 'did you mean app start or update start?'],
   ['backups', 'did you mean backup?'],
   ['kv putt --help', 'did you mean put?'],
   ['help kv putt', "unknown command 'putt'"],

@@ -3,6 +3,7 @@ import { type CommandGroup, HELP_TOPICS } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
 import { withEarlierSteps, withUpgradeAdvice } from './connection.ts';
+import { withHelpSections } from './help-sections.ts';
 import { ignoredYesOption } from './options.ts';
 
 export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({
@@ -22,7 +23,7 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
     assert(parent !== undefined, `the command ${group.parent} exists`);
     parent.verbs = [...(parent.verbs ?? []), ...group.commands];
   }
-  return commands.map((command) => withSharedChecks(acceptingYes(command)));
+  return commands.map((command) => withSharedChecks(acceptingYes(withHelpSections(command))));
 }
 
 /** Corrects an error that is false of the whole command. */

@@ -20,7 +20,7 @@ export const peerOption: OptionSpec = {
 
 export const noStartOption: OptionSpec = {
   flags: '--no-start',
-  text: 'do not start the agent; init and join then install nothing',
+  text: 'do not start the agent; with init and join, do not install it either',
 };
 
 /** Exit code 69 of commands that need the agent. */
@@ -36,7 +36,10 @@ export const notApproved = [EXIT.notPermitted, 'denied, or not approved in time:
 export const machineFailed = [EXIT.failed, 'a node failed, and the remaining nodes were skipped'] as const;
 
 /** The reason given with a request, an approval or a denial. */
-export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded in the audit log' };
+export const reasonOption: OptionSpec = {
+  flags: '--reason <text>',
+  text: 'your reason, which is recorded in the audit log',
+};
 
 export const ignoredYesOption: OptionSpec = {
   flags: '--yes',
@@ -85,5 +88,5 @@ export const noSuitableNode = [
 /** For a command that removes a node or its data. */
 export const onlyCopyOptions: readonly OptionSpec[] = [
   { flags: '-y, --yes', text: 'accept the loss of data that may exist nowhere else' },
-  { flags: '--if-copied', text: 'fail if the node has such data, also in a dry run' },
+  { flags: '--if-copied', text: 'fail if the node has data that may exist nowhere else, also in a dry run' },
 ];

@@ -7,7 +7,11 @@ import { reasonOption } from './options.ts';
 
 export const grantOptions: readonly OptionSpec[] = under('Grants (high-risk: an admin confirms, the voters approve)', [
   { flags: '--user <name>', text: 'run as this account, root included, with all its rights' },
-  { flags: '--device <path>', text: 'allow a device, such as /dev/video0 (repeatable)', repeatable: true },
+  {
+    flags: '--device <path>',
+    text: 'allow access to a hardware device, such as /dev/video0 (repeatable)',
+    repeatable: true,
+  },
   { flags: '--write <folder>', text: 'allow writing to a folder (repeatable)', repeatable: true },
   { flags: '--workdir <folder>', text: 'start in this folder' },
   {

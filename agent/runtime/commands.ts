@@ -27,7 +27,7 @@ export function generalCommands(features: readonly Feature[]): readonly CommandG
       commands: [
         {
           name: 'agent',
-          summary: 'run the node in the foreground, or manage it as a service',
+          summary: 'run the agent in the foreground, or install, start and stop it on this machine',
           options: [
             { flags: '--config <file>', text: 'configuration (default: /etc/robonet/config.yaml)' },
             {
@@ -37,7 +37,7 @@ export function generalCommands(features: readonly Feature[]): readonly CommandG
             { flags: '--run-dir <folder>', text: 'folder for the socket (default: /run/robonet)' },
             { flags: '--port <port>', text: 'TCP port for other nodes', parse: parsePort },
             { flags: '--name <name>', text: "the node's name (default: the host name)" },
-            { flags: '--facts <folder>', text: 'for tests: a folder to read instead of /sys and /proc' },
+            { flags: '--facts <folder>', text: 'for tests: a folder to read instead of /sys and /proc', hidden: true },
             {
               flags: '--log-level <level>',
               text: 'log level',

@@ -30,12 +30,15 @@ const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-07
 export const cardOptions: readonly OptionSpec[] = [
   {
     flags: '--personalise <image>',
-    text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on',
+    text: 'a system image file, or the mounted boot folder of an SD card, with roboNet or with Raspberry Pi OS from November 2025 on',
   },
   ...seedOptions,
   viaOption,
-  { flags: '--remote', text: 'the board is for another site, and holds only its own apps and data' },
-  { flags: '--unconfirmed', text: 'the board joins, but gets no apps or passwords until you confirm it' },
+  { flags: '--remote', text: 'the machine joins as a remote device, which holds only its own apps and data' },
+  {
+    flags: '--unconfirmed',
+    text: 'the machine joins, but gets no apps or passwords until you run `robonet node confirm`',
+  },
   {
     flags: '--expires <duration>',
     text: 'how long the invitations are valid',

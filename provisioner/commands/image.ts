@@ -32,7 +32,7 @@ const buildOptions: readonly OptionSpec[] = [
 
 export const imageVerb: VerbSpec = {
   name: 'image',
-  summary: 'build an image, or make cards that join the mesh on first boot',
+  summary: 'prepare an SD card that joins the mesh on first boot, or build a system image',
   description:
     'For a Raspberry Pi, write Raspberry Pi OS with Imager and give the mounted card to --personalise: it adds the agent and an invitation, and keeps your settings. A recipe builds a small Debian image with the agent, which --personalise takes too.',
   arguments: [{ form: '[recipe]', text: 'what to build: raspberry-pi or mini-pc' }],

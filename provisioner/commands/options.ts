@@ -139,14 +139,14 @@ export const runOptions: readonly OptionSpec[] = [
   },
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'do not prompt; with --scan, select every candidate' },
-  { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent' },
+  { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent; run `robonet node drain` first' },
   {
     flags: '--force',
     text: 'with --undo: also delete the volumes that a node holds, and remove a voter that cannot leave',
   },
   {
     flags: '--upgrade',
-    text: 'upgrade hosts that run an older agent or another build, one at a time',
+    text: 'install this build on hosts that run an older or another one, one at a time; for a published release, use `robonet update start`',
     conflicts: ['undo', 'watch'],
   },
   {

@@ -80,7 +80,7 @@ export const program: ProgramSpec = {
     },
     {
       name: 'escrow',
-      summary: 'manage the recovery keys (next keys) of provisioned hosts',
+      summary: 'manage the next keys of provisioned hosts, which can replace their identity keys',
       description:
         "Only a node's next key can rotate its identity key or recover a stolen identity. Keys are stored in $XDG_DATA_HOME/robonet/escrow (default: ~/.local/share), one file per identity, readable only by you. Back up that folder.",
       verbs: [
@@ -102,7 +102,7 @@ export const program: ProgramSpec = {
             ],
             [
               'provision escrow show attic --json > attic.escrow',
-              'the whole file, for `robonet identity recover` on another device',
+              'the whole file, for `robonet identity recover` on another machine',
             ],
           ],
           exits: [[EXIT.badInput, 'no such key']],
@@ -110,12 +110,12 @@ export const program: ProgramSpec = {
         },
         {
           name: 'pull',
-          summary: 'fetch the next key from a device and delete it there',
+          summary: 'fetch the next key from a host and delete it there',
           arguments: [{ form: '[host...]', text: 'a name from `escrow list`, or a host as for provisioning' }],
           options: [...inventoryOptions, { flags: '-y, --yes', text: 'do not prompt' }, dryRunOption, ...loginOptions],
-          examples: [['provision escrow pull attic', 'after a rotation, or for a device installed by hand']],
+          examples: [['provision escrow pull attic', 'after a rotation, or for a host that was installed by hand']],
           exits: [
-            [EXIT.badInput, 'the key is not on the device'],
+            [EXIT.badInput, 'the key is not on the host'],
             [EXIT.unavailable, 'a host does not answer'],
           ],
           run: pullEscrow,

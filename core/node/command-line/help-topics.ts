@@ -18,10 +18,27 @@ export function overview(spec: ProgramSpec, topics: readonly HelpTopic[]): strin
   return page([
     spec.summary,
     `Usage: ${spec.name} COMMAND [options]; add --help for its options and examples`,
-    ...helpRows(spec.everyday ?? []),
+    ...everydayRows(spec),
     '',
     `More: ${spec.name} help ${names.join('|')}`,
   ]);
+}
+
+/** Returns three aligned columns: the job, the command without the program's name, and its effect. */
+function everydayRows({ name, everyday = {} }: ProgramSpec): readonly string[] {
+  const jobWidth = Math.max(0, ...Object.keys(everyday).map((job) => job.length));
+  const rows = Object.entries(everyday).flatMap(([job, commands]) =>
+    commands.map(([line, effect], index) => {
+      const heading = index === 0 ? job : '';
+      return [`${heading.padEnd(jobWidth)}  ${line.slice(name.length + 1)}`, effect] as const;
+    }),
+  );
+  return helpRows(rows);
+}
+
+/** Returns the words of each everyday command line, without the program's name. */
+export function everydayWords({ everyday = {} }: ProgramSpec): readonly (readonly string[])[] {
+  return Object.values(everyday).flatMap((commands) => commands.map(([line]) => line.split(' ').slice(1)));
 }
 
 /** What `help TOPIC` prints. Throws a usage error if there is no such topic. */
@@ -53,8 +70,11 @@ export function topicPage(spec: ProgramSpec, topics: readonly HelpTopic[], name:
   ]);
 }
 
+/** Returns the topic's visible commands, with the everyday ones first. */
 function commandsOf(spec: ProgramSpec, { heading }: HelpTopic): readonly VerbSpec[] {
-  return visible(spec.verbs).filter(({ topic }) => topic === heading);
+  const everyday = new Set(everydayWords(spec).map(([name]) => name));
+  const commands = visible(spec.verbs).filter(({ topic }) => topic === heading);
+  return [...commands.filter(({ name }) => everyday.has(name)), ...commands.filter(({ name }) => !everyday.has(name))];
 }
 
 function visible(verbs: readonly VerbSpec[] = []): readonly VerbSpec[] {

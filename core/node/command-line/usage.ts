@@ -2,6 +2,7 @@
 import { type Command, CommanderError } from 'commander';
 import { Fault } from '#core/errors/fault.ts';
 import { knownWords, ParseStop } from '#core/node/command-line/build.ts';
+import { everydayWords } from '#core/node/command-line/help-topics.ts';
 import type { ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 
@@ -69,11 +70,13 @@ function suggestionFor(code: string, sentence: string, command: Command, argv: r
     .find((verb) => verb !== undefined);
 }
 
-/** Suggests `app rollback` for `rollback`, however many other commands have such a subcommand. */
-function everydayWith({ everyday = [] }: ProgramSpec, word: string | undefined): string | undefined {
-  const matches = everyday.flatMap(([line]) => {
-    const [, group = '', subcommand = ''] = line.split(' ');
-    return subcommand !== '' && subcommand === word ? `${group} ${subcommand}` : [];
+/** Suggests `app rollback` for `rollback`: the everyday commands with such a subcommand, however many others have one too. */
+function everydayWith(spec: ProgramSpec, word: string | undefined): string | undefined {
+  const groups = [...new Set(everydayWords(spec).map(([name]) => name))];
+  const matches = groups.flatMap((group) => {
+    const subcommands = spec.verbs?.find(({ name }) => name === group)?.verbs ?? [];
+    const hasWord = subcommands.some(({ name, hidden }) => name === word && hidden !== true);
+    return hasWord ? `${String(group)} ${String(word)}` : [];
   });
   return matches.length === 0 ? undefined : matches.join(' or ');
 }

@@ -74,8 +74,8 @@ export interface VerbContext {
 
 export interface ProgramSpec extends VerbSpec {
   readonly version: string;
-  /** Commands and their effects that the overview shows. */
-  readonly everyday?: VerbSpec['examples'];
+  /** The command lines that the overview shows, with their effects, under a one-word heading for each job. */
+  readonly everyday?: Readonly<Record<string, NonNullable<VerbSpec['examples']>>>;
   /** If set, `--help` is a one-screen overview, and `help TOPIC` lists the commands. */
   readonly topics?: readonly HelpTopic[] | undefined;
 }

@@ -7,10 +7,10 @@ import { changeCommand } from './public/command.ts';
 
 const accept: VerbSpec = {
   name: 'accept',
-  summary: 'stop reporting a risk, such as data without a backup',
+  summary: 'accept a risk, such as data without a backup, so that `status` stops reporting it',
   description:
-    'It needs an admin, and covers what the problem names now. Another app or another finding is reported again.',
-  arguments: [{ form: '<code>', text: 'as `robonet status` prints it' }],
+    'This needs an admin. It covers only the apps or findings that the problem names now, so a new one is reported again.',
+  arguments: [{ form: '<code>', text: "the problem's code, as `robonet status` prints it" }],
   options: [{ flags: '--undo', text: 'report it again' }, dryRunOption],
   examples: [['robonet status accept ALERT_RECEIVER_MISSING', 'do without alerts']],
   exits: [agentSilent, notApproved],

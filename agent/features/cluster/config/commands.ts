@@ -31,9 +31,9 @@ export const commands: readonly CommandGroup[] = [
         verbs: [
           {
             name: 'set',
-            summary: 'set a value',
+            summary: 'change a setting',
             description:
-              'The node layer wins over label layers, and those over the mesh layer. Network settings are always staged, and a node that they cut off reverts by itself.',
+              'A value for one node overrides a value for a label, which overrides the value for the whole mesh. Network settings are always staged, and a node that they cut off reverts by itself.',
             arguments: [
               keyArgument,
               { form: '<value>', text: 'text, a number, true or false, a,b or YAML such as [a, b]' },
@@ -61,7 +61,8 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'unset',
-            summary: 'remove a value from a layer, so that the next layer applies',
+            summary:
+              'remove the value of a setting for a node, a label or the mesh, so that the more general value applies',
             arguments: [keyArgument],
             options: layerOptions,
             examples: [
@@ -72,7 +73,7 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'explain',
-            summary: 'show the layers behind a value, and which one wins',
+            summary: 'show where a setting is set (mesh, label or node), and which value applies',
             arguments: [keyArgument],
             options: [nodeOption],
             examples: [['robonet config explain log_level --node attic-pi', 'why it has this value']],

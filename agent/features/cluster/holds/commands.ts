@@ -6,14 +6,14 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const holds: VerbSpec = {
   name: 'holds',
-  summary: 'show which programs postpone changes, and the changes that wait',
+  summary: 'show which programs postpone updates and reboots, and which changes are waiting',
   examples: [['robonet node holds', "each node's holds, waiting changes and weekly window"]],
   exits: [agentSilent],
   run: async (invocation, context) => (await import('./holds-command.ts')).show(invocation, context),
   verbs: [
     {
       name: 'override',
-      summary: "end a node's present holds, and let its waiting changes proceed",
+      summary: "end a node's current holds, so that the updates and reboots that they postpone go ahead",
       arguments: [{ form: '<node>', text: 'the node to interrupt', complete: nodeNames }],
       options: [{ flags: '--app <name>', text: "only this app's holds and changes" }, dryRunOption],
       examples: [

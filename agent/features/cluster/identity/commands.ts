@@ -16,7 +16,7 @@ const identityVerb: VerbSpec = {
   name: 'identity',
   summary: "show, rotate or recover this node's identity",
   description:
-    'An identity has a current key and a pre-committed next key, and only the next key can replace the current one. Keep the next key off the device; `provision` escrows it automatically.',
+    'An identity has a current key and a pre-committed next key, and only the next key can replace the current one. Keep the next key off this machine; `provision` escrows it automatically.',
   verbs: [
     {
       name: 'show',
@@ -56,7 +56,7 @@ const identityVerb: VerbSpec = {
       summary: 'replace the current key with the next key',
       options: [nextKeyOption, dryRunOption],
       examples: [
-        ['robonet identity rotate', 'if the next key is still on this device'],
+        ['robonet identity rotate', 'if the next key is still on this machine'],
         [
           'provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -',
           'with the key from escrow',
@@ -73,25 +73,25 @@ const identityVerb: VerbSpec = {
       name: 'recover',
       summary: 'recover an identity using only its next key',
       description:
-        "Use this when a device's key is lost or may be stolen. On the same device, the next key is enough. On another device you also need a fresh identity document from a member. Members then refuse the old key.",
+        "Use this when a node's key is lost or may be stolen. On the same machine, the next key is enough. On another machine you also need a fresh identity document from a member. Members then refuse the old key.",
       options: [
         nextKeyOption,
         {
           flags: '--identity <file>',
-          text: 'on another device: the output of `robonet identity document NAME` on a member',
+          text: 'on another machine: the output of `robonet identity document NAME` on a member',
         },
         {
           flags: '--alone',
-          text: 'on another device, when no member is left: assume that the escrow file is up to date',
+          text: 'on another machine, when no member is left: assume that the escrow file is up to date',
           conflicts: ['identity'],
         },
         dryRunOption,
       ],
       examples: [
-        ['robonet identity recover --next-key attic.key', 'on the device itself, after its card was copied'],
+        ['robonet identity recover --next-key attic.key', 'on the machine itself, after its SD card was copied'],
         [
           'robonet identity recover --next-key attic.escrow --identity attic.json',
-          'on a new device, after the old one was lost',
+          'on a new machine, after the old one was lost',
         ],
       ],
       exits: [agentSilent, refused, [EXIT.badInput, 'not the next key of this identity']],
@@ -99,10 +99,10 @@ const identityVerb: VerbSpec = {
     },
     {
       name: 'export-next',
-      summary: 'write the next key to a file and delete it from this device',
+      summary: 'write the next key to a file and delete it from this machine',
       arguments: [{ form: '<file>', text: 'a new file; - for standard output' }],
       options: [
-        { flags: '--keep', text: 'with a file: keep the copy on this device as well' },
+        { flags: '--keep', text: 'with a file: keep the copy on this machine as well' },
         { flags: '--delete', text: 'with -: delete the local copy even though the output cannot be verified' },
         dryRunOption,
       ],
@@ -123,14 +123,14 @@ const identityVerb: VerbSpec = {
         dryRunOption,
       ],
       examples: [
-        ['robonet identity forget-next 3fa9… --place "the safe"', 'stealing this device no longer exposes the key'],
+        ['robonet identity forget-next 3fa9… --place "the safe"', 'stealing this machine no longer exposes the key'],
       ],
-      exits: [agentSilent, [EXIT.badInput, 'not the next key of this device']],
+      exits: [agentSilent, [EXIT.badInput, 'not the next key of this machine']],
       run: async (invocation, context) => (await import('./identity-command.ts')).forgetNextKey(invocation, context),
     },
     {
       name: 'document',
-      summary: 'print the public part of an identity, for recovery on another device',
+      summary: 'print the public part of an identity, for recovery on another machine',
       arguments: [
         { form: '[node]', text: 'name, fingerprint or identity of a member; default: this node', complete: nodeNames },
       ],
@@ -148,7 +148,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'bar',
-        summary: 'ban an identity from the mesh, for example that of a stolen machine',
+        summary: 'ban a stolen or untrusted node, so that every member refuses it',
+        description:
+          '`robonet node unbar` lifts the ban. To remove a node that you still trust, use `robonet node retire`, or `robonet node forget` if it is dead.',
         arguments: [nodeArgument],
         options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
         examples: [
@@ -171,7 +173,8 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'unbar',
-        summary: 'lift a ban; a ban for equivocation is permanent',
+        summary: 'lift the ban of a node',
+        description: 'A node that was banned for signing two conflicting statements stays banned permanently.',
         arguments: [{ form: '<node>', text: 'name, fingerprint or identity, as `robonet nodes` shows it' }],
         options: [dryRunOption],
         examples: [['robonet node unbar attic-pi', 'it is a member again, at trust 0']],

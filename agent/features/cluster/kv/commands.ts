@@ -32,7 +32,7 @@ const noQuorum = [EXIT.tryAgain, 'too few voters are reachable'] as const;
 
 const kvCommand: VerbSpec = {
   name: 'kv',
-  summary: 'share small values between all nodes',
+  summary: 'share small values between all nodes, in the key-value store',
   description:
     'Every member keeps a copy of all keys, so do not store secrets here. A write returns once a majority of the voters has it on disk.',
   examples: [

@@ -35,13 +35,13 @@ const cannot = [
 
 const away: VerbSpec = {
   name: 'away',
-  summary: 'let nodes be offline for a time before that is reported',
+  summary: 'set how long a node may be offline before that is reported',
   description:
-    'It holds for every later absence too, and needs an admin. Without a node, it lists those that may be away.',
+    "The time applies to every later absence too. Setting it needs an admin. Without a node's name, the command lists the nodes that may be away.",
   arguments: [{ form: '[node...]', text: 'names of nodes that do not vote', complete: nodeNames }],
   options: [
-    { flags: '--for <duration>', text: 'the longest absence that is no problem', parse: parseDuration },
-    { flags: '--undo', text: 'report them at once again', conflicts: ['for'] },
+    { flags: '--for <duration>', text: 'how long the nodes may be offline, such as 7d', parse: parseDuration },
+    { flags: '--undo', text: 'end the allowance, so that an absence is reported as usual', conflicts: ['for'] },
     dryRunOption,
   ],
   examples: [['robonet node away van --for 7d', 'alert only after a week without contact']],
@@ -68,25 +68,27 @@ export const commands: readonly CommandGroup[] = [
     ],
   },
   {
-    topic: 'Inspect the mesh',
+    topic: 'Manage machines',
     commands: [
       {
         name: 'node',
-        summary: 'show a node in detail, or drain, remove or ban it',
+        summary: 'show one node in detail; let a node in, change it or take it out',
         arguments: [nodeArgument],
         options: [{ flags: '--ping <count>', text: 'measure the round-trip time this many times', parse: parseCount }],
         examples: [
           ['robonet node attic-pi', 'hardware, skills and health conditions'],
           ['robonet node attic-pi --ping 20', 'also measure round-trip times'],
-          ['robonet node drain attic-pi', 'before unplugging it'],
-          ['robonet node forget attic-pi', 'remove a member that will not come back'],
-          ['robonet node close attic-pi', 'remove a member that lost its keys'],
+          ['robonet node drain attic-pi', 'before you unplug it for a while'],
+          ['robonet node retire attic-pi', 'remove a working node for good'],
+          ['robonet node forget attic-pi', 'remove a dead node'],
         ],
         exits: [agentSilent, [EXIT.badInput, 'no such node']],
         verbs: [
           {
             name: 'forget',
-            summary: 'remove a member that will not come back',
+            summary: 'remove a dead node from the mesh',
+            description:
+              'Use this for a node that will not come back. If the node still works, use `robonet node retire`, which moves its data first. If it was stolen, use `robonet node bar`.',
             arguments: [nodeArgument],
             options: [...onlyCopyOptions, dryRunOption],
             examples: [['robonet node forget attic-pi --dry-run', 'show what would be removed']],
@@ -104,9 +106,9 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'close',
-            summary: 'close the identity of a member that lost its keys',
+            summary: 'permanently refuse the old identity of a node that lost its keys',
             description:
-              'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement.',
+              'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement. To remove a dead node, `robonet node forget` is enough. For a reinstalled machine, use `robonet node restore`, which also closes the old identity.',
             arguments: [nodeArgument],
             options: [
               { flags: '--replaced-by <node>', text: 'the member that replaced it' },
@@ -137,9 +139,14 @@ export const commands: readonly CommandGroup[] = [
         ],
         run: async (invocation, context) => (await import('./node-command.ts')).showNode(invocation, context),
       },
+    ],
+  },
+  {
+    topic: 'Inspect the mesh',
+    commands: [
       {
         name: 'trust',
-        summary: "show this node's trust in its peers, and the reasons",
+        summary: 'show how far this node trusts each other node, and why',
         arguments: [{ form: '[peer]', text: 'name, fingerprint or identity of a node', complete: nodeNames }],
         options: [
           { flags: '--explain', text: 'list the events behind the score' },
@@ -201,13 +208,13 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'join',
-        summary: 'join a mesh',
+        summary: 'join this machine to an existing mesh',
         description:
           'With an invitation (--token-file), this node is admitted immediately. Without one, it sends a join request and waits until someone compares its fingerprint and approves it.',
         arguments: [{ form: '[mesh]', text: 'name or ID of the mesh (default: the only one discovered)' }],
         options: [
           { flags: '--token-file <file>', text: 'file with an invitation, - for standard input' },
-          { flags: '--request', text: 'request approval (the default without an invitation)' },
+          { flags: '--request', text: 'request approval (the default without an invitation)', hidden: true },
           { flags: '--expect <fingerprint>', text: 'join only through the member with this fingerprint' },
           peerOption,
           {
@@ -239,9 +246,9 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'leave',
-        summary: 'leave the mesh',
+        summary: 'take this machine out of its mesh',
         description:
-          'Its volumes first move to their standbys, and its vote to another node. Ctrl-C ends only the wait.',
+          "This node's volumes first move to their standbys, and its vote to another node. After Ctrl-C, the node still finishes leaving. The usual way to remove a node is `robonet node retire`, which also moves its stored files and waits for its tasks.",
         options: [
           { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
           { flags: '--accept-loss', text: 'leave even if the move of volumes to a standby is refused' },
@@ -268,7 +275,9 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'invite',
-        summary: 'create an invitation for a new machine',
+        summary: 'create an invitation, with which a new machine can join',
+        description:
+          'Give the invitation to `robonet join --token-file` on the new machine. If you can reach that machine over SSH, `provision HOST` does all of this for you.',
         options: [
           {
             flags: '--role <role>',
@@ -285,7 +294,7 @@ export const commands: readonly CommandGroup[] = [
             defaultText: '1h',
           },
           { flags: '--label <text>', text: 'a note for the list, for example the machine it is for' },
-          { flags: '--remote', text: 'for devices at another site: they hold only their own apps and data' },
+          { flags: '--remote', text: 'the machine joins as a remote device, which holds only its own apps and data' },
           { flags: '--unattended', text: 'for machines you do not control: they get rights only as they earn trust' },
           dryRunOption,
         ],
@@ -327,7 +336,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'approve',
-        summary: 'approve a joining machine or a pending command',
+        summary: 'approve a command that waits for approval, or admit a waiting machine',
+        description:
+          "`robonet requests` lists both. For a machine of your own, use `robonet node confirm`, which also gives it your apps' data and passwords.",
         arguments: [answerArgument],
         options: [
           { flags: '--replaces <node>', text: 'the member that this machine replaces; its identity is closed' },
@@ -347,7 +358,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'deny',
-        summary: 'deny a joining machine or a pending command',
+        summary: 'refuse a command that waits for approval, or a waiting machine',
         arguments: [answerArgument],
         options: [reasonOption, dryRunOption],
         examples: [

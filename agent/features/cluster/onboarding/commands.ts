@@ -14,7 +14,7 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const colonizeVerb: VerbSpec = {
   name: 'colonize',
-  summary: 'show or set which nodes provision new machines automatically',
+  summary: 'add new machines on the LAN automatically, or show which node does so',
   examples: [['robonet colonize', 'the node with the role, its SSH key and its recent activity']],
   run: async (invocation, context) => (await import('./colonize-command.ts')).showRole(invocation, context),
   verbs: [
@@ -27,13 +27,19 @@ const colonizeVerb: VerbSpec = {
         { form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true },
       ],
       options: [
-        { flags: '--on <node>', text: 'the node for the role (default: the one that answers this command)' },
+        {
+          flags: '--on <node>',
+          text: 'the node that provisions new machines (default: the one that answers this command)',
+        },
         { flags: '--netboot', text: 'also offer to install PCs that start from the network; downloads the PC image' },
         {
           flags: '--install-empty',
-          text: "--netboot, and a PC whose disks are all empty is installed unasked and gets your apps' passwords",
+          text: "like --netboot, but a PC whose disks are all empty is installed without asking, and gets your apps' passwords",
         },
-        { flags: '--release <address>', text: '--netboot, from this release folder (default: that of your updates)' },
+        {
+          flags: '--release <address>',
+          text: 'like --netboot, with the system image from this release folder (default: the one that updates come from)',
+        },
         ignoredYesOption,
         dryRunOption,
       ],
@@ -56,7 +62,7 @@ const colonizeVerb: VerbSpec = {
       arguments: [{ form: '<mac>', text: 'its MAC address, from `robonet requests`' }],
       options: [
         { flags: '--erase <disk>', text: 'the disk to erase and install on; required unless all its disks are empty' },
-        { flags: '--cancel', text: 'withdraw the confirmation', conflicts: ['erase'] },
+        { flags: '--cancel', text: 'withdraw your permission to install on this PC', conflicts: ['erase'] },
         dryRunOption,
       ],
       examples: [['robonet colonize install 3c:d9:2b:12:34:56 --erase nvme0n1', 'replace Windows']],
@@ -98,18 +104,19 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'seed',
-        summary: "check or apply a card's first-boot configuration (robonet.yaml)",
+        summary: "check a seed file (robonet.yaml), which holds a new machine's first settings",
         verbs: [
           {
             name: 'check',
-            summary: 'validate a seed file and show what a board would do with it',
-            arguments: [{ form: '[file]', text: 'the seed (default: the one on this board)' }],
+            summary: 'validate a seed file, and show what a new machine would do with it',
+            arguments: [{ form: '[file]', text: 'the seed file (default: the one on this machine)' }],
             examples: [['robonet seed check /media/me/ROBONET/robonet.yaml', 'before the card goes into the board']],
             exits: [[EXIT.badInput, 'the seed is invalid; the error gives the line']],
             run: async (invocation, context) => (await import('./seed-command.ts')).checkSeed(invocation, context),
           },
           {
             name: 'apply',
+            hidden: true,
             summary: "apply this board's seed; the image does this at every boot",
             options: [
               { flags: '--seed <file>', text: 'use this file instead of the one on the card' },
@@ -144,6 +151,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'failed',
+        hidden: true,
         summary: 'report a failed card write to the members; `provision image` does this automatically',
         arguments: [{ form: '<reason>', text: 'which card, and what went wrong' }],
         options: [dryRunOption],

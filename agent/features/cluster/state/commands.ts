@@ -21,5 +21,10 @@ const dismiss: VerbSpec = {
 };
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'This node', commands: [{ name: 'state', summary: "manage the agent's own files", verbs: [dismiss] }] },
+  {
+    topic: 'This node',
+    commands: [
+      { name: 'state', summary: "dismiss reports about the agent's own lost or damaged files", verbs: [dismiss] },
+    ],
+  },
 ];

@@ -27,7 +27,8 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'events',
-        summary: 'list recent events with their codes',
+        summary: 'list the recent events that this node recorded',
+        description: 'For the events of all nodes, use `robonet timeline`.',
         options: [
           { flags: '-f, --follow', text: 'keep printing new events' },
           { flags: '--limit <count>', text: 'number of past events to show', parse: parseCount, default: 50 },
@@ -53,7 +54,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'doctor',
         summary: 'diagnose network, discovery and disk problems',
         description:
-          'Checks the network interfaces, multicast in both directions, TCP to each known node or --peer, the clock, versions, identity and disk. Fewer checks run when the agent is stopped.',
+          "For the problems of the whole mesh, use `robonet status`. This command checks this machine's network interfaces, multicast in both directions, TCP to each known node or --peer, the clock, versions, identity and disk. Fewer checks run when the agent is stopped.",
         options: [peerOption],
         examples: [
           ['robonet doctor', 'takes a few seconds'],

@@ -11,7 +11,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'voters',
-        summary: 'show the voters and how many may fail',
+        summary: 'show the nodes that vote on changes, and how many of them may fail',
         description:
           'Changes to the mesh (members, invitations, bans) need a quorum of voters. The mesh picks three or five reliable nodes automatically, spread over the values of the label `place`.',
         examples: [
@@ -61,7 +61,7 @@ export const commands: readonly CommandGroup[] = [
             description:
               'Shows the lost and remaining nodes, which has the newest log and what may be lost, then asks for confirmation. The mesh keeps its ID, members, settings and trust, and `robonet audit` records the repair. Refused while a quorum is reachable. Afterwards, run `robonet voters follow` on every other node.',
             options: [
-              { flags: '--reason <text>', text: 'recorded in the audit log' },
+              { flags: '--reason <text>', text: 'your reason, which is recorded in the audit log' },
               { flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' },
               dryRunOption,
             ],

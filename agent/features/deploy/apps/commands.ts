@@ -10,7 +10,10 @@ const files: ArgumentSpec = {
   form: '[file...]',
   text: 'Compose files, later ones overriding earlier ones, or a folder (default: the current one); also names of services',
 };
-const app: ArgumentSpec = { form: '[app]', text: "default: that of the current folder's Compose file" };
+const app: ArgumentSpec = {
+  form: '[app]',
+  text: "the app's name (default: the app of the Compose file in this folder)",
+};
 const fileOptions: readonly OptionSpec[] = [
   { flags: '-f, --file <file>', text: 'the same as the argument (repeatable)', repeatable: true },
   { flags: '-p, --name <name>', text: "the app's name (default: `name` in the file, or its folder)" },
@@ -23,10 +26,10 @@ const fileOptions: readonly OptionSpec[] = [
   { flags: '--env-file <file>', text: 'read variables from this file instead of .env (repeatable)', repeatable: true },
 ];
 const execOptions = [
-  { flags: '-i, --interactive', text: 'pass standard input on' },
+  { flags: '-i, --interactive', text: 'pass standard input to the command' },
   { flags: '-t, --tty', text: 'run it in a terminal' },
   { flags: '-u, --user <user>', text: "as USER or USER:GROUP of the image (default: the container's)" },
-  { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
+  { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
 ];
 const deployOptions: readonly OptionSpec[] = [
   { flags: '-d, --detach', text: 'do not wait until the app is healthy' },
@@ -48,8 +51,9 @@ const deployExits: NonNullable<VerbSpec['exits']> = [
 const verbs: readonly VerbSpec[] = [
   {
     name: 'up',
-    summary: 'show the difference to a Compose file, deploy it, and wait until it is healthy',
-    description: 'Host paths, devices, other grants and values from .env need approval.',
+    summary: 'deploy a new or changed Compose file, and wait until the app is healthy',
+    description:
+      'The command first shows what would change. Host paths, hardware devices, other grants and values from .env need approval. To get newer images for an unchanged file, use `robonet app update`.',
     arguments: [files],
     options: [
       ...fileOptions,
@@ -175,10 +179,10 @@ const verbs: readonly VerbSpec[] = [
     arguments: [
       { form: '<app>', text: 'the name of the app' },
       { form: '<from>', text: 'CONTAINER:PATH, or a path on this computer' },
-      { form: '<to>', text: 'the other kind of path' },
+      { form: '<to>', text: 'a path on this computer if <from> is in a container, and otherwise CONTAINER:PATH' },
     ],
     options: [
-      { flags: '--on <node>', text: 'the replica on this node', complete: nodeNames },
+      { flags: '--on <node>', text: "use the app's replica on this node", complete: nodeNames },
       { flags: '--all', text: 'to each of its nodes, or from each into the folder TO/NODE', conflicts: ['on'] },
       dryRunOption,
     ],
@@ -207,7 +211,9 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'update',
-    summary: "show and deploy newer images under the same tags, or the catalogue's version",
+    summary: "update an app to newer container images, or to its catalogue's newest version",
+    description:
+      'The tags in the Compose file stay the same. If you have changed the file, use `robonet app up`. To update on a schedule, use `robonet auto-update app`. `robonet app rollback` undoes an update.',
     arguments: [app],
     options: deployOptions,
     examples: [['robonet app update wiki --dry-run', 'only show the newer digests']],
@@ -224,7 +230,8 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'rollback',
-    summary: 'return to an earlier version, with or without its data',
+    summary: 'return an app to an earlier version, with or without its data',
+    description: 'To keep the version and return only the data to an earlier time, use `robonet volume restore`.',
     arguments: [app, { form: '[version]', text: 'from `app history` (default: the previous healthy one)' }],
     options: [
       {
@@ -266,7 +273,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'pin',
-    summary: 'keep one node on its version of a global app',
+    summary: 'keep one node on its current version of an app that runs on every node',
     arguments: [app],
     options: [{ ...onOneNode, text: 'the node' }, dryRunOption],
     examples: [['robonet app pin sensor --on shed', 'updates and rollbacks leave it out']],
@@ -286,7 +293,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'spread',
     summary: 'move apps from crowded nodes to emptier ones, as after a node has returned',
     description:
-      'It goes by the memory that apps and services use. They move one at a time; each restarts once and loses no data.',
+      'A node counts as crowded by the memory that its apps and services use. Apps move one at a time; each restarts once and loses no data.',
     options: [dryRunOption],
     examples: [['robonet app spread --dry-run', 'only show the moves']],
     exits: [
@@ -332,5 +339,8 @@ const verbs: readonly VerbSpec[] = [
 ];
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Run work', commands: [{ name: 'app', summary: 'run a Docker Compose file', verbs }] },
+  {
+    topic: 'Run work',
+    commands: [{ name: 'app', summary: 'install, update and manage apps, which are Docker Compose projects', verbs }],
+  },
 ];

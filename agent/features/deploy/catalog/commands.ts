@@ -44,7 +44,9 @@ const catalog: VerbSpec = {
 const search: VerbSpec = {
   name: 'search',
   summary: "search the catalogues for apps that fit the nodes' architectures",
-  arguments: [{ form: '[words...]', text: 'all must occur; without any, every app is listed' }],
+  arguments: [
+    { form: '[words...]', text: "words that must all occur in an app's entry; without any, every app is listed" },
+  ],
   examples: [['robonet app search photo', 'by name, category and description']],
   exits: [agentSilent],
   run: async (invocation, context) => (await import('./catalog-command.ts')).searchApps(invocation, context),
@@ -54,7 +56,7 @@ const install: VerbSpec = {
   name: 'install',
   summary: 'install an app from a catalogue',
   description:
-    'Paths under /DATA become volumes. It gets free ports. Passwords and keys that you do not set are generated, and all are kept private.',
+    'Paths under /DATA become volumes. The app gets ports that are free. Passwords and keys that you do not set are generated, and all are kept private.',
   arguments: [{ form: '<app>', text: 'as `robonet app search` lists it' }],
   options: [
     { flags: '--name <name>', text: "the app's name in the mesh (default: the catalogue's)" },

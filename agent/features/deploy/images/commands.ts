@@ -36,7 +36,7 @@ const verbs: readonly VerbSpec[] = [
     summary: 'fetch the newest image with this name into the mesh',
     description:
       'Running services keep their image until you update them. For a private registry, store USER:PASSWORD in the secret registry.HOST, such as registry.ghcr.io or registry.docker.io.',
-    arguments: [{ form: '<image>', text: 'as for Docker, such as nginx:1.27' }],
+    arguments: [{ form: '<image>', text: 'a container image, named as for Docker, such as nginx:1.27' }],
     options: [dryRunOption],
     examples: [['robonet image pull nginx:1.27', 'for the architectures of your nodes']],
     exits: [
@@ -94,5 +94,8 @@ const verbs: readonly VerbSpec[] = [
 ];
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Run work', commands: [{ name: 'image', summary: 'keep container images in the mesh', verbs }] },
+  {
+    topic: 'Run work',
+    commands: [{ name: 'image', summary: 'manage the container images that the mesh keeps', verbs }],
+  },
 ];

@@ -75,7 +75,7 @@ export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
     commands: [
-      { name: 'name', summary: 'reach services at NAME.local', verbs },
+      { name: 'name', summary: 'manage the names, such as wiki.local, at which apps and services are reached', verbs },
       { name: 'https', summary: 'turn on HTTPS for all apps', verbs: httpsVerbs },
     ],
   },

@@ -10,7 +10,7 @@ const notWorking = [EXIT.failed, 'there is no certificate, or the names do not l
 export const httpsVerbs: readonly VerbSpec[] = [
   {
     name: 'domain',
-    summary: 'serve every app at https://NAME.DOMAIN, with a certificate that all devices trust',
+    summary: 'serve every app at https://NAME.DOMAIN, with a certificate that browsers already trust',
     description:
       "Gets a wildcard certificate by ACME DNS-01, which accepts the authority's terms of service, and renews it. No port is opened to the internet. The DNS token is read from a prompt, standard input or a file.",
     arguments: [{ form: '<domain>', text: 'such as home.example.com' }],
@@ -50,10 +50,13 @@ export const httpsVerbs: readonly VerbSpec[] = [
   },
   {
     name: 'local',
-    summary: 'serve every app at https://NAME.local, with one certificate to install on each device',
+    summary: 'serve every app at https://NAME.local, with one certificate to install on each phone and computer',
     description:
       'The certificate can vouch only for names in .local and .internal, and for private IP addresses. Repeat the command to see its QR code again. If the output is redirected, it is the certificate.',
-    options: [{ flags: '--renew', text: 'replace it; every device must install the new one' }, dryRunOption],
+    options: [
+      { flags: '--renew', text: 'replace the certificate; every phone and computer must install the new one' },
+      dryRunOption,
+    ],
     examples: [
       ['robonet https local', 'shows a QR code for phones'],
       ['robonet https local > mesh.pem', 'then `curl --cacert mesh.pem https://web.local`'],

@@ -54,7 +54,7 @@ const specOptions: readonly OptionSpec[] = [
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
   {
     flags: '--volume <name>',
-    text: 'a folder in its home that follows it; NAME:/path in a container; add ,copies=1 to keep no copies, or ,window=2s to copy often even on a card (repeatable)',
+    text: "a data folder in the service's home that moves with it to other nodes; NAME:/path in a container; add ,copies=1 to keep no copies, or ,window=2s to copy often even on an SD card (repeatable)",
     repeatable: true,
   },
   ...publishOptions,
@@ -74,6 +74,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'run',
     summary: 'start a service and wait until it is healthy',
+    description:
+      'For containers that a Compose file describes, use `robonet app up`. To run a command only once, use `robonet run`.',
     arguments: [nameArgument, commandArgument],
     options: specOptions,
     examples: [
@@ -125,7 +127,7 @@ const verbs: readonly VerbSpec[] = [
     options: [
       { flags: '--restart', text: 'restart the replicas, for example after replacing the program or a secret' },
       { flags: '--rollback', text: 'return to the last version that was healthy' },
-      { flags: '--adopt', text: 'become its author, so that it runs with your rights' },
+      { flags: '--adopt', text: "become the service's author, so that it runs with your rights" },
       {
         flags: '--unset <field>',
         text: 'remove an option such as port, publish or grant, or a variable by its name (repeatable)',
@@ -186,15 +188,16 @@ const verbs: readonly VerbSpec[] = [
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
-    commands: [{ name: 'service', summary: 'keep a command running, and move it when its node fails', verbs }],
+    commands: [{ name: 'service', summary: 'keep a single program running, and move it when its node fails', verbs }],
   },
   {
     parent: 'node',
     commands: [
       {
         name: 'confirm',
-        summary: 'admit, verify and prepare a machine of yours in one step',
-        description: "It gets the apps' data and passwords, also pinned apps' passwords, and installs their packages.",
+        summary: "let a machine of yours in, and give it your apps' data and passwords",
+        description:
+          "This is the usual command for a machine that is waiting or has just joined. The machine is admitted and verified, and installs the packages that apps need. It receives the apps' data and passwords, including the passwords of apps that are tied to other nodes. If it should not get passwords, use `robonet approve` for a waiting machine, or `robonet node verify` for one that has joined.",
         arguments: [{ form: '[node]', text: 'a member, or the fingerprint of a waiting machine' }],
         options: [
           { flags: '--invitation <id>', text: 'confirm the machine that will join with this invitation' },
@@ -207,7 +210,9 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'prepare',
-        summary: 'give a new node the packages, secrets and certificates that the services need',
+        summary: 'give a node the packages, secrets and certificates that it lacks now',
+        description:
+          'The command does this once, and waits for the result. For a new machine, use `robonet node confirm`, which also keeps the node supplied later.',
         arguments: [nodeArgument],
         options: [
           { flags: '--apps-only', text: "install nothing, and share only apps' private values and certificates" },

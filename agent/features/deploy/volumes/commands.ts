@@ -8,7 +8,10 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 import { parsed, problem } from '#core/terminal/parsed.ts';
 
-const volume: ArgumentSpec = { form: '<volume>', text: 'SERVICE/VOLUME, or either name if that is unambiguous' };
+const volume: ArgumentSpec = {
+  form: '<volume>',
+  text: 'APP/VOLUME or SERVICE/VOLUME, or one of the two names if that is unambiguous',
+};
 const unknown = [EXIT.badInput, 'no such volume or snapshot'] as const;
 const exits = [[EXIT.failed, 'it was refused, and the data is unchanged'], unknown, agentSilent] as const;
 
@@ -55,7 +58,9 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'restore',
-    summary: "return a service's volumes to a snapshot; this can be undone",
+    summary: 'return the data of an app or service to an earlier snapshot; this can be undone',
+    description:
+      'Snapshots are kept on the nodes. For a single file, use `robonet volume get`. If the nodes no longer have the data, use `robonet backup restore`. To undo an update of an app, use `robonet app rollback`.',
     arguments: [volume],
     options: snapshotOptions,
     examples: [
@@ -77,7 +82,7 @@ const verbs: readonly VerbSpec[] = [
     summary: 'copy one file or folder out of a snapshot, while the service runs',
     arguments: [
       volume,
-      { form: '<path>', text: "from the volume's top" },
+      { form: '<path>', text: 'the path of the file or folder inside the volume' },
       { form: '[target]', text: 'a new name or a folder on this computer, or - for standard output (default: .)' },
     ],
     options: snapshotOptions,
@@ -115,7 +120,7 @@ const verbs: readonly VerbSpec[] = [
     summary: 'free the space of deleted files, by deleting the snapshots that hold them',
     arguments: [volume],
     options: [
-      { flags: '--file <path>', text: "first delete this file, given from the volume's top" },
+      { flags: '--file <path>', text: 'first delete the file at this path inside the volume' },
       ...operationOptions,
     ],
     examples: [
@@ -127,11 +132,14 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'move',
-    summary: 'move a service and its volumes to another node',
+    summary: 'move an app or service, with its volumes, to another node',
     arguments: [volume, { form: '[node]', text: 'the same as --to' }],
     options: [
-      { flags: '--to <node>', text: 'the new holder', complete: nodeNames },
-      { flags: '--accept-loss', text: "if the holder cannot hand over, start from that node's copy" },
+      { flags: '--to <node>', text: 'the node to move to', complete: nodeNames },
+      {
+        flags: '--accept-loss',
+        text: "if the current node cannot hand over, start from the new node's copy, which may be older",
+      },
       dryRunOption,
     ],
     examples: [['robonet volume move db --to attic-pi', 'loses nothing']],
@@ -208,7 +216,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'dismiss',
-    summary: 'stop reporting the changes that failovers lost; deletes nothing',
+    summary: 'stop reporting the writes that were lost in a failover; deletes nothing',
     arguments: [volume, { form: '[more...]', text: 'further volumes' }],
     options: [dryRunOption],
     examples: [['robonet volume dismiss db', 'after checking the data']],
@@ -224,16 +232,18 @@ const verbs: readonly VerbSpec[] = [
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Data and configuration',
-    commands: [{ name: 'volume', summary: 'manage the data that follows a service', verbs }],
+    commands: [
+      { name: 'volume', summary: 'manage volumes, the folders in which apps and services keep their data', verbs },
+    ],
   },
   {
     parent: 'node',
     commands: [
       {
         name: 'take-over',
-        summary: 'continue the services of a dead node from their copies',
+        summary: "start a dead node's apps and services from the copies of their data",
         description:
-          'For a mesh with too few voters to fail over by itself. Switch the dead node off, and run this on a survivor. It shows what is lost, asks, and repairs the quorum if necessary.',
+          'Use this when the mesh has too few voters to fail over by itself, as with two nodes. Switch the dead node off, and run this on a survivor. It shows what is lost, asks, and repairs the quorum if necessary.',
         arguments: [nodeArgument],
         options: [{ flags: '-y, --yes', text: 'confirm that the node is switched off' }, dryRunOption],
         examples: [['robonet node take-over attic-pi', 'attic-pi is the dead node']],

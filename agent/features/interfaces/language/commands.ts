@@ -12,7 +12,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
         name: 'do',
         summary: 'ask about the mesh or change it, in plain English',
         description:
-          'Every word reaches the plan, or you are asked. The names of your nodes, services, apps, workflows and stored files are words. A change shows its plan and needs your confirmation, then the usual approval of the mesh. "Every night" or "tomorrow at 6 am" schedules it (`robonet schedule`), and "tell me if …" adds a notification. It works offline, and a sentence has the same plan on every node.',
+          'No word of the sentence is ignored: if one is not understood, you are asked. You can use the names of your nodes, services, apps, workflows and stored files. A change shows its plan and needs your confirmation, then the usual approval of the mesh. "Every night" or "tomorrow at 6 am" schedules it (`robonet schedule`), and "tell me if …" adds a notification. It works offline, and a sentence has the same plan on every node.',
         arguments: [{ form: '<sentence...>', text: 'the sentence, in quotes' }],
         options: [
           { flags: '--plan', text: 'only show the plan; no node is contacted' },
@@ -21,7 +21,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           { flags: '--save <file>', text: 'write the plan as a workflow file, and run nothing' },
           {
             flags: '--model <url>',
-            text: "for unknown words, ask this server instead of the mesh's strikers, as in http://localhost:11434/v1#NAME",
+            text: "for unknown words, ask this server instead of the mesh's model servers, as in http://localhost:11434/v1#NAME",
             env: 'ROBONET_MODEL',
           },
           { ...dryRunOption, text: 'for a change: show the matching nodes and do nothing' },
@@ -61,7 +61,7 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
       },
       {
         name: 'verbs',
-        summary: 'list the queries and actions, with their input, output, requirements and risk',
+        summary: 'list the queries and actions that nodes offer, with their input, output, requirements and risk',
         examples: [['robonet verbs', 'all of them work in `robonet do`']],
         run: async (_, context) => (await import('./verbs-command.ts')).listVerbs(context),
       },

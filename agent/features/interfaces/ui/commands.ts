@@ -12,7 +12,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'enable',
     summary: 'let the nodes serve the page at https://MESH.local',
     description:
-      "Makes the mesh's own certificate if there is none. Only paired devices can sign in. This is a high-risk command.",
+      "Makes the mesh's own certificate if there is none. Only browsers that you add with `robonet ui pair` can sign in. This is a high-risk command.",
     options: [{ flags: '--name <name>', text: "serve it at NAME.local (default: the mesh's name)" }, dryRunOption],
     examples: [['robonet ui enable', 'then pair a phone']],
     exits: [agentSilent, notApproved, [EXIT.failed, 'the name is taken, or no node can serve it']],
@@ -32,13 +32,13 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'pair',
-    summary: 'sign a phone or browser in, by a QR code or a typed one',
+    summary: 'sign a phone or another browser in to the web page, with a QR code or a typed code',
     description:
-      'The device makes its own key and becomes an operator; `robonet operator revoke NAME` ends that. A manager may do what can be undone.',
-    arguments: [{ form: '[name]', text: "the device's name (default: phone)" }],
+      'Run `robonet ui enable` first. The browser makes its own key and becomes an operator; `robonet operator revoke NAME` ends that. A manager may do what can be undone.',
+    arguments: [{ form: '[name]', text: 'a name for the paired browser (default: phone)' }],
     options: [
-      { flags: '--role <role>', text: 'what the device may do', choices: DEVICE_ROLES, default: 'manager' },
-      { flags: '--recovery', text: 'instead print a lasting code that signs any browser in as an admin' },
+      { flags: '--role <role>', text: 'what the paired browser may do', choices: DEVICE_ROLES, default: 'manager' },
+      { flags: '--recovery', text: 'instead print a sign-in code to keep, which signs any browser in as an admin' },
       { flags: '-y, --yes', text: 'pair an admin without asking' },
       dryRunOption,
     ],
@@ -51,8 +51,8 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'confirm',
-    summary: "give a manager that release 0.3 paired today's rights",
-    arguments: [{ form: '<name>', text: "the device's name" }],
+    summary: 'give the current rights of a manager to a browser that was paired under release 0.3',
+    arguments: [{ form: '<name>', text: 'the name of the paired browser' }],
     options: [dryRunOption],
     examples: [['robonet ui confirm phone', 'it may then change apps that have passwords']],
     exits: [agentSilent, notApproved],
@@ -64,7 +64,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'reserve',
-    summary: 'keep managers from changing an app',
+    summary: 'prevent paired browsers with the role manager from changing an app',
     arguments: [{ form: '<app>', text: "the app's name" }],
     options: [{ flags: '--off', text: 'end the reservation' }, dryRunOption],
     examples: [['robonet ui reserve vault', 'only admins may change, stop or restore it']],
@@ -77,7 +77,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'devices',
-    summary: 'list the paired devices',
+    summary: 'list the paired phones and other browsers',
     examples: [['robonet ui devices', 'revoke one with `robonet operator revoke NAME`']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./pair-command.ts')).listDevices(invocation, context),

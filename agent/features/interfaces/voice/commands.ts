@@ -43,7 +43,7 @@ const unavailable = [EXIT.unavailable, 'no engine, no audio device, or the agent
 
 const voiceCommand: VerbSpec = {
   name: 'voice',
-  summary: 'run the mesh by speech or with one switch',
+  summary: 'control the mesh by speech, or with a single button',
   description:
     'Works offline. Every change is read back, must be confirmed with two random words, and still needs its quorum.',
   examples: [
@@ -141,7 +141,7 @@ const voiceCommand: VerbSpec = {
     },
     {
       name: 'phrase',
-      summary: 'give a short phrase of your own a meaning',
+      summary: 'define short phrases of your own for voice commands',
       examples: [['robonet voice phrase add bedtime "shut down attic"', 'it is still read back and confirmed']],
       verbs: [
         {

@@ -7,7 +7,7 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
 const command = (features: readonly Feature[]): VerbSpec => ({
   name: 'apply',
-  summary: 'show the difference to a file of settings and services, and apply it',
+  summary: 'make the mesh match a YAML file of settings, services and apps, after showing the difference',
   description:
     'The file has the sections settings, labels, nodes, packages, files, services, apps and workflows. What it does not mention stays as it is, unless you add --prune.',
   arguments: [{ form: '<file>', text: 'a YAML file, or - for standard input' }],

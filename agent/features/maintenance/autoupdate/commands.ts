@@ -24,8 +24,9 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'app',
-    summary: "follow the tags of an app's images on a schedule",
-    description: 'An update that fails is undone with its data, and its images are not tried again.',
+    summary: 'update an app to newer container images on a schedule',
+    description:
+      'An update that fails is undone with its data, and its images are not tried again. To update once, use `robonet app update`.',
     arguments: [{ form: '<app>', text: 'the name of the app' }],
     options: [
       { flags: '--min-age <duration>', text: 'install only images that are this old', parse: parseDuration },
@@ -37,9 +38,9 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'nodes',
-    summary: "update the nodes' packages on a schedule",
+    summary: "update the packages of the nodes' operating systems on a schedule",
     description:
-      'One node at a time moves its services away, updates, reboots if needed, and is checked. A card undoes an update that fails. The first failure ends the run.',
+      'One node at a time moves its services away, updates, reboots if needed, and is checked. A node that runs a roboNet system image or Raspberry Pi OS undoes an update that fails. The first failure ends the run. To update once, use `robonet update-packages`.',
     options: [
       { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
       { flags: '--all', text: 'all nodes that do not sleep (the default of a new schedule)', conflicts: ['on'] },
@@ -59,6 +60,6 @@ const verbs: readonly VerbSpec[] = [
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Manage machines',
-    commands: [{ name: 'auto-update', summary: 'update apps and packages on a schedule', verbs }],
+    commands: [{ name: 'auto-update', summary: "update apps and the nodes' operating systems on a schedule", verbs }],
   },
 ];

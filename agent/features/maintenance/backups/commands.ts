@@ -38,7 +38,7 @@ const backup: VerbSpec = {
   name: 'backup',
   summary: 'write an encrypted copy of the whole mesh to a folder or a remote target, once or on a schedule',
   description:
-    'A run copies what has changed into a new generation, and verifies and repairs earlier files. The first run saves the recovery key, which a restore on another mesh needs.',
+    'Each run adds a generation, which is the state at that time. It copies only what has changed, and verifies and repairs earlier files. The first run saves the recovery key, which a restore on another mesh needs.',
   arguments: [
     {
       form: '<target>',
@@ -54,7 +54,7 @@ const backup: VerbSpec = {
     { flags: '--keep-by-time', text: 'with --every: also keep those 30 daily, 8 weekly and 12 monthly generations' },
     {
       flags: '--include <parts>',
-      text: 'also images (the pulled ones), host-paths, both with a comma, or none (default: as before)',
+      text: 'what else to back up: images (container images from registries), host-paths, both with a comma, or none (default: as before)',
     },
     {
       flags: '--exclude <path>',
@@ -66,10 +66,13 @@ const backup: VerbSpec = {
     { flags: '--verify', text: 'read back every file, however large the backup is', conflicts: ['on', 'off', 'every'] },
     {
       flags: '--allow-shrink',
-      text: 'drop the objects and volumes that the mesh has lost, and the generations held for a loss',
+      text: 'let the backup drop the stored files and volumes that the mesh has lost, and the generations that were kept because of that loss',
       conflicts: ['on', 'off', 'every'],
     },
-    { flags: '--system-disk', text: 'write although no disk is mounted there' },
+    {
+      flags: '--system-disk',
+      text: 'write to the folder although it is on the system disk, and no other disk is mounted there',
+    },
     {
       flags: '--on <node>',
       text: 'the node that has the folder; without --every, run its scheduled backup now',
@@ -130,10 +133,15 @@ const drill: VerbSpec = {
   summary: 'prove that the apps start from a backup',
   description:
     'It starts a copy of each app with the data from the backup, without network, published ports or host paths, checks its health, and removes it. The apps keep running.',
-  arguments: [{ form: '[target]', text: 'default: have a node run its scheduled backup, and then the drill' }],
+  arguments: [
+    {
+      form: '[target]',
+      text: 'the folder or address of a backup (default: a node runs its scheduled backup, and then tests that)',
+    },
+  ],
   options: [
     { flags: '--app <name>', text: 'with a target: only this app' },
-    { ...keyFile, text: 'with a target: prove this copy of the recovery key too' },
+    { ...keyFile, text: 'with a target: also check that this copy of the recovery key opens the backup' },
     credentials,
     bandwidth,
     dryRunOption,
@@ -148,10 +156,14 @@ const drill: VerbSpec = {
 
 const recoveryKey: VerbSpec = {
   name: 'recovery-key',
-  summary: 'create, check or replace the one file that opens the backups',
+  summary: 'create, check or replace the recovery key, the file that opens the backups',
   options: [
-    { flags: '--key-file <file>', text: 'check this copy' },
-    { flags: '--new', text: 'replace the key that opens the secrets', conflicts: ['keyFile'] },
+    { flags: '--key-file <file>', text: 'check this copy of the recovery key' },
+    {
+      flags: '--new',
+      text: 'replace only the part of the recovery key that opens the secrets',
+      conflicts: ['keyFile'],
+    },
     { flags: '--rotate', text: 'replace the whole key; each backup begins anew', conflicts: ['keyFile', 'new'] },
     dryRunOption,
   ],
@@ -166,7 +178,7 @@ const recoveryKey: VerbSpec = {
 
 const storeKey: VerbSpec = {
   name: 'key',
-  summary: 'print or import the key that encrypts the store',
+  summary: 'print or import the key that encrypts the file store',
   description: 'Keep it away from the nodes and from the backup. For the recovery key, see `robonet backup key`.',
   options: [{ flags: '--import <file>', text: 'give the key to this node, after all nodes that had it were lost' }],
   examples: [['robonet store key', 'print it, to save it in a password manager']],
@@ -186,7 +198,7 @@ const restoreOptions: readonly OptionSpec[] = [
       /^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not the number of a generation`),
     conflicts: ['asOf'],
   },
-  { flags: '--missing', text: 'leave the objects that have changed since as they are' },
+  { flags: '--missing', text: 'do not replace stored files that have changed since the backup' },
   {
     flags: '--volume <name>',
     text: 'only SERVICE/VOLUME, or the volumes of SERVICE, even if they exist',
@@ -199,7 +211,8 @@ const restoreOptions: readonly OptionSpec[] = [
   },
   {
     flags: '--app <name>',
-    text: 'only this app, with its secrets, images and data',
+    text: 'the same as the argument',
+    hidden: true,
     conflicts: ['missing', 'volume'],
   },
   { flags: '--as <name>', text: 'restore the app under this name, beside the original' },
@@ -212,15 +225,18 @@ const restoreOptions: readonly OptionSpec[] = [
 
 const restoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
-  summary: 'bring back an app, or everything that the mesh lacks',
+  summary: 'restore an app from a backup, or everything that the mesh lacks',
   description:
-    "It shows the backup's date and the plan, and asks once. A node then runs the restore, also after Ctrl-C or a power cut. An app's present data is kept as a snapshot.",
-  arguments: [{ form: '[app]', text: 'the same as --app' }],
+    "It shows the backup's date and the plan, and asks once. A node then runs the restore, also after Ctrl-C or a power cut. An app's present data is kept as a snapshot. For a single file, use `robonet backup get`. To go back to a snapshot that the nodes still have, use `robonet volume restore`.",
+  arguments: [{ form: '[app]', text: 'only this app, with its secrets, container images and data' }],
   options: [
     { ...asOf, conflicts: [] },
     ...restoreOptions,
     { flags: '--files <name>', text: 'only this stored file or folder' },
-    { flags: '--trial', text: 'the mesh that made the backup stays in use, and keeps its backups and names' },
+    {
+      flags: '--trial',
+      text: 'restore only as a test: the mesh that made the backup stays in use, and keeps its backups and names',
+    },
     {
       flags: '--resume',
       text: 'follow a restore that is running, or continue one that has stopped',
@@ -253,15 +269,15 @@ const restoreFor = (features: LoadFeatures): VerbSpec => ({
 
 const storeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
-  summary: 'undo changes of an object or a folder',
+  summary: 'undelete a stored file or folder, or return it to an earlier version',
   description:
     'For backups, see `robonet backup restore`. Its options, such as --from, --generation, --key-file, --missing, --on and --volume, still work here.',
-  arguments: [{ form: '[name]', text: 'an object or a folder' }],
+  arguments: [{ form: '[name]', text: 'a stored file or a folder' }],
   options: [
     { ...versionId, conflicts: [...(versionId.conflicts ?? []), 'from'] },
-    recursive('restore all deleted objects in a folder'),
+    recursive('restore all deleted files in a folder'),
     asOf,
-    { flags: '--mirror', text: 'with --as-of: also delete the objects that were added since', conflicts: ['from'] },
+    { flags: '--mirror', text: 'with --as-of: also delete the files that were added since', conflicts: ['from'] },
     ...restoreOptions.map((option) => ({ ...option, hidden: true })),
     acceptRisk,
     dryRunOption,
@@ -339,9 +355,9 @@ const run: VerbSpec = {
 
 const nodeRestoreFor = (features: LoadFeatures): VerbSpec => ({
   name: 'restore',
-  summary: 'give a re-flashed board its name, labels, vote, apps and data back',
+  summary: 'give a machine with a new SD card or system its name, labels, vote, apps and data back',
   description:
-    'The board is recognised by its MAC addresses, and may still be waiting to join. Its former identity is permanently closed. Data comes from its own disk, a standby or the backup. Running it again continues with what is left.',
+    'The machine is recognised by its MAC addresses, and may still be waiting to join. Its former identity is permanently closed. Data comes from its own disk, a standby or the backup. Running it again continues with what is left.',
   arguments: [nodeArgument],
   options: [...operationOptions, keyFile],
   examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],

@@ -6,13 +6,15 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 
 const disk: VerbSpec = {
   name: 'disk',
-  summary: "list a node's disks, or move its volumes, files and images to one",
+  summary: "list a node's disks, or move its volumes, stored files and container images to one",
   description:
-    'Apps run while their data is copied, and restart once at the end. The move goes on after Ctrl-C or a power cut. A device needs an approval, and the agent mounts it from then on. A folder needs root on that node.',
-  arguments: [{ form: '[folder]', text: 'a device from the list, or the folder where you have mounted a disk' }],
+    'Apps run while their data is copied, and restart once at the end. The move goes on after Ctrl-C or a power cut. Choosing a disk from the list needs an approval, and the agent mounts that disk from then on. Choosing a folder needs root on that node.',
+  arguments: [
+    { form: '[folder]', text: 'a disk from the list, such as /dev/sda, or the folder where you have mounted one' },
+  ],
   options: [
     { flags: '--on <node>', text: 'the node that has the disk (default: this one)', complete: nodeNames },
-    { flags: '--erase', text: 'format the device first' },
+    { flags: '--erase', text: 'format the disk first, which deletes everything on it' },
     { flags: '--confirm <plan>', text: "erase without a prompt, by giving the disk's ID from the list" },
     { flags: '--system', text: 'move back to the system disk' },
     { flags: '--replace', text: 'the present disk is missing for good; refill from the other nodes' },

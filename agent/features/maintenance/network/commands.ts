@@ -6,7 +6,7 @@ import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command
 
 const changeOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'change this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--all', text: 'change all nodes that can take it, one at a time', conflicts: ['on'] },
+  { flags: '--all', text: 'change every node to which this applies, one at a time', conflicts: ['on'] },
   { flags: '--yes', text: 'do not ask for confirmation' },
   dryRunOption,
 ];
@@ -56,9 +56,13 @@ const network: VerbSpec = {
       arguments: [wifiName],
       options: [
         { flags: '--file <path>', text: 'read the password from this file' },
-        { flags: '--security <kind>', text: 'wpa3 if it offers nothing else', choices: ['auto', 'wpa3', 'open'] },
-        { flags: '--country <code>', text: 'such as DE; needed if the node has none yet' },
-        { flags: '--fallback', text: 'store it untested, for when the present networks and passwords fail' },
+        {
+          flags: '--security <kind>',
+          text: 'give wpa3 for a network that offers only WPA3',
+          choices: ['auto', 'wpa3', 'open'],
+        },
+        { flags: '--country <code>', text: 'the Wi-Fi country code, such as DE; needed if the node has none yet' },
+        { flags: '--fallback', text: 'save the network without testing it, for use when the current ones fail' },
         ...changeOptions,
       ],
       examples: [

@@ -7,7 +7,8 @@ import type { VerbSpec } from '#core/node/command-line/verb.ts';
 const bundle: VerbSpec = {
   name: 'bundle',
   summary: 'write a support bundle without secrets',
-  description: "One text file with the mesh's problems, and the checks and logs of each node. It is sent nowhere.",
+  description:
+    "The bundle is one text file with the mesh's problems, and the checks and logs of each node. It is sent nowhere.",
   arguments: [{ form: '[file]', text: 'a new file (default: robonet-support-TIME.txt)' }],
   options: [{ flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames }],
   examples: [

@@ -6,13 +6,13 @@ import { dryRunOption } from '#core/node/command-line/verb.ts';
 
 export const commands: readonly CommandGroup[] = [
   {
-    topic: 'This node',
+    topic: 'Manage machines',
     commands: [
       {
         name: 'update',
-        summary: 'update the agent on this node or all nodes to a signed release',
+        summary: 'update roboNet itself',
         description:
-          'To update a mesh to a published release, use `robonet update start`. Without a subcommand or --file, this installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
+          'The usual command is `robonet update start`, which updates every node to a published release. The options below are for builds of your own. For the operating system, use `robonet update-packages`, and for an app `robonet app update`. Without a subcommand or --file, this installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
         options: [
           { flags: '--file <file>', text: 'the release executable, optionally gzipped (.gz)' },
           { flags: '--signature <file>', text: 'its minisign signature (default: the same name with .minisig)' },
@@ -73,13 +73,13 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'start',
-        summary: 'install a published release on every node',
+        summary: 'install a published release of roboNet on every node',
         description:
-          'One node goes first. A node on which the release fails goes back, and that stops the update. Offline nodes follow when they return.',
+          'One node goes first. If the release fails on a node, that node returns to its previous release, and the update stops. Offline nodes are updated when they return. To update on a schedule, use `robonet update follow`.',
         arguments: [
           {
             form: '[source]',
-            text: "the address of a release folder, or its robonet-update.tar (default: the followed address, or this release's)",
+            text: 'the address of a release folder, or its robonet-update.tar (default: the address of `update follow`, or the one that this release came from)',
           },
         ],
         options: operationOptions,
@@ -112,9 +112,12 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'follow',
-        summary: 'install new releases on a schedule, or only report them',
+        summary: 'install new releases of roboNet on a schedule, or only report them',
         arguments: [
-          { form: '[address]', text: "of a release folder (default: the followed address, or this release's)" },
+          {
+            form: '[address]',
+            text: 'the address of a release folder (default: the one that is already followed, or the one that this release came from)',
+          },
         ],
         options: [
           { flags: '--cron <pattern>', text: 'minute, hour, day, month and weekday (default: Sunday at 05:00)' },

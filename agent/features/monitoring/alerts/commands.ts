@@ -45,8 +45,8 @@ const FILE_FORMAT = `The file replaces all earlier custom rules and receivers:
 const verbs: readonly VerbSpec[] = [
   {
     name: 'acknowledge',
-    summary: 'stop the repeats of a firing alert',
-    arguments: [{ form: '<alert>', text: 'its id or rule' }],
+    summary: 'stop the repeated notifications of an active alert',
+    arguments: [{ form: '<alert>', text: "the alert's ID, or the name of its rule" }],
     options: [dryRunOption],
     examples: [['robonet alerts acknowledge node-down', 'until it resolves or another node joins it']],
     exits: [unknown, agentSilent],
@@ -106,7 +106,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'apply',
     summary: 'set the rules and receivers from a YAML file',
     description: FILE_FORMAT,
-    arguments: [{ form: '<file>', text: 'or - for standard input' }],
+    arguments: [{ form: '<file>', text: 'a YAML file, or - for standard input' }],
     options: [dryRunOption],
     examples: [['robonet alerts apply alerts.yaml', 'for the whole mesh']],
     exits: [[EXIT.badInput, 'the file has a mistake'], agentSilent],
@@ -122,7 +122,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'adopt',
-    summary: 'become the author of the rules and receivers',
+    summary: 'take over the rules and receivers, for example after their author was revoked',
     options: [dryRunOption],
     examples: [['robonet alerts adopt', 'after their author was revoked']],
     exits: [agentSilent],
@@ -143,7 +143,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'alerts',
-        summary: 'show firing alerts; set rules and receivers',
+        summary: 'show active alerts, and set when and where notifications are sent',
         options: [
           { flags: '--all', text: 'also resolved alerts and notifications' },
           { flags: '-f, --follow', text: 'keep printing changes', conflicts: ['all'] },

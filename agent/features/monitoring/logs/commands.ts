@@ -10,7 +10,7 @@ import { parseMoment } from '#agent/cli/moment.ts';
 const parse: OptionSpec['parse'] = (text) => parseMoment(text);
 const selection: readonly OptionSpec[] = [
   { flags: '--since <time>', text: 'such as 2h, 03:12 or "2026-03-01 03:12", in local time', parse },
-  { flags: '--until <time>', text: 'in the same forms', parse },
+  { flags: '--until <time>', text: 'the end of the period, written like --since', parse },
   { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
 ];
 
@@ -20,9 +20,10 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'logs',
-        summary: "search or follow the agents' logs on all nodes",
-        description: 'For the output of a service, use `robonet service logs`.',
-        arguments: [{ form: '[text...]', text: 'only lines that contain it, in any letter case' }],
+        summary: "search or follow roboNet's own log on all nodes",
+        description:
+          'For the output of an app, use `robonet app logs`, and for that of a service `robonet service logs`.',
+        arguments: [{ form: '[text...]', text: 'only lines that contain this text, in any letter case' }],
         options: [
           ...selection,
           { flags: '--unit <name>', text: 'read the journal of this systemd unit instead, such as ssh' },
@@ -40,7 +41,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'timeline',
-        summary: 'show the events of all nodes in one order',
+        summary: 'show what happened on all nodes, in order of time',
         description: "Times are corrected for the nodes' clocks. The last events of a dead node come from its peers.",
         options: [
           {
@@ -63,7 +64,10 @@ export const commands: readonly CommandGroup[] = [
         name: 'trace',
         summary: 'show where a command spent its time',
         arguments: [
-          { form: '<id>', text: 'of a task, an approval or a request to another mesh; the first digits are enough' },
+          {
+            form: '<id>',
+            text: 'the ID of a task, an approval or a request to a federated mesh; the first digits are enough',
+          },
         ],
         examples: [['robonet trace 3fa85f64', 'an id from `robonet tasks`']],
         exits: [[EXIT.badInput, 'no node knows the id'], agentSilent],

@@ -34,7 +34,7 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'metrics',
-        summary: "draw a node's history, also when it is down",
+        summary: "draw charts of a node's CPU, memory and other metrics, also while it is offline",
         arguments: [{ form: '[node]', text: 'default: this node', complete: nodeNames }],
         options: [
           { flags: '--since <duration>', text: 'how far back, from 1m to 30d (default: 1h)', parse: parseDuration },
@@ -73,7 +73,7 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'status',
-            summary: 'print the scrape configuration again',
+            summary: 'print the configuration with which Prometheus reads the metrics',
             examples: [['robonet prometheus status', 'address, token and certificate']],
             exits: [agentSilent],
             run: async (invocation, context) =>

@@ -37,7 +37,10 @@ const revoke: VerbSpec = {
   name: 'revoke',
   summary: 'revoke an operator on every node',
   arguments: [{ form: '<name>', text: "the operator's name or public key" }],
-  options: [{ flags: '--keep', text: 'then take over their apps, backups, alerts and workflows' }, dryRunOption],
+  options: [
+    { flags: '--keep', text: "keep the operator's apps, backups, alerts and workflows running, with your rights" },
+    dryRunOption,
+  ],
   examples: [['robonet operator revoke guest', 'every node refuses the key from now on']],
   exits: [agentSilent, notApproved],
   run: async (invocation, context) => (await import('./operator-command.ts')).revoke(invocation, context),
@@ -98,9 +101,9 @@ export const approvalCommands: readonly CommandGroup[] = [
       contextCommand,
       {
         name: 'drill',
-        summary: 'test the approval process with a command that changes nothing',
+        summary: 'test the approval process, or how fast the mesh recovers from a failure',
         description:
-          'Voters see the request. Once enough approve it, it runs on one node at a time. One denial stops it on all nodes.',
+          'Without a subcommand, this is an approval drill: a command that changes nothing. Voters see the request. Once enough approve it, it runs on one node at a time. One denial stops it on all nodes. The subcommands are failure drills, which cause a real fault. To test a backup, use `robonet backup drill`.',
         arguments: [
           { form: '[nodes...]', text: 'the nodes, in rollout order (default: all online nodes)', complete: nodeNames },
         ],

@@ -13,9 +13,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'verify',
-        summary: 'verify a member, so that it may start work on other nodes',
+        summary: 'let a node that joined with an invitation start work on other nodes',
         description:
-          'A token can be stolen, and a machine chooses its own name, so prefer the fingerprint that `robonet status` shows on that machine. Run this on a verified member or a voter. `provision` and `approve` verify automatically.',
+          "For a machine of your own, use `robonet node confirm`, which also gives it your apps' passwords. An invitation can be stolen, and a machine chooses its own name, so prefer the fingerprint that `robonet status` shows on that machine. Run this on a verified member or a voter. `provision` and `approve` verify automatically.",
         arguments: [nodeArgument],
         options: [dryRunOption],
         examples: [
@@ -33,7 +33,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'allow',
         summary: 'let a member receive sensitive data before it has earned the trust',
         description:
-          'The list replaces the previous one. A member at trust level T2 needs none. This is a high-risk command.',
+          "The list of data replaces the node's previous list. A node at trust level T2 or higher may receive all of it anyway. This is a high-risk command.",
         arguments: [nodeArgument, { form: '<data>', text: `comma-separated: ${GRANTS.join(', ')}; or "nothing"` }],
         options: [dryRunOption],
         examples: [
@@ -58,7 +58,13 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'rights',
         summary: 'set whether members get rights on admission or only from earned trust',
-        arguments: [{ form: '<policy>', text: 'where rights come from', choices: RIGHTS_POLICIES }],
+        arguments: [
+          {
+            form: '<policy>',
+            text: "whether a node's rights come from its admission, or only from its trust",
+            choices: RIGHTS_POLICIES,
+          },
+        ],
         options: [dryRunOption],
         examples: [
           ['robonet policy rights strict', 'new members get no work until they reach T2'],

@@ -44,7 +44,7 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'list',
-            summary: 'list secrets with their nodes and dependants',
+            summary: 'list the secrets, the nodes that may read them, and what uses them',
             examples: [['robonet secret list', 'values are never shown']],
             exits: [agentSilent],
             run: async (invocation, context) => (await import('./secret-command.ts')).list(invocation, context),

@@ -97,7 +97,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'sentinel',
-        summary: 'inspect and release members that behave unusually',
+        summary: 'inspect nodes that behave unusually, and lift their restrictions',
         examples: [
           ['robonet sentinel status', 'how this node judges each peer'],
           ['robonet sentinel explain attic-pi', 'the evidence about one'],

@@ -10,19 +10,16 @@ const verbs: readonly VerbSpec[] = [
   ...transferVerbs,
   {
     name: 'ls',
-    summary: 'list objects with their redundancy',
+    summary: 'list stored files with their number of copies',
     arguments: [{ form: '[prefix]', text: 'a folder, or the beginning of names' }],
-    options: [
-      recursive('include subfolders'),
-      { flags: '--deleted', text: 'list deleted objects that can be restored' },
-    ],
+    options: [recursive('include subfolders'), { flags: '--deleted', text: 'list deleted files that can be restored' }],
     examples: [['robonet store ls photos', 'list one folder']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./list-command.ts')).list(invocation, context),
   },
   {
     name: 'rm',
-    summary: 'delete an object; it can be restored for 30 days',
+    summary: 'delete a stored file; it can be restored for 30 days',
     arguments: [name],
     options: [
       recursive('delete a folder'),
@@ -36,7 +33,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'where',
-    summary: 'show which nodes hold an object',
+    summary: 'show which nodes hold a stored file',
     arguments: [name],
     options: [versionId],
     examples: [['robonet store where docs/report.pdf', 'holders and redundancy']],
@@ -45,7 +42,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'versions',
-    summary: 'list the versions of an object',
+    summary: 'list the versions of a stored file',
     arguments: [name],
     examples: [['robonet store versions docs/report.pdf', 'newest first']],
     exits: [notFound, agentSilent],
@@ -53,7 +50,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'conflicts',
-    summary: 'list objects that two nodes changed at once',
+    summary: 'list stored files that two nodes changed at the same time',
     description:
       'The later change wins, and the other is kept under a name of its own. Delete that copy to clear the conflict.',
     examples: [['robonet store conflicts', 'list the kept copies']],
@@ -84,8 +81,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'store',
-        summary: 'keep files on several nodes, encrypted and versioned',
-        description: 'Objects get three copies, or one on each node of a smaller mesh. There is nothing to set up.',
+        summary: "keep files in the file store, encrypted and versioned, and choose a node's data disk",
+        description:
+          'Each stored file gets three copies, or one on each node of a smaller mesh. There is nothing to set up. For the data of apps, see `robonet volume`.',
         examples: [
           ['robonet store put report.pdf docs/', 'store a file'],
           ['robonet store get docs/report.pdf', 'download it on any node'],

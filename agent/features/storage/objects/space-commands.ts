@@ -16,15 +16,15 @@ export const spaceVerbs: readonly VerbSpec[] = [
     name: 'prune',
     summary: 'free old versions, purged versions or unfinished uploads',
     description:
-      "Current objects are never touched. All but --uploads need the voters' approval, which an admin's key gives in one step.",
-    arguments: [{ form: '[folder]', text: 'a folder or one object; default: the whole store' }],
+      "The current version of a file is never touched. Every option except --uploads needs the voters' approval, which an admin's key gives in one step.",
+    arguments: [{ form: '[folder]', text: 'a folder or one stored file (default: the whole file store)' }],
     options: [
       { flags: '--old-versions', text: 'replaced and deleted versions' },
       { flags: '--purged', text: 'purged versions that are in their grace period' },
       { flags: '--uploads', text: 'unfinished uploads, including those under way' },
       {
         flags: '--unreferenced',
-        text: 'chunk files that no known object uses',
+        text: "data on the nodes' disks that no known stored file uses",
         conflicts: ['oldVersions', 'purged', 'uploads'],
       },
       ...operationOptions,
@@ -56,7 +56,7 @@ export const spaceVerbs: readonly VerbSpec[] = [
     name: 'rebuild',
     summary: "show whether this node's index is complete, or end a rebuild that cannot finish",
     description: 'A node rebuilds a lost index by itself, from its journal and from the other nodes.',
-    options: [{ flags: '--accept-loss', text: 'continue with the objects found so far' }, dryRunOption],
+    options: [{ flags: '--accept-loss', text: 'continue with the stored files that were found so far' }, dryRunOption],
     examples: [['robonet store rebuild', 'say what a rebuild is waiting for']],
     exits: [[EXIT.tryAgain, 'the index is incomplete'], agentSilent],
     run: async (invocation, context) => (await import('./rebuild-command.ts')).rebuild(invocation, context),

@@ -16,7 +16,7 @@ export const transferVerbs: readonly VerbSpec[] = [
       { form: '[name]', text: "default: the file's name; with a final / it is appended" },
     ],
     options: [
-      { flags: '--mirror', text: 'also delete the objects that the folder no longer has' },
+      { flags: '--mirror', text: 'also delete the stored files that the local folder no longer has' },
       { flags: '--force', text: 'with --mirror: go on although most or all files are gone' },
       acceptRisk,
       dryRunOption,
@@ -31,7 +31,7 @@ export const transferVerbs: readonly VerbSpec[] = [
   },
   {
     name: 'get',
-    summary: 'download an object or a folder',
+    summary: 'download a stored file or a folder',
     description:
       'A file appears only when it is complete. A local file that is newer, or whose content the store lacks, is kept as NAME.local-TIME. Run it again to resume.',
     arguments: [name, { form: '[file]', text: 'default: the last part of the name; - for standard output' }],

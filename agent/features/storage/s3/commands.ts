@@ -11,7 +11,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 's3',
-        summary: 'serve the store over S3 on this node, and print the address and credentials',
+        summary: 'serve the file store over S3 on this node, and print the address and credentials',
         description:
           'A bucket is a top-level folder of the store. The credentials give full access and are the same on all nodes; `robonet store s3-key` makes limited ones. The endpoint stays on after a restart.',
         options: [

@@ -26,11 +26,19 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
   ],
 };
 
+/** Sentences for an action's help that name the commands for similar jobs. */
+const ALTERNATIVES: Readonly<Partial<Record<ActionName, string>>> = {
+  shutdown: ' To move the apps and data off a node first, use `robonet node drain`.',
+  'restart-service': ' To restart an app, use `robonet app restart`.',
+  'update-packages':
+    ' To update on a schedule, use `robonet auto-update nodes`. To update roboNet itself, use `robonet update start`.',
+};
+
 const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(
   ({ name, summary, input, needs, done }) => ({
     name,
     summary,
-    description: `Needs approval (see \`robonet policy\`), which each node verifies. A node needs ${needs}. It succeeds when ${done}. A voter is taken down only while the others keep quorum. The rollout stops at the first failure.`,
+    description: `Needs approval (see \`robonet policy\`), which each node verifies. A node needs ${needs}. It succeeds when ${done}. A voter is taken down only while the others keep quorum. The rollout stops at the first failure.${ALTERNATIVES[name] ?? ''}`,
     ...(input === null ? {} : { arguments: [{ form: input.form, text: input.text }] }),
     options: machineOptions,
     examples: EXAMPLES[name] ?? [],

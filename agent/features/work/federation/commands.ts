@@ -43,7 +43,7 @@ const rightsOf = async (typed = ''): Promise<readonly string[]> =>
 
 const federationVerb: VerbSpec = {
   name: 'federation',
-  summary: 'list and manage federated meshes',
+  summary: 'connect this mesh to other meshes, and list those federated meshes',
   description:
     "Two meshes that add each other can exchange requests. Neither sees the other's nodes, names or addresses, and each controls what the other may use.",
   examples: [
@@ -56,7 +56,7 @@ const federationVerb: VerbSpec = {
   verbs: [
     {
       name: 'card',
-      summary: "print this mesh's card for the owner of another mesh",
+      summary: "print this mesh's federation card, which introduces it to another mesh",
       description:
         'The card contains no secret. One of the two meshes needs an address (--door) that the other can reach; forward that port to any node. Every node listens on it once a card has been created.',
       options: [doorOption, dryRunOption],
@@ -74,7 +74,9 @@ const federationVerb: VerbSpec = {
     {
       name: 'add',
       summary: 'federate with another mesh; needs approval',
-      arguments: [{ form: '<card>', text: 'its card, or the fingerprint of its pending request' }],
+      arguments: [
+        { form: '<card>', text: "the other mesh's federation card, or the fingerprint of its pending request" },
+      ],
       options: [
         { flags: '--name <name>', text: 'a local name for it (default: its own name)' },
         {

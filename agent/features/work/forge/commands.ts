@@ -18,7 +18,7 @@ const on = (text: string): OptionSpec => ({ flags: '--on <node>', text, complete
 
 const strikerOptions: readonly OptionSpec[] = [
   on('the node (default: this one)'),
-  { flags: '--name <name>', text: "the striker's name on that node" },
+  { flags: '--name <name>', text: 'a name for the model server on that node' },
   {
     flags: '--context-size <tokens>',
     text: 'context of one request (default: 4096, unless the server states it)',
@@ -33,8 +33,8 @@ const strikerOptions: readonly OptionSpec[] = [
   dryRunOption,
 ];
 const questionOptions: readonly OptionSpec[] = [
-  { flags: '--model <name>', text: "only this model (default: any striker's default model)" },
-  on('only the strikers of this node'),
+  { flags: '--model <name>', text: "only this model (default: any server's default model)" },
+  on('only the model servers of this node'),
   { flags: '--system <text>', text: 'instructions for the model' },
   { flags: '--temperature <number>', text: 'from 0 (repeatable) to 2', parse: parseAmount },
   { flags: '--max-tokens <number>', text: 'stop an answer after so many tokens', parse: parseTokens },
@@ -51,14 +51,14 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'add',
     summary: 'register a running OpenAI-compatible server, such as Ollama or llama-server',
-    arguments: [{ form: '<url>', text: 'as the node reaches it' }],
+    arguments: [{ form: '<url>', text: "the server's URL, as the node reaches it" }],
     options: [
       { flags: '--key-file <file>', text: "the server's API key; - for standard input" },
       {
         flags: '--model <name>',
         text: 'answers when no model is named (default: the newest local one now; later ones do not replace it)',
       },
-      { flags: '--embedding-model <name>', text: 'the same for embeddings' },
+      { flags: '--embedding-model <name>', text: 'the model that computes embeddings when no model is named' },
       { flags: '--speed <tokens>', text: 'expected tokens a second; a lower measurement is noted', parse: parseAmount },
       ...strikerOptions,
     ],
@@ -89,14 +89,14 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'list',
-    summary: 'show strikers with their models, context size, speed and rank',
+    summary: 'list the model servers (strikers) with their models, context size, speed and rank',
     examples: [['robonet forge list', 'of all nodes']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./striker-command.ts')).list(invocation, context),
   },
   {
     name: 'remove',
-    summary: 'remove a striker, and stop its server if `forge serve` started it',
+    summary: 'remove a model server (striker), and stop it if `forge serve` started it',
     arguments: [{ form: '<name>', text: 'from `robonet forge list`' }],
     options: [on('the node, if several have this name'), dryRunOption],
     examples: [['robonet forge remove localhost-11434 --on nas', 'Ollama itself keeps running']],
@@ -109,12 +109,12 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'ask',
-    summary: 'stream an answer from the best striker',
+    summary: 'stream an answer from the best model server (striker)',
     arguments: [{ form: '<prompt...>', text: 'the question' }],
     options: [
       { flags: '--file <file>', text: 'append this text to the prompt; - for standard input' },
       { flags: '--private', text: 'only local models, on nodes that are trusted with private prompts' },
-      { flags: '--jury <size>', text: 'ask this many strikers and compare their answers', parse: parseCount },
+      { flags: '--jury <size>', text: 'ask this many model servers, and compare their answers', parse: parseCount },
       ...questionOptions,
     ],
     examples: [
@@ -131,7 +131,7 @@ const verbs: readonly VerbSpec[] = [
   },
   {
     name: 'batch',
-    summary: 'answer one prompt per line on all strikers, in input order',
+    summary: 'answer one prompt per line, using all model servers, in input order',
     arguments: [{ form: '<file>', text: 'one prompt per line; - for standard input' }],
     options: [
       { flags: '--resume <id>', text: 'keep the finished answers of an interrupted batch' },
@@ -146,7 +146,9 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'usage',
     summary: 'show tokens and energy by user and node',
-    options: [{ flags: '--days <number>', text: 'including today', parse: parseCount, default: 30 }],
+    options: [
+      { flags: '--days <number>', text: 'how many days to show, including today', parse: parseCount, default: 30 },
+    ],
     examples: [['robonet forge usage --days 1', 'today']],
     exits: [[EXIT.partlyFailed, 'a node did not answer'], agentSilent],
     run: async (invocation, context) => (await import('./striker-command.ts')).usage(invocation, context),

@@ -115,7 +115,7 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
   },
   {
     name: 'rollback',
-    summary: 'return to the previous version',
+    summary: 'return a plugin to its previous version',
     arguments: [nameArgument],
     options: [dryRunOption],
     examples: [['robonet plugin rollback water', 'on all of its nodes']],
@@ -179,7 +179,7 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
   },
   {
     name: 'script',
-    summary: 'run a raw script at tier 4',
+    summary: 'run a script without packaging it as a plugin (tier 4, the most restricted)',
     description:
       'It runs for at most 30 s, with no network and nothing writable, on nodes with the setting plugins.scripts. More than one node needs approval. `robonet tasks` keeps its text and output.',
     arguments: [{ form: '[file]', text: 'the script; default: standard input' }],

@@ -100,7 +100,7 @@ const map: VerbSpec = {
 
 const worker: VerbSpec = {
   name: 'worker',
-  summary: 'turn a program into a worker of a pool',
+  summary: 'run a program as a worker, which processes the jobs of a pool',
   examples: [['robonet worker start primes -- factor {}', 'work on this computer until Ctrl-C']],
   verbs: [
     {
@@ -155,7 +155,7 @@ const worker: VerbSpec = {
 
 const pool: VerbSpec = {
   name: 'pool',
-  summary: 'submit and manage jobs that outlive any node',
+  summary: 'submit jobs to a queue that survives the loss of a node, and manage them',
   description:
     'A job runs at least once, and exactly one result is recorded. Every member can read inputs and results, so keep secrets out of them.',
   examples: [['robonet pool submit primes 91 --wait', 'run one job and print its result']],
@@ -266,7 +266,7 @@ const semaphore: VerbSpec = {
     },
     {
       name: 'list',
-      summary: 'show who holds and who waits',
+      summary: 'show which commands hold a slot of each semaphore, and which are waiting',
       examples: [['robonet semaphore list', 'all semaphores in use']],
       exits: [agentSilent],
       run: async (invocation, context) => (await import('./semaphore-command.ts')).list(invocation, context),
@@ -276,12 +276,12 @@ const semaphore: VerbSpec = {
 
 const barrier: VerbSpec = {
   name: 'barrier',
-  summary: 'wait until a number of parties have arrived, mesh-wide',
+  summary: 'make programs on several nodes wait for each other',
   examples: [['robonet barrier wait recording 4 && ./record.sh', 'start on four computers together']],
   verbs: [
     {
       name: 'wait',
-      summary: 'arrive, and wait for the others',
+      summary: 'wait at a barrier until the given number of programs (parties) have reached it',
       description:
         'All parties pass together, or all fail when the first timeout ends. Another party can replace one that dies while waiting.',
       arguments: [

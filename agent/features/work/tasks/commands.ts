@@ -55,7 +55,7 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'run',
-        summary: 'run a command on the best available node',
+        summary: 'run a command once, on the best available node or on many',
         description:
           'Standard input is forwarded (with --all, a pipe or file goes to every node), and output, errors and the exit code come back. The command runs unprivileged in a sandbox with resource limits and its own working directory; its child processes end with it. --needs takes minimums (cores=4, memory=2G, disk=10G, trust=0.6), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not yet trusted get work only if --on names them or --needs sets a trust level.',
         arguments: [
@@ -119,7 +119,7 @@ export const commands: readonly CommandGroup[] = [
             },
             {
               flags: '--from-store <name>',
-              text: 'copy this stored object into its working directory; nodes that hold it are preferred (repeatable)',
+              text: 'copy this file of the file store into its working directory; nodes that have the file are preferred (repeatable)',
               repeatable: true,
             },
             {
@@ -151,7 +151,7 @@ export const commands: readonly CommandGroup[] = [
             ...outputOptions,
             {
               flags: '--to-store <folder>',
-              text: 'put them into this folder of the store instead; from many nodes, in a subfolder for each',
+              text: 'put them into this folder of the file store instead; from many nodes, in a subfolder for each',
               conflicts: ['outputDir'],
             },
           ]),
@@ -237,7 +237,7 @@ export const commands: readonly CommandGroup[] = [
           },
           {
             name: 'grant',
-            summary: 'give a skill a user, devices, folders or secrets',
+            summary: 'let a skill use an account, hardware devices, folders or secrets',
             description:
               'It replaces an earlier grant, and applies on the online nodes that have the skill. Whoever may run the skill chooses its arguments.',
             arguments: [skillArgument],
@@ -296,9 +296,9 @@ export const commands: readonly CommandGroup[] = [
     commands: [
       {
         name: 'drain',
-        summary: 'take a node out of service, and say when it is safe to unplug',
+        summary: 'move work and data off a node, so that you can unplug it for a while',
         description:
-          "The node accepts no new work, finishes its tasks and pool jobs, waits for its services to move, copies results that no other node has, and hands over its vote. Folders with data that stay behind are named. Draining from another node needs the voters' approval, which is automatic.",
+          "The node stays a member; to remove it for good, use `robonet node retire`. It accepts no new work, finishes its tasks and pool jobs, waits for its services to move, copies results that no other node has, and hands over its vote. The command names the folders whose data stays behind, and says when the node is safe to unplug. Draining from another node needs the voters' approval, which is automatic.",
         arguments: [nodeArgument],
         options: [
           { flags: '--undo', text: 'return the node to service' },
@@ -329,9 +329,9 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'remote',
-        summary: 'mark a node as a device at another site, which holds only its own',
+        summary: 'make a node a remote device, which holds only its own apps and data',
         description:
-          "It first hands over its vote, its stored files and the apps that are not meant for it. The command lists the keys that it knew, which you should replace. It needs an admin's key. Ctrl-C ends only the wait.",
+          "Use this before you take a node to a place where it could be stolen. The node first hands over its vote, its stored files and the apps that are not meant for it. The command lists the keys that the node knew, which you should replace. It needs an admin's key. After Ctrl-C, the mesh still finishes the change.",
         arguments: [nodeArgument],
         options: [
           { flags: '--undo', text: 'make it an ordinary member again' },
@@ -351,8 +351,9 @@ export const commands: readonly CommandGroup[] = [
       },
       {
         name: 'retire',
-        summary: 'drain a node, and remove it from the mesh',
-        description: 'Refused if the node has data that cannot move. Ctrl-C ends only the wait.',
+        summary: 'remove a working node for good, after moving its work and data away',
+        description:
+          'The command refuses if the node has data that cannot move. After Ctrl-C, the mesh still finishes the removal. To unplug a node only for a while, use `robonet node drain`. For a dead node, use `robonet node forget`, and for a stolen one `robonet node bar`. roboNet stays installed on the machine.',
         arguments: [nodeArgument],
         options: [{ flags: '-y, --yes', text: 'do not ask for confirmation' }, dryRunOption],
         examples: [['robonet node retire attic-pi', 'ends when it is safe to unplug']],

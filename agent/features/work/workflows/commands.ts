@@ -173,7 +173,7 @@ const workflowVerb: VerbSpec = {
   name: 'workflow',
   summary: 'run graphs of steps that survive the loss of any node',
   description:
-    'A workflow is a YAML file with a name and steps. Its progress is in the replicated store, so another node continues when the coordinator fails.',
+    'A workflow is a YAML file with a name and steps. Its progress is kept in the key-value store, so another node continues when the coordinator fails.',
   examples: [
     ['robonet workflow run hello.yaml', 'run a file once'],
     ['robonet workflow apply backup.yaml', 'save it, so that its triggers start it'],

@@ -30,7 +30,7 @@ export const scheduleVerb: VerbSpec = {
   verbs: [
     {
       name: 'show',
-      summary: 'show its steps, its last result and the answers of the nodes',
+      summary: "show a schedule's steps, its last result and the answers of the nodes",
       arguments: [scheduleArgument],
       examples: [['robonet schedule show 3fa9c2d1', 'the answers are lost when the coordinator changes']],
       exits: [notWell, unknown, agentSilent],
@@ -38,7 +38,7 @@ export const scheduleVerb: VerbSpec = {
     },
     {
       name: 'run',
-      summary: 'run it now and show the result',
+      summary: 'run a schedule now, and show the result',
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule run 3fa9c2d1', 'its own times stay as they are; Ctrl-C leaves it running']],
@@ -47,7 +47,7 @@ export const scheduleVerb: VerbSpec = {
     },
     {
       name: 'dismiss',
-      summary: 'clear its message from `robonet status`',
+      summary: "clear a schedule's message from `robonet status`",
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule dismiss 3fa9c2d1', 'the message returns if the next run finds the same']],
@@ -60,7 +60,7 @@ export const scheduleVerb: VerbSpec = {
     },
     {
       name: 'remove',
-      summary: 'remove it; an action that has begun finishes',
+      summary: 'remove a schedule; an action that has begun still finishes',
       arguments: [scheduleArgument],
       options: [dryRunOption],
       examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence recreates it with the same ID']],

@@ -4,12 +4,15 @@ import { parseDuration } from '#core/terminal/duration.ts';
 
 /** Each of them makes a change a staged one. */
 export const rolloutOptions: readonly OptionSpec[] = [
-  { flags: '--staged', text: 'one node first, then doubling stages; revert if a node turns unhealthy' },
-  { flags: '--canary <node>', text: 'staged, starting with this node', complete: nodeNames },
-  { flags: '--check <command>', text: 'staged; this shell command must succeed on each node' },
+  {
+    flags: '--staged',
+    text: 'change one node first, then twice as many in each stage; revert if a node becomes unhealthy',
+  },
+  { flags: '--canary <node>', text: 'like --staged, starting with this node', complete: nodeNames },
+  { flags: '--check <command>', text: 'like --staged, and this shell command must succeed on each node' },
   {
     flags: '--soak <duration>',
-    text: 'staged; how long each stage runs before it is checked (default: 10s)',
+    text: 'like --staged, and each stage runs this long before it is checked (default: 10s)',
     parse: parseDuration,
   },
 ];

@@ -4,7 +4,7 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import type { ArgumentSpec, OptionSpec } from '#core/node/command-line/verb.ts';
 import { problem } from '#core/terminal/parsed.ts';
 
-export const name: ArgumentSpec = { form: '<name>', text: 'the name of an object, such as photos/cat.jpg' };
+export const name: ArgumentSpec = { form: '<name>', text: 'the name of a stored file, such as photos/cat.jpg' };
 export const acceptRisk: OptionSpec = {
   flags: '--accept-risk',
   text: 'write even if only one node can take it; it is copied when others return',

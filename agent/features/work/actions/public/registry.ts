@@ -29,7 +29,7 @@ export const ACTIONS = [
   {
     name: 'restart-service',
     operation: 'service-restart',
-    summary: 'restart a system service on nodes, one at a time',
+    summary: 'restart a systemd service on nodes, one at a time',
     // The pattern excludes anything that looks like an option.
     input: {
       form: '<service>',
@@ -44,7 +44,7 @@ export const ACTIONS = [
   {
     name: 'update-packages',
     operation: 'package-update',
-    summary: 'install package updates on nodes, one at a time',
+    summary: "update the packages of the nodes' operating systems, one node at a time",
     // apt treats a name with a trailing minus as a package to remove.
     input: {
       form: '[packages...]',
@@ -54,7 +54,7 @@ export const ACTIONS = [
       wordsMax: 40,
     },
     needs: 'apt',
-    done: 'apt exits without error and, on a card, its network, peers and apps work as before; otherwise a card reboots to undo the update',
+    done: 'apt exits without error. On a roboNet system image or Raspberry Pi OS, the network, peers and apps must also work as before, or the node reboots to undo the update',
   },
   {
     name: 'put-file',
