@@ -13,7 +13,7 @@ export async function runAction(action: ActionName, invocation: Invocation, cont
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
     throw new Fault('RN-CLI-001', `${action} needs a target: add --on NODE, --needs LIST or --all`);
   const input = { action, words: [...invocation.arguments], needs, on, reason: invocation.text('reason') ?? '' };
-  // The approval takes the place of a question.
+  // No confirmation prompt is shown, because the action needs approval anyway.
   const asks = (): Promise<void> => Promise.resolve();
   return runChange(actOnNodes, input, invocation, context, { asks, document: 'action' });
 }

@@ -20,7 +20,7 @@ import { actionOf, OWN_ACTIONS, type OwnAction } from './public/registry.ts';
 import { planUpdate } from './public/update-plan.ts';
 import { restartService } from './services.ts';
 
-/** Asks for an action's preview. Requires T2, because a preview reveals weak points. */
+/** The RPC method that requests an action's preview. Requires trust level T2, because a preview reveals weak points. */
 export const LOOK_VERB = 'action.look';
 
 const asked = z.strictObject({ name: z.string().max(32), words: z.array(z.string().max(300)).max(64) });
@@ -35,7 +35,7 @@ export interface ActionsOptions {
   /** The node's named folders and their paths. */
   readonly folders: Readonly<Record<string, string>>;
   readonly machine?: Machine;
-  /** The hold that an action would wait for now. */
+  /** Describes the hold that would delay the action now. Resolves with undefined if there is none. */
   readonly previewHolds?: (action: string) => Promise<string | undefined>;
 }
 
@@ -61,7 +61,10 @@ export class Actions {
     };
   }
 
-  /** Runs this node's step, after the node has verified the approval. */
+  /**
+   * Runs this node's step of an action, after the node has verified the approval. With `isAfter`, returns the result of
+   * a step that an earlier run of the agent started.
+   */
   async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
     const action = OWN_ACTIONS.find((one) => one.operation === operation);
     if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());

@@ -11,7 +11,7 @@ const INTERRUPTIONS: Readonly<Partial<Record<string, string>>> = {
   'restart-service': 'the restart of a system service',
 } satisfies Partial<Record<OwnAction['name'], string>>;
 
-/** What the action would wait for now, for its preview. */
+/** Describes the hold that would delay the action now, for the action's preview. Returns undefined if there is none. */
 export async function previewHolds({ use, members }: Platform, action: string): Promise<string | undefined> {
   const what = INTERRUPTIONS[action];
   if (what === undefined) return undefined;
@@ -19,7 +19,10 @@ export async function previewHolds({ use, members }: Platform, action: string): 
   return (await holds.check(members.self().aid, { what, isPreview: true }))?.text;
 }
 
-/** Throws if the request ends meanwhile, or if the hold lasts too long: an open step delays other requests. */
+/**
+ * Waits until no hold delays the action on this node. Throws if the approved request ends meanwhile, or if the hold
+ * lasts too long, because an unfinished step delays other requests.
+ */
 export async function awaitHolds(platform: Platform, { name, operation }: OwnAction): Promise<void> {
   const { clock, members, node } = platform;
   const what = INTERRUPTIONS[name];

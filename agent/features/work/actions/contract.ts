@@ -3,9 +3,14 @@ import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { ActAnswer } from './public/request.ts';
 
-/** For a feature that has verified an approval of its own. */
+/**
+ * Runs actions on this machine without a high-risk request. The calling feature must have verified an approval itself.
+ */
 export interface LocalActions {
-  /** With `isResumed`, it reports on the action that an earlier agent started. */
+  /**
+   * Reboots this machine. With `isResumed`, only reports the result of the reboot that an earlier run of the agent
+   * started.
+   */
   reboot(isResumed: boolean): Promise<string>;
 }
 

@@ -26,7 +26,7 @@ interface Listed {
   readonly size: number;
 }
 
-/** Arguments: the folder's name and the source node. */
+/** Returns the `copy-folder` action, whose arguments are the folder's name and the source node. */
 export function copyFolder({ mesh, folders, transfers, staging, placer }: CopyingOptions): Performer {
   const placeOf = (folder: string): string => {
     const path = folders[folder];

@@ -1,11 +1,11 @@
-/** The machine as actions see it: running programs. */
+/** The interface through which actions run programs on this machine. */
 import { existsSync } from 'node:fs';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
 import type { Millis } from '#core/time/time.ts';
 
 /** How a program ended. */
 export interface ProcessResult {
-  /** Null if the program could not start or timed out. */
+  /** The exit code, or null if the program could not start or timed out. */
   readonly code: number | null;
   readonly text: string;
 }

@@ -36,7 +36,7 @@ export async function order(
   );
   const able = looks.filter(({ can }) => can);
   const left = looks.filter(({ can }) => !can).map(({ node, text }) => ({ name: node.name, why: text }));
-  // Every named node must be able to run it. With a selector, nodes that cannot are skipped.
+  // Every named node must be able to run the action. With a selector, nodes that cannot run it are skipped.
   if (left.length > 0 && (on.length > 0 || able.length === 0))
     throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
   if (able.length > APPROVAL_LIMITS.targetsMax)
@@ -94,7 +94,7 @@ async function lookAt(
     );
   } catch (error) {
     if (!isFault(error)) throw error;
-    // A node that does not trust this one yet refuses the preview, but still runs an approved action.
+    // A node that does not trust the requesting node yet refuses the preview, but still runs an approved action.
     return { can: true, text: `could not be checked (${error.message})` };
   }
 }

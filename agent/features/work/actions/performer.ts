@@ -9,7 +9,7 @@ export interface Ready {
 /** Implements one action. Each method resolves with a message for the user or rejects with a fault. Success is reported only after it has been verified. */
 export interface Performer {
   look(words: readonly string[]): Promise<Ready>;
-  /** `from` is the member that made the request. */
+  /** Performs the action with the arguments `words`. `from` is the member that made the request. */
   act(words: readonly string[], from: string): Promise<string>;
   /** Determines the result of an action that an earlier run of the agent started. */
   readonly after?: () => Promise<string>;

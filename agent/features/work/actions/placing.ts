@@ -51,8 +51,9 @@ done
 no "the upload is malformed"`;
 
 /**
- * Arguments: the path, the checksum, and the mode of a new file; a trailing `new` forbids replacing a file. For a bundle (bundle.ts) the mode is `files`, or
- * `folder:NAME` with the name to use inside an existing folder.
+ * Returns the `put-file` action. Its arguments are the path, the checksum, and the mode of a new file; a trailing `new`
+ * forbids replacing a file. For a bundle (bundle.ts) the mode is `files`, or `folder:NAME` with the name to use inside
+ * an existing folder.
  */
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<ProcessResult> => {
@@ -80,7 +81,7 @@ export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): P
       if (fault !== undefined) throw new Fault('RN-ACT-003', fault);
       const [path = '', digest = '', mode = '', how = ''] = words;
       const { code, text } = await withRights([path, mode, staging.pathOf(digest, from), digest, how], PLACE_MS_MAX);
-      // The next upload with this digest would resume a damaged one.
+      // A damaged upload is removed too, because the next upload with this digest would resume it.
       if (code === 0 || lastLine(text) === 'the checksum does not match') staging.remove(digest, from);
       if (code !== 0) throw new Fault('RN-ACT-003', lastLine(text));
       return BUNDLE_MODE.test(mode) ? lastLine(text) : `wrote ${path}`;

@@ -22,7 +22,10 @@ const SETTLE_MS = 3 * SECOND;
 
 type Mesh = Pick<MeshNode, 'status' | 'record'>;
 
-/** Why this node cannot go down now, or undefined. With one or two voters, the person who approved has accepted the outage. */
+/**
+ * Returns why this node cannot go offline now without loss of quorum, or undefined if it can. With one or two voters,
+ * the person who approved has accepted the outage.
+ */
 export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>): string | undefined {
   const voters = nodes.filter(({ voter }) => voter);
   if (mesh === null || voters.length <= 2 || !voters.some(({ self }) => self)) return undefined;
@@ -32,7 +35,10 @@ export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>)
     : `without this node only ${String(others)} of ${String(voters.length)} voters would be online, and quorum needs ${String(mesh.quorum)}`;
 }
 
-/** Waits, because the previous voter may still be rebooting. */
+/**
+ * Waits until the mesh would keep quorum without this node, because the previous voter may still be rebooting. Throws
+ * after `quorumMsMax`.
+ */
 async function quorumStays(mesh: Mesh): Promise<void> {
   const deadline = systemClock.mono() + LIMITS.quorumMsMax;
   for (;;) {
@@ -55,7 +61,10 @@ async function look(power: Power, action: PowerAction, mesh: Mesh): Promise<Read
   };
 }
 
-/** `note` is a file that survives the reboot. */
+/**
+ * Returns the `reboot` action. `note` is the path of a file that keeps the old boot id, so that the agent can verify
+ * afterwards that the machine rebooted.
+ */
 export function reboot(power: Power, mesh: Mesh, note: string): Performer {
   return {
     look: () => look(power, 'reboot', mesh),
@@ -82,7 +91,10 @@ export function reboot(power: Power, mesh: Mesh, note: string): Performer {
   };
 }
 
-/** The node reports first, because it cannot once it is off. */
+/**
+ * Returns the `shutdown` action. The node reports its outcome before it powers off, because it cannot report
+ * afterwards.
+ */
 export function shutdown(power: Power, mesh: Mesh): Performer {
   return {
     look: () => look(power, 'poweroff', mesh),
@@ -97,7 +109,10 @@ export function shutdown(power: Power, mesh: Mesh): Performer {
   };
 }
 
-/** Stays on until every target has reported, so that the log keeps its quorum. If the request is cancelled, no node powers off. */
+/**
+ * Starts this node's part in a shutdown of the whole mesh. The node stays on until every target has reported, so that
+ * the log keeps its quorum. If the request is cancelled, no node powers off.
+ */
 export function shutDownWithMesh(power: Power, mesh: Mesh & Pick<MeshNode, 'highRiskRequest'>): string {
   const id = unreportedShutdown(mesh);
   if (id === undefined) throw new Fault('RN-ACT-003', 'the shutdown is no longer pending');

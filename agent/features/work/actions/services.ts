@@ -9,7 +9,7 @@ import { pause, type Performer, type Ready } from './performer.ts';
 
 const LOOK_MS_MAX = 10 * SECOND;
 const POLL_MS = SECOND / 2;
-/** Restarting the agent would interrupt its own step. */
+/** The agent's own systemd unit. Restarting it is refused, because that would interrupt the agent's own step. */
 const OWN = 'robonet.service';
 
 export function restartService(machine: Machine): Performer {
@@ -70,7 +70,7 @@ function bySystemd({ run }: Machine): Performer {
   };
 }
 
-/** Uses init scripts on machines without systemd. */
+/** Returns the `restart-service` action for machines without systemd, which uses init scripts. */
 function byScript({ run }: Machine): Performer {
   const scriptOf = (name = ''): string => `/etc/init.d/${name.replace(/\.service$/, '')}`;
   const look = async (script: string): Promise<Ready> => {

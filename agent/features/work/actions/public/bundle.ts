@@ -13,13 +13,13 @@ import { formatBytes } from '#core/terminal/size.ts';
 
 export interface Source {
   readonly path: string;
-  /** Relative to the target folder; `.` is that folder itself. */
+  /** The destination, relative to the target folder; `.` is that folder itself. */
   readonly name: string;
 }
 
 interface Entry extends Source {
   readonly mode: number;
-  /** Null for a folder. */
+  /** The file's size in bytes; null for a folder. */
   readonly size: number | null;
 }
 

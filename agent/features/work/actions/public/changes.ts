@@ -8,7 +8,7 @@ import { type Consequence, mergedConsequences } from '#agent/platform/health/con
 import { orderOf, performAction, stepsOf } from './perform-action.ts';
 import type { ActAnswer } from './request.ts';
 
-/** As agents word why they leave out a node that cannot be reached. */
+/** Matches the reasons that agents give for skipping a node that cannot be reached. */
 const UNREACHABLE = /offline|reach/;
 
 export const actOnNodes = defineChange({
@@ -33,7 +33,7 @@ export const actOnNodes = defineChange({
       warnings: left.filter(({ why }) => !UNREACHABLE.test(why)).map(sentenceOf),
       skipped: left.filter(({ why }) => UNREACHABLE.test(why)).map(sentenceOf),
       approval: await api.call('approvals.preview', orderOf(answer, input.words)),
-      // A node's preview has its uptime.
+      // Plans are compared by their targets alone, because a node's preview includes its uptime, which changes.
       comparedBy: targets.map(({ aid }) => aid),
       resolved: answer,
     };

@@ -1,7 +1,7 @@
 /** Declares the commands that move data between the user's terminal and nodes. Each needs an implementation in `agent/features/interfaces/language/do-errand.ts`. */
 import type { Orderable } from './orderable.ts';
 
-/** Excludes characters that need a shell to expand, such as `~` and `*`. */
+/** Matches a path on the user's computer. Excludes characters that need a shell to expand, such as `~` and `*`. */
 const PATH_HERE = /^[\w./][\w./+@=-]{0,299}$/;
 const PATH_THERE = /^(?=.{2,300}$)(\/[\w.+@=-]+)+$/;
 

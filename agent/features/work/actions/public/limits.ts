@@ -8,12 +8,12 @@ export const ACTION_LIMITS = {
   quorumMsMax: 90 * SECOND,
   /** How long an approved reboot, shutdown or restart waits for a hold; then its step fails. */
   holdMsMax: 10 * MINUTE,
-  /** A reboot has failed if the machine is still running after this long. */
+  /** How long a machine may keep running after a reboot was requested; then the reboot has failed. */
   downMsMax: 5 * MINUTE,
   /** How long a service restart may take. */
   serviceMsMax: 3 * MINUTE,
   /** How long a restarted service must stay up. */
   steadyMs: 2 * SECOND,
-  /** How long `robonet` waits for progress from the current target before reporting it. */
+  /** How long `robonet` waits for progress from an action's current target before it reports the lack of progress. */
   patienceMs: 15 * MINUTE,
 } as const;

@@ -6,7 +6,7 @@ export interface Orderable {
   /** The operation that the mesh approves, which sets the risk class. Null if the command needs no privileges. */
   readonly operation: OperationName | null;
   readonly summary: string;
-  /** Its arguments besides the nodes; null if it has none. */
+  /** The command's arguments, apart from the target nodes; null if it takes none. */
   readonly input: {
     readonly form: string;
     readonly text: string;
@@ -15,13 +15,13 @@ export interface Orderable {
     readonly wordsMin: number;
     readonly wordsMax: number;
   } | null;
-  /** What a machine must have. */
+  /** What a target machine must have, as text for the help. */
   readonly needs: string;
   /** The requirement as a `--needs` term; `*` stands for the first argument. */
   readonly term?: string;
-  /** When it counts as done, and what it returns. */
+  /** When the command counts as done and what it returns, as text for the help. */
   readonly done: string;
-  /** It exchanges files with the user's terminal, so it cannot be scheduled. */
+  /** True if the command exchanges files with the user's terminal, and so cannot be scheduled. */
   readonly isErrand?: true;
 }
 
@@ -34,7 +34,10 @@ export function termsFor({ term }: Orderable, [first = '']: readonly string[]): 
   return term === undefined ? [] : [term.replace('*', () => first)];
 }
 
-/** Validates an action's arguments. Runs on the requesting node and again on every target. */
+/**
+ * Returns what is wrong with an action's arguments, or undefined if they are valid. Runs on the requesting node and
+ * again on every target.
+ */
 export function wordsFault({ name, input }: Orderable, words: readonly string[]): string | undefined {
   if (input === null) return words.length === 0 ? undefined : `${name} takes no arguments`;
   if (words.length < input.wordsMin) return `${name} takes ${input.form}`;

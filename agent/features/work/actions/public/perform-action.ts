@@ -1,4 +1,4 @@
-/** Words a planned action, and carries it out for any client. */
+/** Describes a planned action in text, and runs it for any client. */
 import { type Previewed, shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { reportingWaits } from '#agent/features/cluster/holds/public/report-waits.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
@@ -20,25 +20,25 @@ const GONE_MS_MAX = 2 * MINUTE;
 
 type Wanted = Pick<ActRequest, 'action' | 'reason' | 'words'>;
 
-/** The fields of the document `action`. */
+/** The fields of the `--json` document `action`. */
 export interface ActionResult {
   readonly action: string;
   readonly command: CommandView;
   readonly stays: readonly string[];
 }
 
-/** Completes "would". */
+/** Describes the action as a phrase that can follow "would", such as "reboot attic-pi". */
 export function summaryOf({ action, what, targets }: ActAnswer): string {
   const verbs: Readonly<Record<string, string>> = { reboot: 'reboot', shutdown: 'shut down' };
   return `${verbs[action] ?? `${what} on`} ${targets.map(({ name }) => name).join(', ')}`;
 }
 
-/** The summary, and each node's own preview. */
+/** Returns the plan's steps as text: the action's summary, then each node's own preview. */
 export function stepsOf(plan: ActAnswer): readonly string[] {
   return [summaryOf(plan), ...plan.targets.map(({ name, text }) => `run on ${name}: ${text}`)];
 }
 
-/** The high-risk request that the action makes. */
+/** Returns the high-risk request that the action would make, in the form that `approvals.preview` takes. */
 export function orderOf({ action, wholeMesh, targets }: ActAnswer, words: readonly string[]): Previewed {
   const operation = actionOf(action)?.operation;
   assert(operation !== undefined, 'the agent plans only known actions');
@@ -59,7 +59,7 @@ export async function performAction(wanted: Wanted, plan: ActAnswer, runner: Run
   const on = plan.targets.map(({ aid }) => aid);
   const { self } = await api.call('status', {});
   const input = { action, words, needs: '', on, reason, dryRun: false };
-  // Not interruptible: Ctrl-C needs the request's id to cancel it.
+  // These calls ignore Ctrl-C, because cancelling the request needs the id that they return.
   const uninterrupted = { signal: new AbortController().signal };
   const ordered = await api.call('act', input, uninterrupted);
   const request = ordered.request ?? '';
@@ -70,7 +70,7 @@ export async function performAction(wanted: Wanted, plan: ActAnswer, runner: Run
     await reportingWaits(api, undefined, runner, done);
     command = await api.call('request', { request });
   } catch (error) {
-    // This machine is the last target, so the agent stops with it.
+    // If this machine is the last target, its agent stops during the action, which is no error.
     if (!isFault(error, 'RN-AGENT-001') || on.at(-1) !== self.aid) throw error;
     const message = `Running on ${self.name} now. See the result with \`robonet audit ${shortId({ id: request })}\`.`;
     return { message, ...(command !== undefined && { result: { action, command, stays: [] } }) };
@@ -80,7 +80,10 @@ export async function performAction(wanted: Wanted, plan: ActAnswer, runner: Run
   return outcomeOf({ action, command, stays });
 }
 
-/** Returns the rollout's last request, with the targets and outcomes of them all. Undefined if one request serves instead. */
+/**
+ * Runs the action as a rollout, and returns the last request with the targets and outcomes of all its requests. Returns
+ * undefined, without running anything, if the action should be a single request instead.
+ */
 async function rollOut(
   { action, words, reason }: Wanted,
   { targets }: ActAnswer,
@@ -91,7 +94,7 @@ async function rollOut(
   const isRollingReboot = action === 'reboot' && (targets.length > 1 || isHeld);
   if (action !== 'update-packages' && !isRollingReboot) return undefined;
   const isSigned = await signsForAll({ api, signer });
-  // Without an admin's key, people approve one request, which the log runs.
+  // Without an admin's key, people approve a single request for all nodes, whose steps the log coordinates.
   if (isRollingReboot && !isSigned) return undefined;
   const nodes = targets.map(({ aid, name }) => ({ aid, name }));
   const input = { nodes, packages: [...words], reason, nodesPerRequest: isSigned ? 1 : nodes.length };

@@ -1,4 +1,7 @@
-/** `install_file DIGEST MODE HOW COMMAND...` writes the output of the command to `$place`. `$forced_owner` and `$forced_rights` override those that it had. */
+/**
+ * Shell functions that install files safely. `install_file DIGEST MODE HOW COMMAND...` writes the output of the command
+ * to `$place`. A replaced file keeps its owner and mode, unless `$forced_owner` or `$forced_rights` is set.
+ */
 export const PLACING_FUNCTIONS = `
 no() { printf '%s\\n' "$*"; exit 3; }
 enter() {

@@ -18,7 +18,7 @@ const BUFFER_BYTES = 1024 * 1024;
 export interface Push extends Omit<ActRequest, 'action' | 'words' | 'dryRun'> {
   readonly from: string;
   readonly path: string;
-  /** For a bundle: how the node unpacks it (placing.ts). */
+  /** How the node unpacks a bundle: `files` or `folder:NAME` (placing.ts). Undefined for a single file. */
   readonly unpack?: string;
 }
 
@@ -29,7 +29,10 @@ interface PlannedPush {
   readonly send: () => Promise<ExitCode>;
 }
 
-/** For a sentence. `confirm` is called between the preview and the upload, and rejects to cancel. */
+/**
+ * Previews, uploads and installs a file for `robonet do`. `confirm` is called between the preview and the upload, and
+ * rejects to cancel.
+ */
 export function pushFile(
   client: AgentClient,
   { dryRun, confirm, ...push }: Push & { readonly dryRun: boolean; readonly confirm: () => Promise<void> },
@@ -43,7 +46,7 @@ export function pushFile(
   });
 }
 
-/** Previews the push, and keeps the file open until `use` has ended. */
+/** Previews the copy of a file to nodes and passes the plan to `use`. The file stays open until `use` has ended. */
 export async function withPlannedPush<Result>(
   client: AgentClient,
   { from, path, needs, on, reason, unpack }: Push,
@@ -76,7 +79,7 @@ export async function withPlannedPush<Result>(
             cause: error,
             next: 'Run `robonet update --everywhere`.',
           });
-        // Agents of every version report a folder in these words.
+        // Agents of every version use this text to report that the target is a folder.
         if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
         request = requestFor(inside);
         return preview(client, request, context);
@@ -92,7 +95,10 @@ export async function withPlannedPush<Result>(
   }
 }
 
-/** The general advice of RN-ACT-001, to select other nodes, does not fit a wrong target path. */
+/**
+ * Rethrows RN-ACT-001 with a next step that fits a wrong target path. The code's general advice, to select other nodes,
+ * does not.
+ */
 function rethrowWithNextStep(error: unknown): never {
   if (!isFault(error, 'RN-ACT-001')) throw error;
   const [, node, folder] = /(\S+): there is no folder ([^;]+)/.exec(error.message) ?? [];

@@ -5,7 +5,7 @@ import type { Orderable } from './orderable.ts';
 /** An action's declaration. Its name is also a `robonet` command. */
 export interface Action extends Orderable {
   readonly operation: OperationName;
-  /** It has no command of its own; another command supplies its arguments. */
+  /** True if the action has no command of its own; another command supplies its arguments. */
   readonly isPart?: true;
 }
 
@@ -91,7 +91,9 @@ export const ACTIONS = [
 
 export type ActionName = (typeof ACTIONS)[number]['name'];
 
-/** The feature `autoupdate` performs the updates of packages. */
+/**
+ * An action that this feature performs: every action except `update-packages`, which the feature `autoupdate` performs.
+ */
 export type OwnAction = Exclude<(typeof ACTIONS)[number], { name: 'update-packages' }>;
 export const OWN_ACTIONS: readonly OwnAction[] = ACTIONS.filter((action) => action.name !== 'update-packages');
 

@@ -1,4 +1,4 @@
-/** The user's request. */
+/** A user's request to run an action on nodes. */
 export interface ActRequest {
   readonly action: string;
   readonly words: readonly string[];
@@ -14,16 +14,16 @@ export interface ActTarget {
   readonly aid: string;
   readonly name: string;
   readonly voter: boolean;
-  /** The node's own preview. */
+  /** The node's own preview of the action. */
   readonly text: string;
 }
 
-/** The request that was made, or would be in a dry run. */
+/** The plan of an action, and the high-risk request that was made for it unless this is a dry run. */
 export interface ActAnswer {
   readonly action: string;
   readonly what: string;
   readonly risk: string;
-  /** In execution order. */
+  /** The nodes that run the action, in execution order. */
   readonly targets: readonly ActTarget[];
   /** Selected nodes that were skipped. */
   readonly left: readonly { readonly name: string; readonly why: string }[];
@@ -31,7 +31,7 @@ export interface ActAnswer {
   readonly needed: number | null;
   readonly voters: number;
   readonly person: boolean;
-  /** A shutdown of every online voter. */
+  /** True if the action shuts down every online voter. */
   readonly wholeMesh?: boolean;
   /** The request ID; null for a dry run. */
   readonly request: string | null;

@@ -9,22 +9,28 @@ import { HOUR, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 const input = z.object({
-  /** In rollout order. */
+  /** The target nodes, in rollout order. */
   nodes: z.array(z.object({ aid: z.string(), name: z.string() })).min(1),
-  /** Empty for all packages, and in a reboot. */
+  /** The packages to update. Empty means all packages; a reboot also leaves it empty. */
   packages: z.array(z.string()),
   reason: approvalReason,
-  /** A request ends after an hour, so each node gets its own, unless people would have to approve each. */
+  /**
+   * How many nodes one high-risk request covers. A request expires after an hour, so each node gets its own, unless
+   * people would have to approve every request.
+   */
   nodesPerRequest: z.int().min(1),
 });
 export type RolloutInput = z.output<typeof input>;
 
-/** The checkpoint, and the result. */
+/**
+ * The ids of a rollout's finished requests. The rollout stores them as its checkpoint and returns them as its result.
+ */
 export const doneRequests = z.array(z.string());
 
 /**
- * The order of an action's nodes. The node that the user waits on comes late. An update needs a server as its canary. Any other
- * action takes the voters last, because the other nodes need the log to report.
+ * Compares two nodes to decide which runs an action first. The node that the user is connected to comes late. A package
+ * update starts with a server as its canary. Any other action takes the voters last, because the other nodes need the
+ * log to report their outcomes.
  */
 export function compareTargets(action: string, a: NodeView, b: NodeView): number {
   const bySelf = Number(a.self) - Number(b.self);
@@ -40,7 +46,7 @@ function rolloutKind(action: string, lock: string, title: string): OperationKind
     patienceMs: HOUR,
     settleMs: 15 * SECOND,
     title: ({ nodes }) => `${title} ${nodes.map(({ name }) => name).join(', ')}`,
-    // A node's own update holds the lock of that node, so the rollout takes another.
+    // A node's own update holds that node's lock, so the rollout uses a lock with a different name.
     locks: ({ nodes }) => nodes.map(({ aid }) => `${lock} ${aid}`),
     permits: ({ nodes, packages }, { method, input: call }) =>
       method === 'act' &&

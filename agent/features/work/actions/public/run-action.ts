@@ -10,7 +10,7 @@ import { orderOf, performAction, stepsOf, summaryOf } from './perform-action.ts'
 import type { ActAnswer, ActRequest } from './request.ts';
 
 interface Plan extends ActAnswer {
-  /** Completes "Would ...". */
+  /** The action as a phrase that can follow "Would". */
   readonly summary: string;
   readonly outlook: string;
 }
@@ -25,7 +25,10 @@ export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): Ex
   return EXIT.ok;
 }
 
-/** Runs the checks of the targets and of the mesh, for both a dry run and the real command. */
+/**
+ * Previews an action on its targets and checks whether the mesh can approve it, for both a dry run and the real
+ * command.
+ */
 export async function preview(
   client: AgentClient,
   request: Omit<ActRequest, 'dryRun'>,
