@@ -10,7 +10,10 @@ import type { Ordered } from '#mesh/node/state/views.ts';
 /** A request to another mesh, with its result as text. */
 export type AskedAnswer = Omit<AskedView, 'result'> & {
   readonly result: string | null;
-  /** Set for a finished command, whose output is the result. */
+  /**
+   * The exit code, standard error and count of omitted output bytes of a finished command, whose standard output is
+   * `result`. Otherwise null.
+   */
   readonly command: { readonly exitCode: number; readonly stderr: string; readonly moreBytes: number } | null;
 };
 

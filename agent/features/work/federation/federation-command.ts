@@ -65,7 +65,10 @@ function capabilityWords(capability: NonNullable<Site['live']>['capability']): s
   return `${String(cores)} cores, ${formatBytes(memoryBytes)}${gpus === 0 ? '' : `, ${String(gpus)} GPU`}`;
 }
 
-/** `robonet federation run MESH JOB`. */
+/**
+ * Runs `robonet federation run MESH JOB`: sends a job to another mesh and waits for its result, unless `--detach` is
+ * given.
+ */
 export function runJob(invocation: Invocation, context: VerbContext): Promise<number> {
   const [site = '', job = '', ...command] = invocation.arguments;
   if ((job === 'command') !== command.length > 0)

@@ -11,7 +11,7 @@ export function rightsWords(rights: readonly string[]): string {
 export function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
   const named = typed === 'nothing' || typed === '' ? [] : typed.split(',').map((right) => right.trim());
   const wrong = named.find((right) => !rights.includes(right) && !SITE_LIMIT.test(right));
-  // The last value of a limit counts.
+  // If a limit is given more than once, its last value is kept.
   const stored = new Map(named.map((right) => [right.replace(SITE_LIMIT, '$1'), right.replace('=', '-')]));
   if (wrong === undefined) return [...stored.values()].toSorted();
   const suggestion = nearest(wrong, rights);
