@@ -56,7 +56,10 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   return runLocalChange({ method: 'files.download', plan, run }, invocation, context);
 }
 
-/** A listing reports its causes as text, so the text decides the next step. */
+/**
+ * Returns the error for a path that the node does not serve. A listing reports its causes only as text, so the next
+ * step is chosen by matching `message`.
+ */
 function notServed(node: string, message: string): Fault {
   let next = `Check the path on ${node}.`;
   if (/ is not world-(?:readable|accessible)$/.test(message))
@@ -77,14 +80,14 @@ async function list(
     for await (const entry of client.stream('files.list', input, { signal })) entries.push(entry);
   } catch (error) {
     if (recursive || WILDCARD.test(path) || isFault(error, 'RN-FILE-001') || signal.aborted) throw error;
-    // Older agents cannot list, but serve a single file.
+    // Older agents cannot list files, but they can serve a single file.
     await new Retry().run(
       () => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }),
       signal,
     );
     return [{ name: pattern, kind: 'file', detail: path, mode: 0o666 }];
   }
-  // The node chooses the names, and must not reach other files on this computer.
+  // The remote node chooses these names, so a name that could lead to other files on this computer is refused.
   for (const { name } of entries) {
     const parts = name.split('/');
     const escapes = parts.some((part) => ['', '.', '..'].includes(part) || part.includes(sep));
@@ -97,7 +100,10 @@ async function list(
   return entries;
 }
 
-/** As with scp, an existing folder receives the source under its own name, and any other target is the copy's name. */
+/**
+ * Returns a function that gives each entry's local path. As with scp, if the target `typed` is an existing folder, it
+ * receives the source under the source's name; any other target is the name of the copy.
+ */
 async function targets(typed: string, entries: readonly Entry[]): Promise<(entry: Entry) => string> {
   const hasFolder = entries.some(({ kind }) => kind === 'folder');
   if (typed === '-' && hasFolder) throw new Fault('RN-CLI-001', 'a folder cannot be written to standard output');

@@ -1,7 +1,7 @@
-/** The agent's service has a private /tmp. Its unit mounts the machine's own, read-only, at the path in this variable. */
+/** The path at which the agent's systemd unit mounts the machine's /tmp, read-only. The agent's own /tmp is private. */
 const HOST_TMP = process.env['HOST_TMP'];
 
-/** Where the agent finds a path of the machine. */
+/** Translates a path on the machine into the path at which the agent can read it. Only paths under /tmp differ. */
 export function hostPath(path: string): string {
   return HOST_TMP !== undefined && /^\/tmp(?:\/|$)/.test(path) ? `${HOST_TMP}${path.slice('/tmp'.length)}` : path;
 }

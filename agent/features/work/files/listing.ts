@@ -9,10 +9,10 @@ import { EVERYBODY_ENTERS, EVERYBODY_READS, KERNEL, wordsFor } from './public-fi
 const LINKS_MAX = 40;
 
 export interface Entry {
-  /** Relative to the parent of the requested path. */
+  /** The entry's path, relative to the parent of the requested path. */
   readonly name: string;
   readonly kind: 'file' | 'folder' | 'skipped';
-  /** The path without links, or why the entry was skipped. */
+  /** The absolute path with symbolic links resolved or, for a skipped entry, why it was skipped. */
   readonly detail: string;
   readonly mode: number;
 }
@@ -63,7 +63,10 @@ async function inspect(
   return { ...entry, kind: 'folder', children: await namesIn(path) };
 }
 
-/** Like realpath, but only through folders that every user may enter. */
+/**
+ * Resolves symbolic links as realpath does, but throws if the path leads through a folder that not every user may
+ * enter.
+ */
 async function resolve(start: string, relative: string): Promise<string> {
   let path = start;
   const pending = relative.split('/');
@@ -98,7 +101,10 @@ function at<Value>(path: string, read: (real: string) => Promise<Value>): Promis
   });
 }
 
-/** `*` and `?` as in a shell. A regular expression could backtrack for minutes on a member's pattern. */
+/**
+ * Tests a name against a pattern with `*` and `?`, as a shell does. No regular expression is used, because one built
+ * from another member's pattern could backtrack for minutes.
+ */
 export function matches(pattern: string, name: string): boolean {
   if (name.startsWith('.') && !pattern.startsWith('.')) return false;
   const letters = Array.from(name);

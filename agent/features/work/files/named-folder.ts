@@ -9,10 +9,10 @@ export interface ListedFile {
   readonly size: number;
 }
 
-/** Names that can be transferred; other files are skipped. */
+/** Matches the file names that can be transferred; files with other names are skipped. */
 export const LISTED_NAME = /^[^./\\\p{Cc}][^/\\\p{Cc}]{0,199}$/u;
 
-/** The files after `after`, sorted by name, as many as fit into `bytesMax`. */
+/** Returns one page of a folder's files, sorted by name: the names after `after`, as many as fit into `bytesMax`. */
 export function listFolder(
   path: string,
   after: string,

@@ -23,7 +23,10 @@ export interface FileRange {
   readonly version: string;
 }
 
-/** Throws as soon as the file differs from the requested version. */
+/**
+ * Yields a world-readable file's bytes from `offset` to its end. Throws as soon as the file differs from the requested
+ * version.
+ */
 export async function* readPublicFile({ path, offset, version }: FileRange): AsyncGenerator<Uint8Array> {
   const fd = openPublic(path);
   try {
@@ -61,7 +64,7 @@ export async function withPublicFile<Value>(
   }
 }
 
-/** A string that changes when the file does. */
+/** Returns a version string for a file, which changes when the file is modified or replaced. */
 export function versionOf({ dev, ino, size, mtimeMs }: Stats): string {
   return [dev, ino, size, mtimeMs].join(':');
 }
@@ -118,7 +121,7 @@ export function wordsFor(error: unknown, way: string): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ENOENT' && way.startsWith('/var/tmp/')) return `${way} is missing or hidden from the agent; use /tmp`;
   if (code === 'ENOENT') return `${way} does not exist`;
-  // A link where a folder was expected says "not a directory".
+  // Opening a symbolic link where a folder was expected fails with ENOTDIR.
   return code === 'ELOOP' || code === 'ENOTDIR'
     ? `${way} is a symbolic link or not a folder; give the real path`
     : `${way} cannot be read: ${code}`;

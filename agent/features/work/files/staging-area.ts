@@ -20,7 +20,7 @@ import { openForAppend, writeAll } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { FILE_LIMITS as LIMITS } from './public/limits.ts';
 
-/** An uploaded chunk. An empty one asks for the current length. */
+/** One chunk of an upload. An empty chunk only queries how many bytes the node has so far. */
 export interface Piece {
   /** SHA-256 of the whole file in hexadecimal. */
   readonly digest: string;
@@ -83,7 +83,10 @@ export class StagingArea {
     rmSync(this.pathOf(digest, from), { force: true });
   }
 
-  /** Runs for every chunk, because other uploads grow too. */
+  /**
+   * Throws unless the upload fits the limits and the free disk space. Runs for every chunk, because other uploads grow
+   * meanwhile.
+   */
   #makeRoom(size: number, length: number): void {
     mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const files = this.#all();

@@ -20,10 +20,12 @@ const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const path = z.string().min(1).max(LIMITS.pathCharactersMax);
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const PIECE_MS_MAX = 30 * SECOND;
-/** The message sizes allowed at T2, at T1 and for newcomers. */
+/**
+ * The chunk sizes in bytes, largest first: for trust level T2, for T1, and for members that have not earned trust yet.
+ */
 const SIZES = [LIMITS.pieceBytesMax, LIMITS.pieceBytesKnown, LIMITS.pieceBytesNewcomer] as const;
 
-/** The messages between members. All require T2. */
+/** The request and response schemas of the file RPC methods between members. Every method requires trust level T2. */
 const MESSAGES = {
   'file.read': {
     request: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
@@ -51,7 +53,7 @@ const MESSAGES = {
   },
 } as const;
 
-/** The peer's refusals that keep their own error code. */
+/** The error codes that a peer returns in its response, so that the caller can throw the same code. */
 const REFUSALS = ['RN-FILE-001', 'RN-FILE-002'] as const;
 const TEXT_CHARACTERS_MAX = 500;
 const refused = z.strictObject({ refused: z.enum(REFUSALS), text: z.string().max(TEXT_CHARACTERS_MAX) });
@@ -65,10 +67,10 @@ export class Transfers {
   readonly #streams: StreamClient;
   readonly #staging: StagingArea;
   readonly #folders: Readonly<Record<string, string>>;
-  /** For each member, the index of the size that works. */
+  /** The index into `SIZES` of the chunk size that last worked, by member id. */
   readonly #sizes = new Map<string, number>();
 
-  /** `folders`: this node's named folders. */
+  /** `folders` maps the names of this node's named folders to their paths. */
   constructor(
     mesh: Pick<MeshNode, 'status' | 'request'>,
     streams: StreamClient,
@@ -103,7 +105,10 @@ export class Transfers {
     return { size, version };
   }
 
-  /** Resumes at the offset reached, also after the other agent has restarted. */
+  /**
+   * Yields a file's bytes from a node. After a broken link or a restart of that node's agent, resumes at the offset
+   * reached.
+   */
   async *download(node: string, range: FileRange, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
     const retry = new Retry();
     for (let { offset } = range; ;) {
@@ -125,7 +130,7 @@ export class Transfers {
     }
   }
 
-  /** A banned node has no links, and waiting for one would not help. */
+  /** Throws if the mesh has banned this node. A banned node has no links, so waiting for a link would not help. */
   #checkAdmitted(): void {
     const { state, stateReason } = this.#mesh.status();
     if (state === 'refused') throw new Fault('RN-MESH-030', `the mesh refuses this node: ${stateReason}`);
@@ -141,7 +146,7 @@ export class Transfers {
     }
   }
 
-  /** Appends to a file that awaits approval on the node, and returns its length there. */
+  /** Uploads chunks to a file that awaits approval on `node`, and returns how many bytes that node now has. */
   async upload(node: string, file: Omit<Piece, 'data'>, chunks: AsyncIterable<Uint8Array>): Promise<number> {
     let { offset } = file;
     if (this.#streams.isSupportedBy(node)) {
@@ -157,7 +162,7 @@ export class Transfers {
     return offset;
   }
 
-  /** Reads the largest chunk that this node accepts from that one. */
+  /** Reads one chunk of a file from `node`, as large as the link allows. */
   async read(node: string, file: { readonly path: string; readonly offset: number }): Promise<ResponseOf<'file.read'>> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     return this.#fitting(member, (bytesMax) => this.#ask(member, 'file.read', { ...file, bytesMax }, PIECE_MS_MAX));
@@ -191,7 +196,7 @@ export class Transfers {
     }
   }
 
-  /** Uploads a chunk and returns the file's length there. */
+  /** Uploads one chunk, or as much of it as the link allows, and returns how many bytes of the file `node` now has. */
   async bring(node: string, piece: RequestOf<'file.bring'>): Promise<number> {
     const member = findMember(membersOf(this.#mesh.status()), node);
     const bring = (bytesMax: number) =>
@@ -199,7 +204,10 @@ export class Transfers {
     return (await this.#fitting(member, bring)).there;
   }
 
-  /** The message size was fixed when the link opened. Finds the largest size that works and remembers it. */
+  /**
+   * Calls `ask` with ever smaller chunk sizes until one fits the link's message limit, and remembers that size. The
+   * limit was fixed when the link opened.
+   */
   async #fitting<Value>(member: NodeView, ask: (bytesMax: number) => Promise<Value>): Promise<Value> {
     for (let at = this.#sizes.get(member.aid) ?? 0; ; at += 1) {
       try {

@@ -1,4 +1,4 @@
-/** Shared by `robonet file get` and `put`. */
+/** Helpers that `robonet file get` and `robonet file put` share. */
 import { normalize } from 'node:path/posix';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -8,7 +8,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** Parses `attic:/etc/motd`. A plain path has no node. */
+/** Parses `NODE:/PATH`, such as `attic:/etc/motd`. For a plain absolute path, `node` is null. */
 export function placeOf(text = ''): { readonly node: string | null; readonly path: string } {
   const [, node, path] = /^([^/:]+):(\/.*)$/.exec(text) ?? [];
   if (node !== undefined && path !== undefined) return { node, path: normalize(path) };
@@ -18,7 +18,7 @@ export function placeOf(text = ''): { readonly node: string | null; readonly pat
   });
 }
 
-/** Reports progress on a terminal, once a second. */
+/** Returns a callback that prints a transfer's progress on a terminal, at most once a second. */
 export function progress({ output }: VerbContext, before = ''): (done: number, all: number) => void {
   let toldAt = systemClock.mono();
   return (done, all) => {

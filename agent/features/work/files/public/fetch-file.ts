@@ -15,9 +15,9 @@ import { Retry } from './retry.ts';
 export interface Copy {
   readonly node: string;
   readonly path: string;
-  /** `-` is standard output. */
+  /** The local destination path; `-` is standard output. */
   readonly to: string;
-  /** A new file gets its execute bits. */
+  /** The source file's mode. A newly created local file takes its execute bits from this mode. */
   readonly mode?: number;
 }
 

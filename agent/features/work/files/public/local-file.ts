@@ -8,24 +8,28 @@ import { ignoreUnsupported } from '#core/node/local-path.ts';
 import { HAS_LOCKS, waitForLock } from '#core/node/process-lock.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 
-/** The disk works during the download, so that the final sync is short. */
+/** Written data is synced to disk after this many bytes, so that the sync at the end of the download is short. */
 const SYNC_BYTES = 32 * 1024 * 1024;
 
 interface Target {
   readonly path: string;
-  /** A new file gets its execute bits. */
+  /** The source file's mode. A newly created file takes its execute bits from this mode. */
   readonly mode: number;
   readonly signal: AbortSignal;
 }
 
 type Fill = (write: (chunk: Uint8Array) => void) => Promise<void>;
 
-/** An existing file keeps its owner and mode. A link is replaced, so that no name that a node chose leads elsewhere. */
+/**
+ * Writes the chunks from `fill` to a temporary file and renames it into place. An existing file keeps its owner and
+ * mode. A symbolic link is replaced, not followed, so that a name chosen by a remote node cannot lead elsewhere.
+ */
 export async function writeLocalFile(target: Target, fill: Fill): Promise<void> {
   const { path, signal } = target;
   try {
     const { dev, ino } = await stat(dirname(path), { bigint: true });
-    // The next attempt removes what a killed one has left. Without locks, two commands must not share the name.
+    // The temporary name is stable, so the next attempt removes what a killed attempt has left. On a system without
+    // locks it includes the process id, because two commands must not share the name.
     const id = hash('sha256', `${basename(path)}/${HAS_LOCKS ? '' : process.pid}`).slice(0, 32);
     const release = await waitForLock(`download-${dev}-${ino}-${id}`, signal);
     await writeThrough(join(dirname(path), `.robonet-${id}.part`), target, fill).finally(release);
@@ -60,7 +64,10 @@ async function writeThrough(partial: string, { path, mode }: Target, fill: Fill)
   }
 }
 
-/** Undefined for nothing or a link. Throws for a device, a pipe or a folder, which a rename would destroy. */
+/**
+ * Returns the stats of the regular file at `path`, or undefined if the path is missing or a symbolic link. Throws for a
+ * device, a pipe or a folder, which a rename would destroy.
+ */
 async function existingFile(path: string): Promise<Stats | undefined> {
   const found = await lstat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
