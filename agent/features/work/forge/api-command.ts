@@ -1,4 +1,4 @@
-/** `robonet forge api`. */
+/** `robonet forge api`: starts, shows or stops the OpenAI-compatible endpoint. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { securityNotes } from '#agent/platform/http/settings.ts';

@@ -1,4 +1,7 @@
-/** An API key names its user and is derived from the endpoint's token, so all keys end with the endpoint. */
+/**
+ * API keys of the OpenAI-compatible endpoint. A key contains its user's name and is derived from the endpoint's token,
+ * so stopping the endpoint revokes all keys.
+ */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
 export function keyFor(token: string, user: string): string {

@@ -22,7 +22,7 @@ const LIMIT_NAMES: Readonly<Record<string, string>> = {
   energy: 'the energy limit',
 };
 
-/** A model must not control the terminal. */
+/** Removes control characters other than newline and tab, so that a model's output cannot control the terminal. */
 const withoutControls = (text: string): string => text.replaceAll(/[^\P{Cc}\n\t]/gu, '');
 const oneLine = (text: string): string => printable(text.trim().replaceAll(/\s*\n\s*/g, ' '));
 
@@ -49,7 +49,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const file = invocation.text('file');
   const size = invocation.number('jury');
-  // Reading it unasked would take the lines of a `while read` loop.
+  // Standard input is read only with `--file -`. Otherwise the command would consume the lines of a `while read` loop.
   if (file === undefined && isInputRedirected())
     output.note('Standard input is not part of the prompt; `--file -` adds it.');
   const prompt = [
@@ -65,7 +65,8 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
     output.note((isMidLine ? '\n' : '') + output.notePalette.dim(printable(text)));
     isMidLine = false;
   };
-  // Text in a file or pipe cannot be taken back, so it is held until the end if a failover would start again.
+  // Text written to a file or pipe cannot be withdrawn, so it is buffered until the end if a failover would restart the
+  // answer.
   let holds = false;
   let held = '';
   let hasWritten = false;

@@ -13,7 +13,10 @@ import type { Router } from './router.ts';
 import { route } from './routing.ts';
 
 const POOL = 'forge';
-/** Jobs in flight for each slot. A short queue lets routing leave out a slow striker near the end. */
+/**
+ * The number of jobs in flight for each slot of a striker. A short queue lets routing avoid a slow striker near the end
+ * of a batch.
+ */
 const JOBS_PER_SLOT = 4;
 const job = question.extend({ user: z.string() });
 

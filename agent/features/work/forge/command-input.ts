@@ -11,7 +11,10 @@ export function readText(path: string, bytesMax: number): string {
   return file.text;
 }
 
-/** The name under which usage is counted on a node's own socket. */
+/**
+ * Returns the login name of the person who runs the command. Usage is recorded under this name for requests on a node's
+ * local socket.
+ */
 export function localUser({ env }: Invocation): string | undefined {
   return [env['SUDO_USER'], env['USER']].find((name) => /^[\w.@-]{1,64}$/.test(name ?? ''));
 }

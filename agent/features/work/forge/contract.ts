@@ -65,7 +65,7 @@ export const requestOptions = z.object({
     .max(LIMITS.firstTokenMsMax * 144)
     .optional(),
   maxJoules: z.number().positive().optional(),
-  /** Ignored for a remote operator, whose own name counts. */
+  /** The user to whom usage is recorded. Ignored for a remote operator, whose own name is used. */
   user: userName.optional(),
 });
 export type RequestOptions = Readonly<z.infer<typeof requestOptions>>;
@@ -97,10 +97,10 @@ export type Answer = z.infer<typeof answer>;
 
 export type ChatEvent =
   | { readonly kind: 'waiting'; readonly reason: string }
-  /** With `canContinue`, a failover can usually keep the text so far. */
+  /** A striker has begun to answer. With `canContinue`, a failover can usually keep the text so far. */
   | { readonly kind: 'start'; readonly node: string; readonly model: string; readonly canContinue?: boolean }
   | { readonly kind: 'text'; readonly text: string; readonly isReasoning: boolean }
-  /** With `restarts`, the text so far is void. */
+  /** The request moved to another striker. With `restarts`, the caller must discard the text so far. */
   | { readonly kind: 'failover'; readonly why: string; readonly restarts: boolean }
   | { readonly kind: 'done'; readonly answer: Answer };
 
@@ -146,7 +146,10 @@ const workerEvent = z.union([
   z.object({ kind: z.literal('embeddings'), response: embeddingResponse }),
 ]);
 export type WorkerEvent = z.infer<typeof workerEvent>;
-/** `expectsLocal`: the model was local when it was chosen, so it must not answer if it has become remote. */
+/**
+ * The striker that a request is for. `expectsLocal` means that the model was local when it was chosen, so the striker
+ * must refuse the request if the model has become remote.
+ */
 const target = z.object({
   striker: strikerName,
   isPrivate: z.boolean().optional(),
@@ -166,7 +169,8 @@ export const contract = {
       input: nothing,
       output: strikerList,
     },
-    // A server receives the private prompts that its node is trusted with, and no undo brings back a removed one's key.
+    // Adding and removing are protected, because a server receives the private prompts that its node is trusted with,
+    // and no undo restores a removed server's key.
     'forge.add': {
       summary: 'Probe a model server and register it on a node.',
       role: 'admin',

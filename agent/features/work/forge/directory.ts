@@ -11,14 +11,19 @@ import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import { STRIKER_SKILL } from './public/names.ts';
 import { keyOf, rankAfter, recoveredRank } from './routing.ts';
 
-/** An older report is refreshed in the background, so that a request does not wait for it. */
+/**
+ * The age after which a node's report is refreshed. The refresh runs in the background, so that a request does not wait
+ * for it.
+ */
 const FRESH_MS = SECOND / 2;
 const USABLE_MS = 60 * SECOND;
 const rankSchema = z.object({ rank: z.number().min(0).max(1), at: z.number() });
 
 interface NodeReports {
   readonly at: number;
-  /** Their load leaves out this node's requests. Null if the node did not answer. */
+  /**
+   * The node's strikers, or null if the node did not respond. Their `load` excludes the requests that this node sent.
+   */
   readonly reports: readonly StrikerReport[] | null;
 }
 
@@ -34,7 +39,7 @@ export class Directory {
     this.#ranks = platform.store.at('trusted/ranks/', rankSchema);
   }
 
-  /** Call before `list`. With `isStrict`, waits for new reports from all nodes. */
+  /** Updates the nodes' reports; call it before `list`. With `isStrict`, waits for new reports from all nodes. */
   async refresh(isStrict: boolean): Promise<void> {
     const waits = this.#nodes().flatMap(({ aid }) => {
       const age = systemClock.mono() - (this.#reports.get(aid)?.at ?? -Infinity);
@@ -90,7 +95,10 @@ export class Directory {
     };
   }
 
-  /** Without a quorum the rank stays as it is. */
+  /**
+   * Raises or lowers a striker's rank according to whether it agreed with a jury's majority. Without a quorum the rank
+   * is unchanged.
+   */
   async judge(striker: StrikerView, hasAgreed: boolean): Promise<void> {
     if (hasAgreed && striker.rank === 1) return;
     try {

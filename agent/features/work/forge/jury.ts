@@ -63,7 +63,7 @@ function majorityOf(texts: readonly string[], size: number): string | null {
   return [...Map.groupBy(texts, comparable).values()].find(({ length }) => length > size / 2)?.[0] ?? null;
 }
 
-/** Ignores letter case, spacing, quotes, emphasis and final punctuation. */
+/** Normalizes an answer so that a comparison ignores letter case, spacing, quotes, emphasis and final punctuation. */
 function comparable(text: string): string {
   return text
     .toLowerCase()

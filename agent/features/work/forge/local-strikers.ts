@@ -1,4 +1,7 @@
-/** The model servers of this node. Their addresses and keys stay in its own folder. */
+/**
+ * The model servers that are registered on this node. Their addresses and keys are stored only in this node's state
+ * folder.
+ */
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
@@ -32,7 +35,10 @@ export class LocalStrikers {
     return striker;
   }
 
-  /** Replaces a striker of the same name, and keeps its default models unless others are given. */
+  /**
+   * Probes a model server and registers it. A striker of the same name is replaced, and keeps its default models unless
+   * new ones are given or its URL changes.
+   */
   async add(given: StrikerConfig, isDryRun: boolean): Promise<StrikerReport> {
     const earlier = this.#strikers.get(given.name)?.config;
     const chosen = Object.fromEntries(Object.entries(given.defaults ?? {}).filter(([, name]) => name !== undefined));

@@ -28,7 +28,10 @@ export function serveModelFiles({ api, log }: Platform, configs: () => readonly 
     .listen(SOCKET);
 }
 
-/** Runs in the service's folder. Leaves `VERSION.gguf` there, resuming a partial copy and deleting other versions. */
+/**
+ * Copies a stored model to `VERSION.gguf` in the current folder, which is the service's folder. Resumes a partial copy
+ * and deletes other versions.
+ */
 export async function fetchModelFile(version: string, size: number): Promise<undefined> {
   const whole = `${version}.gguf`;
   const part = `${version}.gguf.part`;

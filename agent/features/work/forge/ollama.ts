@@ -1,4 +1,7 @@
-/** Ollama's own API. Its OpenAI API hides which models are remote and which context is loaded, and truncates long input without saying so. */
+/**
+ * The client for Ollama's native API. Ollama's OpenAI API hides which models are remote and which context size is
+ * loaded, and silently truncates long input.
+ */
 import * as z from 'zod';
 import { jsonOf } from '#core/bytes/json.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -28,7 +31,7 @@ type Model = Omit<ModelReport, 'tokensPerSecond'>;
 export class Ollama {
   readonly #server: Server;
   readonly #details = new Map<string, { readonly digest: unknown; readonly value: z.infer<typeof details> }>();
-  /** The context with which each model was last seen loaded. */
+  /** The context size in tokens with which each model was last seen loaded, by model name. */
   readonly #contexts = new Map<string, number>();
   #isRecognised = false;
 
@@ -36,7 +39,10 @@ export class Ollama {
     this.#server = server;
   }
 
-  /** Completes the models of the OpenAI API. Undefined if the server is not Ollama. */
+  /**
+   * Adds what Ollama's native API reports to the models that its OpenAI API listed. Returns undefined if the server is
+   * not Ollama.
+   */
   async describe(models: readonly Model[], signal: AbortSignal): Promise<readonly Model[] | undefined> {
     const tags = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models;
     if (tags?.some(({ name }) => models.some(({ id }) => id === name)) !== true) {
@@ -76,7 +82,10 @@ export class Ollama {
     return described;
   }
 
-  /** Asks anew, because a name can come to stand for a remote model between two probes. */
+  /**
+   * Returns whether a model runs on the server itself. Queries Ollama every time, because a name can come to refer to a
+   * remote model between two probes.
+   */
   async isLocal(model: string, signal: AbortSignal): Promise<boolean> {
     const tag = tagList
       .safeParse(await this.#fetch('tags', undefined, signal))
@@ -84,14 +93,18 @@ export class Ollama {
     return tag !== undefined && !tag.remote_host;
   }
 
-  /** Has Ollama read a prompt that may be too long, with truncation off. The real request then finds the prompt in the cache. */
+  /**
+   * Throws if a prompt does not fit the model's context. To find out, sends a prompt that may be too long to Ollama
+   * with truncation off; the real request then finds the prompt in Ollama's cache.
+   */
   async refuseOverlong(request: ChatRequest, signal: AbortSignal): Promise<void> {
     const { model = '', tools } = request;
     const messages = request.messages.map(nativeMessage);
     const bytes = textLength(request);
-    // A model that is not loaded may get any context. A larger one that is loaded may be another client's, and Ollama then reloads the model.
+    // A model that is not loaded may get any context size. A larger context that is loaded now may have been requested
+    // by another client, and Ollama then reloads the model.
     const context = Math.min((await this.#readContexts(signal)).get(model) ?? 0, CONTEXT_TOKENS_MIN);
-    // A token has at least one byte. The other half is left for the model's template.
+    // A token has at least one byte, so a prompt this short fits. Half of the context is left for the model's template.
     if (bytes < context / 2 && messages.every(({ images }) => images.length === 0)) return;
     const response = await this.#fetch(
       'chat',
@@ -105,13 +118,16 @@ export class Ollama {
     );
   }
 
-  /** A prompt that fills the whole context was cut to it. */
+  /** Throws if the prompt filled the model's whole context, which means that Ollama truncated it. */
   async refuseIfCut(model: string, promptTokens: number, signal: AbortSignal): Promise<void> {
     await this.#readContexts(signal);
     if (promptTokens >= (this.#contexts.get(model) ?? Infinity)) throw this.#tooLong(model);
   }
 
-  /** Undefined if only the OpenAI API is reachable. */
+  /**
+   * Computes embeddings through the native API, with truncation off. Returns undefined if only the OpenAI API is
+   * reachable.
+   */
   async embed(
     { model = '', input, dimensions, encoding_format: format }: EmbeddingRequest,
     signal: AbortSignal,
@@ -148,7 +164,7 @@ export class Ollama {
     );
   }
 
-  /** Returns the contexts of the models that are loaded now. */
+  /** Returns the context size in tokens of each model that is loaded now. */
   async #readContexts(signal: AbortSignal): Promise<ReadonlyMap<string, number>> {
     const loaded = new Map<string, number>();
     for (const { name, context_length: tokens } of loadedList.safeParse(await this.#fetch('ps', undefined, signal)).data
@@ -174,7 +190,10 @@ export class Ollama {
   }
 }
 
-/** One damaged model must not take the others down. */
+/**
+ * Returns an error handler that ignores a fault unless `signal` has aborted, so that one damaged model does not make
+ * the other models unavailable.
+ */
 const unlessAborted =
   (signal: AbortSignal) =>
   (error: unknown): undefined => {

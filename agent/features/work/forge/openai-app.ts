@@ -31,7 +31,10 @@ const STATUSES: Readonly<Record<string, readonly [Status, code: string]>> = {
   'RN-FORGE-009': [429, 'insufficient_quota'],
 };
 
-/** `userOf` returns the user whom a key belongs to. */
+/**
+ * Builds the HTTP application of the OpenAI-compatible endpoint. `userOf` returns the user to whom an API key belongs,
+ * or undefined for an invalid key.
+ */
 export function application(
   router: Router,
   directory: Directory,
@@ -146,7 +149,10 @@ interface StreamFormat {
   failure(body: ErrorBody): SSEMessage;
 }
 
-/** The status is sent with the first output, so that errors before it get their own. */
+/**
+ * Streams a chat as server-sent events. The response starts only with the first output, so that an earlier error gets
+ * its own HTTP status.
+ */
 async function streamed(
   c: Context<HttpEnv>,
   events: AsyncGenerator<ChatEvent>,
@@ -191,7 +197,10 @@ function chunkFormat(head: object, options: unknown, chunksFor: (event: ChatEven
 
 const nowInSeconds = (): number => Math.floor(systemClock.wall() / 1_000);
 
-/** Ollama's clients read the first field, and those of llama.cpp the second. */
+/**
+ * Returns the reasoning text under both field names: Ollama's clients read `reasoning`, and llama.cpp's read
+ * `reasoning_content`.
+ */
 const reasoningOf = (text: string | undefined): object =>
   text === undefined ? {} : { reasoning: text, reasoning_content: text };
 
@@ -220,7 +229,7 @@ async function bodyOf<Body>({ req, env }: Context<HttpEnv>, schema: z.ZodType<Bo
   const json: unknown = await req.json().catch((error: unknown) => {
     throw error instanceof SyntaxError ? new Fault(errors['RN-FORGE-007'], 'the body is not JSON') : error;
   });
-  // From here on the client is silent for as long as the model takes.
+  // The idle timeout is turned off, because the client sends nothing more while the model works.
   env.incoming.socket.setTimeout(0);
   const checked = check(schema, json, 'body');
   if (checked.kind === 'valid') return checked.value;

@@ -1,4 +1,4 @@
-/** Finds out what a model server really offers. */
+/** Probes a model server for its actual models, context sizes, slots and speed. */
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -41,7 +41,7 @@ const SPEED_TEST = { messages: [{ role: 'user', content: 'Count from 1 to 50.' }
 export interface ServerFacts {
   readonly isLlamaCpp: boolean;
   readonly isOllama: boolean;
-  /** The server itself is outside the local network. */
+  /** True if the server itself is outside the local network. */
   readonly isRemote: boolean;
   readonly models: readonly Omit<ModelReport, 'tokensPerSecond'>[];
   readonly slots: number;
@@ -71,7 +71,7 @@ export async function probe(config: StrikerConfig, ollama: Ollama): Promise<Serv
   };
 }
 
-/** Whether all its addresses are private, or in a subnet of this node. */
+/** Returns whether every address of the URL's host is private or in a subnet of this node. */
 async function isOnLocalNetwork(url: string): Promise<boolean> {
   const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []));
@@ -86,7 +86,10 @@ async function isOnLocalNetwork(url: string): Promise<boolean> {
   return addresses.every(({ address }) => local.check(address, familyOf(address)));
 }
 
-/** Tokens per second; undefined for a model that does not chat. */
+/**
+ * Measures a model's speed in tokens per second with a short prompt. Returns undefined if that fails, as it does for a
+ * model that cannot chat.
+ */
 export async function measureSpeed(
   config: StrikerConfig,
   model: string,
@@ -102,7 +105,10 @@ export async function measureSpeed(
   return meter.tokensPerSecond;
 }
 
-/** Starts at the first token, so that loading the model and reading the prompt do not count. */
+/**
+ * Measures tokens per second. Timing starts at the first token, so that loading the model and reading the prompt do not
+ * count.
+ */
 export class SpeedMeter {
   #tokens = 0;
   #firstAt = 0;
@@ -118,7 +124,7 @@ export class SpeedMeter {
   }
 }
 
-/** Where the owner's figures differ from the server's. */
+/** Returns a note for each figure, context size or speed, that the striker's configuration overstates. */
 export function corrections(config: StrikerConfig, model: ModelReport | undefined): readonly string[] {
   const { contextTokens = 0, tokensPerSecond = 0 } = config;
   if (model === undefined) return [];

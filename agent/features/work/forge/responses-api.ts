@@ -86,7 +86,7 @@ export interface ResponseEvent {
   readonly [field: string]: unknown;
 }
 
-/** Turns the events of a chat into those of a response. The last one holds the whole response. */
+/** Converts the events of a chat into the events of OpenAI's Responses API. The last event holds the whole response. */
 export class ResponseWriter {
   readonly #head: object;
   readonly #output: object[] = [];

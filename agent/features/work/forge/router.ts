@@ -22,13 +22,15 @@ const CONVERSATIONS_MAX = 1_000;
 export interface Routing extends RequestOptions {
   readonly user: string;
   readonly signal: AbortSignal;
-  /** The caller can discard text that it has received. */
+  /** True if the caller can discard text that it has received, so that a failover may restart the answer. */
   readonly mayRestart: boolean;
-  /** Use only this striker. */
+  /** The only striker that may serve the request. Undefined lets the router choose. */
   readonly pinned?: StrikerView;
 }
 
-/** What a request has learnt from its failed attempts. */
+/**
+ * The state of a request across attempts: its needs, as narrowed by failures, and the keys of the strikers that failed.
+ */
 interface Attempts {
   needs: Needs;
   readonly failed: string[];
@@ -42,7 +44,10 @@ interface Progress {
   joules: number;
 }
 
-/** It counts towards the striker's load from the moment of the choice, so that simultaneous requests spread. */
+/**
+ * The striker chosen for an attempt. The request counts towards its load from the choice until `release`, so that
+ * simultaneous requests spread over the strikers.
+ */
 interface Chosen extends Candidate {
   release(): void;
 }
@@ -201,7 +206,10 @@ export class Router {
     };
   }
 
-  /** One attempt, which ends early at the time or energy limit. */
+  /**
+   * Runs one attempt on the chosen striker, and adds its output to `partial`. The attempt ends early at the time or
+   * energy limit.
+   */
   async *#attempt(
     chosen: Chosen,
     chat: ChatRequest,
@@ -267,7 +275,10 @@ export class Router {
     }
   }
 
-  /** Prefers a striker that has not failed. `failure` is thrown if no striker is left. */
+  /**
+   * Chooses the best striker, preferring those that have not failed for this request. If no striker is suitable, throws
+   * `failure`, or the routing error if there is none.
+   */
   async #choose({ needs, failed }: Attempts, { pinned }: Routing, failure?: Fault): Promise<Chosen> {
     const best = (): Candidate => {
       const { strikers, unreachable } = this.#directory.list();
@@ -327,7 +338,10 @@ function targetOf(
   return { striker: striker.name, isPrivate: routing.private, expectsLocal: model.isRemote === false };
 }
 
-/** llama.cpp continues a final assistant message, and streams only the rest. */
+/**
+ * Returns the request that continues an answer after `text`, by ending it with an assistant message. llama.cpp
+ * continues such a message, and streams only the rest.
+ */
 function continuation(request: ChatRequest, model: string, text: string, tokensLeft: number): ChatRequest {
   const last = request.messages.at(-1);
   const prefix = last?.role === 'assistant' && typeof last.content === 'string' ? last.content : undefined;

@@ -8,15 +8,18 @@ import { errors } from './public/errors.ts';
 import { FORGE_LIMITS as LIMITS } from './public/limits.ts';
 import { defaultOf, isNamed, isRemote } from './public/models.ts';
 
-/** Assumed for a model that has not answered yet. */
+/** The speed that is assumed for a model that has not answered yet. */
 const TOKENS_PER_SECOND_DEFAULT = 10;
 
 export interface Needs {
-  /** Undefined or `auto` for any. */
+  /** The requested model's name; undefined or `auto` selects each striker's default model. */
   readonly model?: string | undefined;
   readonly isEmbedding?: boolean;
   readonly characters: number;
-  /** A striker with this context size has refused the prompt. */
+  /**
+   * A context size, in tokens, for which a striker has refused the prompt as too long. Only larger contexts are
+   * suitable.
+   */
   readonly refusedContext?: number;
   readonly aid?: string | undefined;
   readonly isPrivate?: boolean | undefined;
@@ -32,7 +35,7 @@ export interface Candidate {
 
 export const keyOf = ({ aid, name }: Pick<StrikerView, 'aid' | 'name'>): string => `${aid}/${name}`;
 
-/** The suitable strikers, best first. Throws with the first need that none of them meets. */
+/** Returns the suitable strikers, best first. If there is none, throws an error that names the first unmet need. */
 export function route({ strikers, unreachable }: StrikerList, needs: Needs): readonly [Candidate, ...Candidate[]] {
   const wanted = needs.model === 'auto' ? undefined : needs.model;
   const placed = strikers.filter(({ aid }) => (needs.aid ?? aid) === aid);
@@ -94,7 +97,10 @@ export function remoteFault(model: string): Fault {
   );
 }
 
-/** Proportional to the time until the answer would be complete. Rank weighs heavily, trust by at most a tenth. */
+/**
+ * Returns a candidate's cost, which is proportional to the time until its answer would be complete. A low rank raises
+ * the cost steeply; low trust raises it by at most a tenth.
+ */
 function costOf({ striker, model }: Candidate): number {
   const rounds = Math.floor(striker.load / striker.slots) + 1 + (0.25 * (striker.load % striker.slots)) / striker.slots;
   return (
@@ -106,7 +112,10 @@ function costOf({ striker, model }: Candidate): number {
 
 const hasFreeSlot = ({ striker }: Candidate): boolean => striker.load < striker.slots;
 
-/** llama.cpp and Ollama count the tokens themselves. Other servers may truncate silently, so the tokens are estimated. */
+/**
+ * Returns whether the prompt may be sent to a candidate. llama.cpp and Ollama count the tokens themselves. Other
+ * servers may truncate silently, so for them the tokens are estimated.
+ */
 function fits({ striker, model }: Candidate, { characters, refusedContext = 0 }: Needs): boolean {
   return (
     model.contextTokens > refusedContext &&
@@ -114,7 +123,10 @@ function fits({ striker, model }: Candidate, { characters, refusedContext = 0 }:
   );
 }
 
-/** At most one model for each striker. */
+/**
+ * Returns the striker's model with the wanted name, or its default model if no name is given. The list has at most one
+ * entry.
+ */
 function modelsOf({ models }: StrikerView, wanted: string | undefined, isEmbedding: boolean): readonly ModelReport[] {
   const model =
     wanted === undefined

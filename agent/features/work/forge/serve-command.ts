@@ -97,7 +97,10 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
   return runLocalChange({ method: 'forge.add', plan: { steps }, run }, invocation, context);
 }
 
-/** Undefined if the file is only in the store. */
+/**
+ * Checks that a local file is a GGUF model, and returns its size and modification time. Returns undefined if the file
+ * exists only in the store.
+ */
 async function inspect(
   path: string,
   isInStore: boolean,

@@ -3,7 +3,7 @@
 export interface Ticket {
   /** Resolves when the request has a slot. */
   readonly granted: Promise<void>;
-  /** Requests that get a slot before this one; null once it has one. */
+  /** Returns the number of waiting requests ahead of this request, or null once it has a slot. */
   ahead(): number | null;
   /** Frees the slot, or leaves the queue. */
   release(): void;

@@ -30,7 +30,7 @@ export function add(invocation: Invocation, context: VerbContext): Promise<numbe
   });
 }
 
-/** Accepts `host:port`, and a URL with or without `/v1`. */
+/** Returns a model server's base URL from what the user typed: `host:port`, or a URL with or without `/v1`. */
 function serverUrl(typed: string): string {
   const url = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
   if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')

@@ -24,7 +24,7 @@ import { Slots, type Ticket } from './slots.ts';
 const PURPOSES: readonly Purpose[] = ['chat', 'embedding'];
 
 export class Striker {
-  /** Replaced when a default model is recorded. */
+  /** The striker's configuration. The object is replaced when a default model is recorded. */
   config: StrikerConfig;
   readonly #ollama: Ollama;
   readonly #slots = new Slots();
@@ -100,7 +100,10 @@ export class Striker {
     this.#stopped.abort();
   }
 
-  /** Reports progress while nothing else happens, so that the caller can tell a slow model from a dead node. */
+  /**
+   * Queues and runs one request. Yields progress events while there is no output, so that the caller can distinguish a
+   * slow model from a dead node.
+   */
   async *serve(work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     if (this.#slots.load >= this.#slots.size + LIMITS.queueMax)
       throw new Fault(
@@ -113,7 +116,7 @@ export class Striker {
     try {
       if (ticket.ahead() !== null) yield { kind: 'progress', ahead: ticket.ahead() };
       for (let next = events.next(); ;) {
-        // Its failure may come after the caller has left.
+        // The pending event may reject after the caller has left.
         next.catch(() => undefined);
         const result = await within(next, LIMITS.keepAliveMs);
         if (result?.done === true || signal.aborted) return;
@@ -184,7 +187,10 @@ export class Striker {
     return response;
   }
 
-  /** The defaults come first, because earlier releases take the first model. If one is gone, the oldest model stands in. */
+  /**
+   * Returns the server's models with the defaults first, because earlier releases use the first model. If a recorded
+   * default is gone, the oldest model replaces it.
+   */
   #models(): ModelReport[] {
     const { models = [], isRemote: isServerRemote = false } = this.#facts ?? {};
     const defaults = PURPOSES.map((purpose) => {
@@ -204,7 +210,10 @@ export class Striker {
       .toSorted((a, b) => Number(b.isDefault) - Number(a.isDefault));
   }
 
-  /** llama.cpp has the one model that it was started with. */
+  /**
+   * Records a default model for each purpose that has none yet. Skips llama.cpp, which has only the model that it was
+   * started with.
+   */
   #recordDefaults({ isLlamaCpp, models }: ServerFacts): void {
     for (const purpose of isLlamaCpp ? [] : PURPOSES) {
       const id = this.config.defaults?.[purpose] === undefined ? defaultOf(models, purpose)?.id : undefined;
@@ -225,7 +234,10 @@ export class Striker {
     });
   }
 
-  /** Only the default model is tested, because a server such as Ollama would load each of them. */
+  /**
+   * Measures the speed of the default chat model. Other models are not tested, because a server such as Ollama would
+   * have to load each one.
+   */
   async #measure(): Promise<void> {
     const model = defaultOf(this.#models(), 'chat')?.id;
     if (model !== undefined) this.#learn(model, await measureSpeed(this.config, model, this.#stopped.signal));
@@ -236,7 +248,7 @@ export class Striker {
   }
 }
 
-/** Undefined if the promise has not settled in time. */
+/** Waits up to `ms` for a promise. Resolves with its value, or with undefined if it has not settled in time. */
 export async function within<Value>(promise: Promise<Value>, ms: number): Promise<Value | undefined> {
   let timer: NodeJS.Timeout | undefined;
   try {

@@ -1,4 +1,4 @@
-/** Rows for the terminal, the web page and sentences. */
+/** Table rows of strikers and usage, for the terminal, the web page and `robonet do`. */
 import type { ModelReport } from './public/model-report.ts';
 import type { StrikerView, UsageRow } from './contract.ts';
 import { isRemote, serves } from './public/models.ts';

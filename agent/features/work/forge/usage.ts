@@ -24,7 +24,7 @@ export class Usage {
     this.#platform = platform;
   }
 
-  /** Written within a few seconds, so that a busy node makes few writes. */
+  /** Queues a usage row. Rows are written together within a few seconds, so that a busy node makes few writes. */
   record(row: UsageRow): void {
     this.#pending.push(row);
     this.#schedule();

@@ -53,7 +53,7 @@ function modelsAnswer(
   };
 }
 
-/** Fastest first. */
+/** Answers a question about the models' speeds and context sizes, listing the fastest model first. */
 function specsAnswer({ strikers, unreachable }: StrikerList, { model }: { readonly model?: string }): Answer {
   const rows = strikers
     .flatMap(({ node, models }) => models.map((one) => ({ ...one, node })))

@@ -1,50 +1,56 @@
 import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const FORGE_LIMITS = {
-  /** Model servers on one node; more are refused. */
+  /** The most model servers on one node; more are refused. */
   strikersMax: 16,
-  /** Models listed for one server. */
+  /** The most models listed for one model server. */
   modelsMax: 100,
-  /** The text of one chat request, and what is sent to a striker's node in one message. */
+  /** The largest text of one chat request, and the most that is sent to a striker's node in one message. */
   requestBytesMax: 1024 * 1024,
-  /** One request to the endpoint, with its images or all its embedding inputs. */
+  /** The largest request to the OpenAI-compatible endpoint, with its images or all its embedding inputs. */
   bodyBytesMax: 32 * 1024 * 1024,
-  /** Inputs of one embedding request, as at OpenAI. */
+  /** The most inputs in one embedding request, as at OpenAI. */
   embeddingInputsMax: 2_048,
-  /** They are sent to the server in slices of this many. */
+  /** The number of embedding inputs that are sent to a model server at a time. */
   embeddingSliceInputs: 16,
-  /** Assumed where a server cannot count a prompt's tokens. */
+  /** The bytes per token that are assumed when a model server cannot count a prompt's tokens. */
   bytesPerToken: 3,
-  /** One response of a model server that is not streamed, or one event of a stream. */
+  /** The largest response of a model server that is not streamed, or the largest event of a stream. */
   responseBytesMax: 1536 * 1024,
-  /** Requests that wait for one striker; more are refused. */
+  /** The most requests that wait for one striker; more are refused. */
   queueMax: 64,
-  /** Context size assumed for a server that does not state one. */
+  /** The context size, in tokens, that is assumed for a model server that does not report one. */
   contextTokensDefault: 4_096,
-  /** A server is checked this often, and must answer within this time. */
+  /** The interval between checks of a model server, and the time within which it must respond. */
   probeMs: 5 * SECOND,
-  /** A server may take this long to load a model and read the prompt. */
+  /** The longest time that a model server may take to load a model and read the prompt. */
   firstTokenMsMax: 10 * MINUTE,
-  /** An answer that pauses this long counts as broken. */
+  /** The longest pause in an answer; after a longer one, the answer counts as broken. */
   stallMsMax: 30 * SECOND,
-  /** The same for a request with tools, if the server sends a call only when it is complete. */
+  /**
+   * The longest pause in the answer to a request with tools, if the model server sends a tool call only when it is
+   * complete.
+   */
   toolCallMsMax: 20 * MINUTE,
-  /** A silent stream to an API client gets a comment this often, so that the client keeps waiting. */
+  /** The interval between keep-alive comments on an idle stream to an API client, so that the client keeps waiting. */
   commentMs: 15 * SECOND,
-  /** A striker's node reports this often during a request. */
+  /** The interval at which a striker's node reports progress during a request. */
   keepAliveMs: SECOND,
-  /** A request moves to another striker when its node has been silent this long. */
+  /** How long a striker's node may send nothing before the request moves to another striker. */
   silenceMsMax: 4 * SECOND,
-  /** Attempts for one request. */
+  /** The most attempts for one request, over all strikers. */
   attemptsMax: 4,
-  /** Prompts in one batch. */
+  /** The most prompts in one batch. */
   batchItemsMax: 10_000,
-  /** All prompts of one batch together. */
+  /** The largest total size of the prompts in one batch. */
   batchBytesMax: 16 * 1024 * 1024,
-  /** Once a majority agrees, the other jurors get as long again, and at least this long. */
+  /**
+   * The shortest time that a jury's remaining strikers get once a majority agrees. They get as long again as the
+   * majority took, if that is longer.
+   */
   juryGraceMs: 5 * SECOND,
-  /** Half of a lost rank returns in this time. */
+  /** The time in which a striker regains half of the rank that it lost. */
   rankRecoveryMs: DAY,
-  /** Usage is kept this long. */
+  /** How long usage records are kept. */
   usageMsMax: 400 * DAY,
 } as const;

@@ -11,7 +11,10 @@ export const chatRequest = z.looseObject({
 });
 export type ChatRequest = z.infer<typeof chatRequest>;
 
-/** `/v1/completions` travels as a chat whose messages, joined, are the prompt. This field marks it, and holds the suffix. */
+/**
+ * The field that marks a chat request as a `/v1/completions` request, and holds its suffix. The messages of such a
+ * chat, joined, are the prompt.
+ */
 export const COMPLETION = 'robonet_completion';
 
 export const completionRequest = chatRequest.omit({ messages: true }).extend({
@@ -20,7 +23,7 @@ export const completionRequest = chatRequest.omit({ messages: true }).extend({
   echo: z.literal(false).nullish(),
 });
 
-/** Bytes as JSON, without images, which are not tokenised as text. */
+/** Returns a value's size in bytes as JSON, without images and audio, which are not tokenised as text. */
 export function textLength(value: unknown): number {
   return Buffer.byteLength(
     JSON.stringify(value, (key, each: unknown) => (key === 'image_url' || key === 'input_audio' ? undefined : each)),
@@ -47,7 +50,7 @@ const delta = z.object({
 });
 const tokenCounts = z.object({ prompt_tokens: z.int().min(0), completion_tokens: z.int().min(0).default(0) });
 
-/** One event of a stream, or a whole response. */
+/** The schema of a model server's reply to a chat: one event of a stream, or a whole response. */
 export const serverChunk = z.object({
   choices: z
     .array(
@@ -76,7 +79,10 @@ export const toolCall = z.object({
 });
 export type ToolCall = z.infer<typeof toolCall>;
 
-/** What a server's answer consists of. Tool calls come whole and only at the end, so that a failover cannot repeat one. */
+/**
+ * One part of a model server's answer: a piece of text, or the end. Tool calls come whole and only at the end, so that
+ * a failover cannot repeat a call.
+ */
 export const answerPart = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('text'), text: z.string(), isReasoning: z.boolean() }),
   z.object({

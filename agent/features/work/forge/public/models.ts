@@ -1,10 +1,16 @@
-/** What a model can do, and which one answers when none is named. Pure. Agents of earlier releases report only a model's name. */
+/**
+ * Decides what a model can do, and which model is used when a request names none. Pure. Agents of earlier releases
+ * report only a model's name.
+ */
 import type { ModelReport } from './model-report.ts';
 
 type Model = Pick<ModelReport, 'id' | 'isRemote' | 'canChat' | 'canEmbed' | 'isDefault'>;
 export type Purpose = 'chat' | 'embedding';
 
-/** Ollama forwards these names to its cloud. */
+/**
+ * Returns whether a model runs outside the local network. Ollama forwards names that end in `:cloud` or `-cloud` to its
+ * cloud.
+ */
 export const isRemote = (model: Model): boolean => model.isRemote === true || /:(?:.*-)?cloud$/i.test(model.id);
 
 export function serves({ id, canChat, canEmbed }: Model, purpose: Purpose): boolean {
@@ -13,10 +19,15 @@ export function serves({ id, canChat, canEmbed }: Model, purpose: Purpose): bool
 
 export const isNamed = ({ id }: Model, name: string): boolean => id === name || id === `${name}:latest`;
 
-/** A default is recorded by name, and a local model's name can come to stand for a remote one. So a remote default needs a cloud name. */
+/**
+ * Returns whether a model may be a striker's default. A remote model may only if its name ends in `cloud`, because a
+ * default is recorded by name, and a local model's name can come to refer to a remote model.
+ */
 export const canBeDefault = (model: Model): boolean => !isRemote(model) || isRemote({ id: model.id });
 
-/** A remote model is the default only if its striker says so. */
+/**
+ * Returns the default model for a purpose. A remote model is chosen only if its striker has marked it as the default.
+ */
 export function defaultOf<Each extends Model>(models: readonly Each[], purpose: Purpose): Each | undefined {
   return models.find((model) => serves(model, purpose) && (model.isDefault ?? !isRemote(model)));
 }

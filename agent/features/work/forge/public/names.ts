@@ -1,5 +1,5 @@
 /** Names that the feature's declaration and other features need without loading it. */
-/** Announced by every node that has a model server, whatever its state. */
+/** The skill that every node with a model server announces, whatever that server's state. */
 export const STRIKER_SKILL = 'striker';
 export const ENDPOINT_NAME = 'openai';
 export const ENDPOINT_PORT = 7490;

@@ -14,7 +14,7 @@ import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { type AnswerPart, serverChunk, type ToolCall, type ToolCallPart } from './messages.ts';
 
 export interface Server {
-  /** Ends with the API's prefix, such as `/v1`. */
+  /** The server's base URL, which ends with the API's prefix, such as `/v1`. */
   readonly url: string;
   readonly key?: string | undefined;
 }
@@ -26,7 +26,10 @@ const errorBody = z.object({
   ]),
 });
 
-/** `path` is relative to the server's URL. Without a body it is a GET. */
+/**
+ * Sends a request to a model server and returns its JSON response. `path` is relative to the server's URL. The request
+ * is a POST with a body, and a GET without.
+ */
 export async function fetchJson(
   server: Server,
   path: string,
@@ -40,7 +43,7 @@ export async function fetchJson(
   }
 }
 
-/** Undefined if the server answers, but does not have this route. */
+/** Like `fetchJson`, but returns undefined if the server responds that it does not offer this route. */
 export async function fetchIfOffered(
   server: Server,
   path: string,
@@ -100,7 +103,7 @@ export async function* streamChat(
       usage = chunk.usage ?? usage;
       calls.add(parts ?? []);
       if (!content && !thought && calls.all.length === 0) continue;
-      // A slow reader is not the server's fault.
+      // The stall timer is off while the caller reads, because a slow reader is not the server's fault.
       clearTimeout(timer);
       if (thought) yield { kind: 'text', text: thought, isReasoning: true };
       if (content) yield { kind: 'text', text: content, isReasoning: false };
