@@ -54,14 +54,16 @@ const plugins: StateKind<z.infer<typeof saved>> = {
     return {
       writes: [
         ...(signer === null ? [] : [authorWrite({ ...signer, status: 'pinned' })]),
-        // Only the grant gives rights. A member can write the installation without the voters.
+        // The installation's value is not fixed here: only the grant gives rights, and a member can write the
+        // installation without the voters.
         { key: `plugins/${KEYS.installations}${name}`, value: {}, except: ['*'] },
         { key: `plugins/${KEYS.grants}*/${digest}`, value: grant },
       ],
       grants: [...listPermissions(manifest), ...(signer === null ? [] : [`trust in the key ${signer.key}`])],
       notes: [`on ${on.join(', ')}`],
       apply: async () => {
-        // The admin who signed it may have lost their key together with the mesh.
+        // The signer is trusted explicitly, because the admin who signed the plugin may have lost their key together
+        // with the mesh.
         const known = await api.call('plugins.authors', {});
         if (signer !== null && !known.some(({ key }) => key === signer.key))
           await approve(await api.call('plugins.set-author', { ...signer, status: 'pinned' }));

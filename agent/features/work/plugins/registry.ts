@@ -35,7 +35,10 @@ export class Registry {
     this.#cache = cache;
   }
 
-  /** Every online target checks the package itself, so a refusal is recorded on each. */
+  /**
+   * Checks a package and returns the plan for installing it. Every online target node checks the package itself, so a
+   * refusal is recorded on each.
+   */
   async stage({ name, on, dryRun }: Input<'plugins.stage'>, body: AsyncIterable<Uint8Array>): Promise<Plan> {
     const staged = name === undefined ? await receivePackage(body) : await this.#installedPackage(name);
     const before = await this.#records.installations.get(staged.manifest.name);
@@ -116,7 +119,10 @@ export class Registry {
     return previous;
   }
 
-  /** A new revision of the record ends whatever was disabled or suspended under the old one. */
+  /**
+   * Restarts a disabled or suspended plugin by rewriting its installation record. Disabling and suspension apply only
+   * to the revision under which they began.
+   */
   async resume({ name, dryRun }: Input<'plugins.resume'>, principal: Principal): Promise<Release> {
     const { value, revision } = await this.#current(name);
     const installer = this.#platform.authority.sign(principal, subjectOf(value));
@@ -183,7 +189,10 @@ export class Registry {
     return this.#cache.obtain(releases[0].digest, nodes);
   }
 
-  /** The members that have the plugin already, and those named, which must be eligible. */
+  /**
+   * Returns the nodes that an installation covers: the members that already have the plugin, and those named in `on`.
+   * Throws if a newly named node may not run plugins.
+   */
   #targets(before: Entry<Installation> | undefined, on: readonly string[]): readonly NodeView[] {
     const { members } = this.#platform;
     const wanted = new Set([...(before?.value.nodes ?? []), ...on.map((name) => members.find(name).aid)]);
@@ -260,7 +269,10 @@ export class Registry {
     }
   }
 
-  /** Only an approved write can delete the grants of removed plugins. */
+  /**
+   * Returns the writes that delete the grants of removed plugins. They are added to an approved transaction, because
+   * only an approved write can delete a grant.
+   */
   #unusedGrants(): readonly Write<unknown>[] {
     const used = new Set(this.#records.all().map(({ value }) => value.id));
     for (const { id } of this.#records.retained()) used.add(id);

@@ -71,7 +71,7 @@ export function signPlugin(invocation: Invocation, context: VerbContext): Promis
   return runLocalChange({ plan, run }, invocation, context);
 }
 
-/** Signs in memory, and leaves the folder as it is. */
+/** Returns the package with a signature by the user's operator key. The plugin's folder on disk is not changed. */
 export async function withSignature({ files }: Package, { env }: VerbContext): Promise<Package> {
   const publisher = ensureOperatorKey(env).name;
   return packageOf(

@@ -11,7 +11,10 @@ import { withSignature } from './author-command.ts';
 import { install } from './install-command.ts';
 import { printLogs } from './show-command.ts';
 
-/** Polling also works on network drives, and with editors that replace files. */
+/**
+ * How often the folder is checked for changes. Unlike file watching, polling also works on network drives and with
+ * editors that replace files.
+ */
 const POLL_MS = 500;
 
 export async function develop(invocation: Invocation, context: VerbContext): Promise<undefined> {

@@ -50,7 +50,7 @@ export async function installPlugin(invocation: Invocation, context: VerbContext
   return install(signed, eligible, invocation, context);
 }
 
-/** `source` is a package, or the name of an installed plugin. */
+/** Installs a plugin on nodes and waits until it runs. `source` is a package, or the name of an installed plugin. */
 export function install(
   source: Package | string,
   on: readonly string[],
@@ -91,7 +91,10 @@ function stepOf({ release: { manifest }, nodes, needsApproval }: Plan): string {
   return `install ${manifest.name} ${manifest.version} on ${nodes.join(', ')}${needsApproval ? ', after approval' : ''}`;
 }
 
-/** Returns a sentence that says what was done. */
+/**
+ * Reverts an installation that did not start, by removing the plugin or rolling it back. Returns a sentence for the
+ * user that states the result.
+ */
 async function undoInstallation(client: AgentClient, { release, installed }: Plan): Promise<string> {
   const { name } = release.manifest;
   if (installed?.digest === release.digest) return 'It stays installed.';
@@ -103,7 +106,9 @@ async function undoInstallation(client: AgentClient, { release, installed }: Pla
   return `${name} stays at version ${installed.manifest.version}.`;
 }
 
-/** Unlike the button, the command waits until the plugin runs. */
+/**
+ * Runs `plugin resume` or `plugin rollback`. Unlike the web page's buttons, the command waits until the plugin runs.
+ */
 export function changePlugin(
   verb: 'resume' | 'rollback',
   invocation: Invocation,
@@ -149,7 +154,10 @@ function describePlan({ release, installed }: Plan): readonly string[] {
   return renderPairs(pairs).map(printable);
 }
 
-/** Waits until every reachable node runs the release, and calls can be routed to it. `undo` says what it did about a failure. */
+/**
+ * Waits until every reachable node runs the release and calls can be routed to it. If a node fails to start it, calls
+ * `undo` and throws an error that includes the sentence which `undo` returns.
+ */
 async function awaitNodes(
   client: AgentClient,
   release: Release,

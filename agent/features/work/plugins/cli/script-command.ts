@@ -17,7 +17,7 @@ import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import { sha256 } from '../package/package.ts';
 import { SCRIPT_SKILL } from '../model/tiers.ts';
 
-/** An operation's input is limited to 2 KB. */
+/** The longest list of node names in a script's approval, because an operation's input is limited to 2 KB. */
 const NAMES_CHARACTERS_MAX = 400;
 
 export async function runScript(invocation: Invocation, context: VerbContext): Promise<number> {

@@ -21,7 +21,7 @@ export function resolveModule(specifier: string): string {
   return found;
 }
 
-/** A module as the text of a CommonJS function, with its line numbers unchanged. */
+/** Returns a module's source as the text of a CommonJS function, with its line numbers unchanged. */
 export function moduleSource(path: string): string {
   const text = readFileSync(path, 'utf8').replace(/^\uFEFF?(?:#!.*)?/, '');
   const code = path.endsWith('.json')
@@ -34,7 +34,10 @@ export function moduleSource(path: string): string {
   return `(function (exports, require, module) {${code}\n})`;
 }
 
-/** The sandbox holds no other files. This check exists to report the attempt. */
+/**
+ * Classifies a path as the plugin's own, granted by a permission, or denied. The sandbox holds no denied files anyway;
+ * this check exists to report the attempt.
+ */
 export function permissionFor(path: string, readable: readonly string[]): 'denied' | 'granted' | 'own' {
   const isInside = (folder: string): boolean => `${resolve(FOLDER, path)}/`.startsWith(`${folder}/`);
   if (isInside(FOLDER)) return 'own';
@@ -45,7 +48,10 @@ export function listFiles(path: string): readonly string[] {
   return readdirSync(resolve(FOLDER, path)).sort();
 }
 
-/** A large file yields its end, which suits logs. A device yields what it has now. */
+/**
+ * Reads a file as text. Of a large file it returns the end, which suits logs; of a device, the bytes that are available
+ * now.
+ */
 export function readText(path: string): string {
   const descriptor = openSync(resolve(FOLDER, path), constants.O_RDONLY | constants.O_NONBLOCK);
   try {

@@ -1,12 +1,15 @@
 /** The runtime around a JavaScript plugin: its modules, its API, and its side of the protocol with the agent. */
 
-/** The host process. Only text and compiled modules cross it. */
+/**
+ * The functions that the host process offers to the runtime around a plugin. Only text and compiled modules pass
+ * through them.
+ */
 export interface Bridge {
   send(message: string): void;
-  /** Takes and returns JSON. */
+  /** Runs an operation of the host, such as reading a file. `input` and the result are JSON text. */
   invoke(operation: string, input: string): string;
   compile(file: string): ((exports: unknown, require: unknown, module: unknown) => void) | undefined;
-  /** Tier 1 only: a module of Node.js. */
+  /** Returns a built-in module of Node.js. Defined only for tier-1 plugins. */
   readonly builtIn?: (name: string) => unknown;
 }
 
@@ -21,7 +24,10 @@ type Message =
   | { type: 'timer'; id: number }
   | { type: 'ping' | 'stop' };
 
-/** QuickJS evaluates the text of this function, so it must not refer to anything outside itself. Returns the receiver of messages. */
+/**
+ * Sets up the runtime around a plugin, and returns the function that receives the agent's messages. QuickJS evaluates
+ * the text of this function, so it must not refer to anything outside itself.
+ */
 export function guest(bridge: Bridge): (message: string) => void {
   const globals = globalThis as Fields;
   const { parse, stringify } = JSON;
@@ -75,7 +81,10 @@ export function guest(bridge: Bridge): (message: string) => void {
     });
   Object.assign(globals, { fetch, console: { log, info: log, debug: log, warn: log, error: log } });
 
-  /** Stands in for a module of Node.js, so that the owner learns what the plugin tried. */
+  /**
+   * Returns a stub for a Node.js module that the plugin may not use. Calling the stub reports the attempt to the agent
+   * and throws.
+   */
   const forbidden = (name: string): unknown =>
     new Proxy(function () {}, {
       get: (_, member) =>

@@ -7,10 +7,10 @@ import { moduleSource } from './files.ts';
 import { type Bridge, guest } from './guest.ts';
 
 const PAGE_BYTES = 64 * 1024;
-/** What this build of QuickJS needs to start. */
+/** The number of WebAssembly memory pages that this build of QuickJS needs to start. */
 const INITIAL_PAGES = 256;
 const STACK_BYTES = 256 * 1024;
-/** The code of a process that the kernel killed for lack of memory. */
+/** The exit code of a process that the kernel killed for lack of memory. */
 const OUT_OF_MEMORY = 137;
 
 declare const WebAssembly: {
@@ -45,7 +45,10 @@ export async function startQuickJs(bridge: Pick<Bridge, 'invoke' | 'send'>): Pro
   };
 }
 
-/** QuickJS's own memory limit misses some allocations, and it cannot be trusted after one has failed. */
+/**
+ * Returns WebAssembly memory that exits the process when it cannot grow any further. QuickJS's own memory limit misses
+ * some allocations, and QuickJS cannot be trusted after an allocation has failed.
+ */
 function boundedMemory(): object {
   const memory = new WebAssembly.Memory({ initial: INITIAL_PAGES, maximum: LIMITS.engineBytesMax / PAGE_BYTES });
   const grow = memory.grow.bind(memory);

@@ -8,7 +8,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { listFiles, moduleSource, permissionFor, readText, resolveModule } from './files.ts';
 import { type Bridge, guest } from './guest.ts';
 
-/** Resolves when the agent closes standard input. */
+/** Runs a plugin in the given engine, `node` or `quickjs`. Resolves when the agent closes standard input. */
 export async function serve([engine, dataBytes, ...readable]: readonly string[]): Promise<undefined> {
   const send = (message: string): void => void process.stdout.write(`${message}\n`);
   const permitted = (path: unknown): string => {
@@ -48,7 +48,10 @@ export async function serve([engine, dataBytes, ...readable]: readonly string[])
   return undefined;
 }
 
-/** The memory limit on a kernel without a memory controller. RLIMIT_DATA also counts the hundreds of megabytes that V8 reserves and leaves unused. */
+/**
+ * Lets this process use `bytes` of data memory, for kernels without a cgroup memory controller. The limit is raised by
+ * what V8 has reserved but not used, hundreds of megabytes, because RLIMIT_DATA counts that too.
+ */
 function limitData(bytes: number): void {
   const status = readFileSync('/proc/self/status', 'utf8');
   const field = (name: string): number => Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)?.[1]) * 1_024;

@@ -8,7 +8,9 @@ export function describeSigner({ signer }: Release): string {
   return signer === null ? 'unsigned' : `${signer.name} (${signer.key})`;
 }
 
-/** Further lines of a section have an empty label. */
+/**
+ * Returns a plugin's details as pairs of a label and a line of text. Only the first line of each section has a label.
+ */
 export function describePlugin(view: PluginView): readonly (readonly [label: string, text: string])[] {
   const { manifest, nodes, rating } = view;
   const observed = nodes.map(({ behaviour }) => behaviour);

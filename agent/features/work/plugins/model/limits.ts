@@ -1,83 +1,89 @@
-/** Limits of plugins. Those of each tier are in tiers.ts. */
+/** Limits of all plugins. The limits that depend on the tier are in tiers.ts. */
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const PLUGIN_LIMITS = {
-  /** Plugins in a mesh. */
+  /** The most plugins in a mesh. */
   pluginsMax: 32,
-  /** Files of one plugin. */
+  /** The most files in one plugin. */
   filesMax: 64,
-  /** Total size of a plugin's files. */
+  /** The largest total size of a plugin's files. */
   packageBytesMax: 16 * 1024 * 1024,
-  /** Size of a plugin's manifest. */
+  /** The largest size of a plugin's manifest. */
   manifestBytesMax: 8 * 1024,
-  /** Skills, queries, columns of a query, and entries of each permission. */
+  /**
+   * The most entries in each list of a plugin's manifest: its skills, its queries, a query's columns, and each
+   * permission.
+   */
   entriesMax: 8,
-  /** The installed version and those that `rollback` can return to. */
+  /** The number of a plugin's versions that are kept: the installed version and those that `rollback` can return to. */
   releasesKept: 4,
-  /** An uploaded package that no installation uses is deleted after this time. */
+  /** How long an uploaded package that no installation uses is kept; then it is deleted. */
   unusedPackageMs: HOUR,
-  /** Time to fetch a package from another node. */
+  /** The longest time to fetch a plugin's package from another node. */
   fetchMsMax: 2 * MINUTE,
   /** How often a node compares its plugins with the mesh's record. */
   checkMs: 2 * SECOND,
-  /** Time until a node tries again to start a plugin that it refused. */
+  /** How long a node waits before it tries again to start a plugin that it refused. */
   refusedRetryMs: 10 * SECOND,
-  /** Time for a plugin's code to load. */
+  /** The longest time that a plugin's code may take to load. */
   startMsMax: MINUTE,
-  /** A plugin that does not answer for this long is killed. */
+  /** How long a plugin may fail to respond before it is killed. */
   watchdogMs: 30 * SECOND,
-  /** So many crashes on one node within `crashWindowMs` disable a plugin on all nodes. */
+  /** The number of crashes on one node within `crashWindowMs` that disables a plugin on all nodes. */
   crashesMax: 3,
   /** The period over which a plugin's crashes are counted. */
   crashWindowMs: 10 * MINUTE,
-  /** Delay before the first restart; it doubles with each crash. */
+  /** The delay before a crashed plugin's first restart; it doubles with each crash. */
   backoffMs: SECOND,
-  /** Time for a query. */
+  /** The longest time that a plugin's query may take. */
   queryMsMax: 15 * SECOND,
-  /** Interval of the queries that feed metrics. */
+  /** The interval between runs of the plugin queries that feed metrics. */
   metricsMs: 15 * SECOND,
-  /** Rows of a query. More are cut off. */
+  /** The most rows that a plugin's query returns; further rows are dropped. */
   rowsMax: 200,
-  /** Characters of one value in a row. More are cut off. */
+  /** The most characters of one value in a query's row; a longer value is truncated. */
   valueCharactersMax: 200,
-  /** Input and result of a JavaScript skill, a file that it reads, an HTTP response, and its saved state. */
+  /**
+   * The largest size of each of these: a JavaScript skill's input and result, a file that the plugin reads, an HTTP
+   * response, and the plugin's saved state.
+   */
   payloadBytesMax: 1024 * 1024,
-  /** One message from a plugin. A larger one counts as a crash. */
+  /** The largest message from a plugin to the agent; a larger one counts as a crash. */
   messageBytesMax: 4 * 1024 * 1024,
-  /** A plugin's messages in a second. More count as a crash. */
+  /** The most messages from a plugin in one second; more count as a crash. */
   messagesPerSecondMax: 5_000,
-  /** A plugin's API requests per second. More are refused. */
+  /** The most API requests of a plugin in one second; more are refused. */
   requestsPerSecond: 100,
-  /** A plugin's API requests at one time. More are refused. */
+  /** The most API requests that a plugin may have open at one time; more are refused. */
   openRequestsMax: 16,
-  /** Sustained interval between writes to `kv` and `state`. */
+  /** The shortest sustained interval between a plugin's writes to `kv` and `state`. */
   writeIntervalMs: SECOND,
-  /** Writes to `kv` and `state` in one burst. */
+  /** The most writes of a plugin to `kv` and `state` in one burst. */
   writeBurst: 20,
-  /** Time for an HTTP request. */
+  /** The longest time that a plugin's HTTP request may take. */
   httpMsMax: 10 * SECOND,
-  /** Keys of a plugin in the mesh's store. */
+  /** The most keys of one plugin in the mesh's store. */
   keysMax: 64,
-  /** Size of one value of a plugin in the mesh's store. */
+  /** The largest value of a plugin in the mesh's store. */
   valueBytesMax: 2 * 1024,
-  /** Size of a tier-1 plugin's state folder. More counts as a crash. */
+  /** The largest size of a tier-1 plugin's state folder; exceeding it counts as a crash. */
   stateBytesMax: 64 * 1024 * 1024,
-  /** Entries of a tier-1 plugin's state folder. More count as a crash. */
+  /** The most entries in a tier-1 plugin's state folder; exceeding it counts as a crash. */
   stateFilesMax: 10_000,
-  /** Memory of the QuickJS engine, inside the tier's limit. */
+  /** The most memory of the QuickJS engine, which counts towards the tier's memory limit. */
   engineBytesMax: 32 * 1024 * 1024,
-  /** Log lines kept in memory for each plugin. */
+  /** The most log lines kept in memory for each plugin. */
   logLinesMax: 500,
-  /** Characters of one log line. */
+  /** The most characters kept of one line of a plugin's log. */
   logCharactersMax: 500,
-  /** Different denied attempts that are kept for each plugin. */
+  /** The most distinct denied attempts that are recorded for each plugin. */
   denialsMax: 16,
-  /** Text of a raw script. */
+  /** The largest size of a raw script's text. */
   scriptBytesMax: 32 * 1024,
-  /** Run time of a raw script. */
+  /** The longest time that a raw script may run. */
   scriptMsMax: 30 * SECOND,
-  /** Output of a raw script. */
+  /** The most output that a raw script may write. */
   scriptOutputBytesMax: 1024 * 1024,
-  /** Time from the approval of a raw script to its start. */
+  /** The longest time from the approval of a raw script to its start. */
   scriptApprovalMs: 10 * MINUTE,
 } as const;

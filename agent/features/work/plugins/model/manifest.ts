@@ -16,7 +16,7 @@ const sentence = z
   .trim()
   .regex(/^\P{Cc}{0,200}$/u, { error: 'expected one line of at most 200 characters' });
 const VERSION_HINT = { error: 'expected three numbers, such as 1.0.0' };
-/** The excluded characters have a meaning in systemd's properties. */
+/** An absolute path in a permission. The excluded characters have a special meaning in systemd's unit properties. */
 const path = z
   .string()
   .max(200)
@@ -89,7 +89,7 @@ export function compareVersions(first: string, second: string): number {
   return differences.find((difference) => difference !== 0) ?? 0;
 }
 
-/** One entry for each permission, such as "read /var/log". */
+/** Returns one line of text for each of a plugin's permissions, such as "read /var/log". */
 export function listPermissions({ tier, permissions }: Pick<Manifest, 'permissions' | 'tier'>): readonly string[] {
   return [
     ...permissions.read.map((each) => `read ${each}`),

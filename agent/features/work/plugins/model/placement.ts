@@ -3,14 +3,18 @@ import { eligibility, isSuspended, RESTRICTED_BY_MAJORITY } from '#agent/platfor
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 /**
- * Why a plugin may not be installed on a node. Obstacles do not count: no other node takes a plugin over, and its skills are placed as tasks.
- * The owner may name a node that has not yet earned trust, as with `run --on`.
+ * Returns why a plugin may not be installed on a node, or undefined if it may. Temporary obstacles are ignored, because
+ * no other node takes a plugin over, and calls to its skills are placed as tasks. The user may name a node that has not
+ * yet earned trust, as with `run --on`.
  */
 export function prohibitionOf(node: NodeView): string | undefined {
   return isSuspended(node) ? eligibility(node, { kind: 'plugin', on: [], needs: '' }).prohibitions[0] : undefined;
 }
 
-/** Why this node must stop its plugins. No scheduler does that for it, and it may no longer receive the store. */
+/**
+ * Returns why this node must stop its plugins, or undefined. The node checks this itself, because no scheduler stops
+ * its plugins, and it may no longer receive the store's updates.
+ */
 export function ownProhibition(platform: Pick<Platform, 'members' | 'node' | 'problems'>): string | undefined {
   if (platform.node.ownStatus().state === 'refused') return 'the mesh refuses this node';
   const isRestricted = platform

@@ -21,7 +21,7 @@ export const author = z.object({
 });
 export type Author = z.infer<typeof author>;
 
-/** What an approval allowed. */
+/** What an approval allowed a plugin: its signer's key, its lowest version, its tier, its permissions and its nodes. */
 export const grant = z.object({
   key: z.string(),
   version: z.string(),

@@ -12,7 +12,10 @@ function refusal(check: string, text: string, next: string): Fault {
   return new Fault(errors['RN-PLUGIN-003'], `${check} check failed: ${text}`, { next });
 }
 
-/** `now` is null for an installed plugin: expiry limits installing, not restarting. */
+/**
+ * Checks a package's tier, signature and author, and returns its release; throws if the package may not run. `now` is
+ * null for an installed plugin, because a signature's expiry prevents installing, not restarting.
+ */
 export function admit({ files, digest, manifest }: Package, authors: readonly Author[], now: number | null): Release {
   const { name, version, tier } = manifest;
   const subject = `${name} ${version}`;
@@ -61,12 +64,18 @@ export function checkAuthor({ manifest: { name, version, tier }, signer }: Relea
   throw refusal('author', `${signed}, who is not a ${tier === 1 ? 'trusted' : 'known'} author in this mesh`, next);
 }
 
-/** Without permissions, tiers 2 and 3 can do less than a task, which any member that may start work can run. */
+/**
+ * Returns whether a release needs an approved grant: it has tier 1 or any permission. Without permissions, tiers 2 and
+ * 3 can do less than a task, which any member that may start work can run.
+ */
 export function needsGrant({ manifest }: Release): boolean {
   return manifest.tier === 1 || listPermissions(manifest).length > 0;
 }
 
-/** A grant also covers the same author's later versions, as long as they ask for no more. */
+/**
+ * Returns whether a grant covers the release on a node. A grant also covers the same author's later versions, as long
+ * as they request no more rights.
+ */
 export function isGranted({ manifest, signer }: Release, grants: readonly Grant[], node: string): boolean {
   return grants.some(
     (grant) =>

@@ -30,7 +30,7 @@ export function sha256(data: Uint8Array | string): string {
   return createHash('sha256').update(data).digest('hex');
 }
 
-/** Sorted by name. */
+/** Returns each file's name and SHA-256 hash, sorted by name. */
 export function hashesOf(files: Files): (readonly [name: string, hash: string])[] {
   return [...files].map(([name, bytes]) => [name, sha256(bytes)] as const).sort(([a], [b]) => (a < b ? -1 : 1));
 }
@@ -52,7 +52,7 @@ export function packageOf(entries: Iterable<readonly [string, Uint8Array]>): Pac
   return { files, digest: digestOf(files), manifest };
 }
 
-/** Skips hidden files, editor backups and node_modules. */
+/** Reads the files of a plugin's folder, skipping hidden files, editor backups and node_modules. */
 export function readFiles(folder: string): Files {
   try {
     const names = readdirSync(folder).filter((name) => !IGNORED.test(name));

@@ -15,7 +15,7 @@ export function parseManifest(bytes: Uint8Array): Manifest {
       throw new Error(`it is larger than ${String(LIMITS.manifestBytesMax)} bytes`);
     const text = decodeText(Buffer.from(bytes));
     const { document, errors: mistakes } = parseYaml(text);
-    // What plain YAML makes valid keeps that meaning, because packages are signed.
+    // A manifest that is valid as plain YAML keeps that meaning, because a signed package cannot be corrected.
     const value: unknown =
       mistakes.length > 0 ? undefined : document.toJS({ maxAliasCount: 10, reviver: withDefaults });
     const plain = manifestSchema.safeParse(value);
@@ -27,7 +27,7 @@ export function parseManifest(bytes: Uint8Array): Manifest {
     const [first] = reading.problems;
     if (mistakes.length === 0 && (typeof value !== 'object' || value === null || Array.isArray(value)))
       throw new Error('expected fields such as `name: greet`');
-    // The schema words its own errors better than the reader can.
+    // The schema's own error messages are clearer than those of the settings reader.
     try {
       if (mistakes.length === 0) validate(manifestSchema, value);
     } catch (error) {
@@ -43,7 +43,10 @@ export function parseManifest(bytes: Uint8Array): Manifest {
   }
 }
 
-/** Accepts a section whose entries are all commented out, a skill without a summary, and `./main.ts`. */
+/**
+ * A reviver that normalizes a manifest's values, so that it accepts a section whose entries are all commented out, a
+ * skill without a summary, and `./main.ts`.
+ */
 function withDefaults(key: unknown, value: unknown): unknown {
   if (key === 'main' && typeof value === 'string') return value.replace(/^\.\//, '');
   if (value !== null) return value;
@@ -59,7 +62,8 @@ function consistent(manifest: Manifest): Manifest {
     throw new Error('tier 3 has no permissions; set `tier: 2` and sign the plugin');
   if (!isJavaScript(manifest) && permissions.http.length + permissions.mesh.length + permissions.skills.length > 0)
     throw new Error('an executable can have only the permissions `read` and `devices`');
-  // QuickJS has no way to write. For an executable, only some kernels could enforce that.
+  // Tier 2 may only read devices. QuickJS has no way to write, but for an executable only some kernels could enforce
+  // that.
   if (!isJavaScript(manifest) && tier === 2 && permissions.devices.length > 0)
     throw new Error('an executable needs tier 1 to use devices');
   const empty = Object.entries(queries).find(([, { columns }]) => Object.keys(columns).length === 0);

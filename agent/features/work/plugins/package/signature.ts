@@ -44,7 +44,7 @@ export async function signFiles(
   return utf8(`${JSON.stringify({ ...claims, signature })}\n`);
 }
 
-/** Undefined if the file is malformed. */
+/** Parses the contents of plugin.sig, without verifying the signature. Returns undefined if the file is malformed. */
 export function parseSignature(bytes: Uint8Array): Signature | undefined {
   return signatureSchema.safeParse(jsonOf(textOf(bytes))).data;
 }

@@ -31,7 +31,7 @@ export class Activity {
     }
   }
 
-  /** Each version has its own record. */
+  /** Starts a new record of behaviour if `digest` is another version than the one recorded so far. */
   observe(digest: string): void {
     if (digest !== this.#digest) {
       this.#digest = digest;
@@ -69,7 +69,10 @@ export class Activity {
     this.#onDenial(attempt, isNew);
   }
 
-  /** A full disk must not stop the plugin. */
+  /**
+   * Saves the record of behaviour. A write that the disk refuses is ignored, because a full disk must not stop the
+   * plugin.
+   */
   save(): void {
     refusalOf(() => {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });

@@ -28,7 +28,7 @@ const INPUTS = {
 
 export type Broker = (method: string, input: unknown, signal: AbortSignal) => Promise<unknown>;
 
-/** Returns a function that throws when the rate is exceeded. */
+/** Returns a rate limiter: a function that takes one token, and throws if none is left. */
 function tokenBucket(intervalMs: number, burst: number, what: string): () => void {
   let tokens = burst;
   let at = systemClock.mono();
@@ -41,7 +41,7 @@ function tokenBucket(intervalMs: number, burst: number, what: string): () => voi
   };
 }
 
-/** What a plugin keeps with `state.set`. */
+/** Returns the file that holds the value which a plugin saves with `state.set`. */
 export function savedStateOf({ state }: Platform, folder: string): StateFile {
   return state.file({ name: `data/${basename(folder)}/state.json`, path: join(folder, 'state.json') });
 }
@@ -144,7 +144,7 @@ async function runSkill(
   const written = { 1: [] as Uint8Array[], 2: [] as Uint8Array[] };
   const reader = new TranscriptReader((stream, data) => written[stream].push(data));
   const cancel = (): void => void api.call('task-cancel', { task: id }).catch(() => undefined);
-  // It may be queued behind the task that waits for it.
+  // The wait has its own deadline, because the skill's task may be queued behind the task that waits for it.
   const deadline = systemClock.mono() + 2 * MINUTE;
   for (let offset = 0; !signal.aborted && offset <= LIMITS.payloadBytesMax && systemClock.mono() < deadline;) {
     const { task, output } = await api.call('task-read', { task: id, offset, waitMs: SECOND });

@@ -16,7 +16,7 @@ import type { Prepared } from './launcher.ts';
 import { describeExit, type Runtime, type SkillCall } from './runtime.ts';
 
 const PINGS = 6;
-/** The id of the messages `load` and `stop`. */
+/** The call id that the messages `load` and `stop` use. */
 const LIFECYCLE = 0;
 
 const messageSchema = z.discriminatedUnion('type', [
@@ -159,7 +159,7 @@ export class HostProcess implements Runtime {
   }
 
   #ping(): void {
-    // Compiling blocks the process, and the start has its own deadline.
+    // A starting plugin is not pinged: compiling blocks its process, and the start has its own deadline.
     if (this.#phase === 'booting' || this.#phase === 'loading') return;
     this.#missedPings += 1;
     if (this.#missedPings > PINGS) this.#kill(`it did not respond for ${formatDuration(LIMITS.watchdogMs)}`);
@@ -185,7 +185,10 @@ export class HostProcess implements Runtime {
     });
   }
 
-  /** Each call that the agent makes allows one more message, for its result. */
+  /**
+   * Counts a message from the plugin, and kills the plugin if it exceeds the rate limit. Returns whether the message
+   * may be handled. Each call that the agent makes allows one more message, for its result.
+   */
   #admitMessage(): boolean {
     const now = systemClock.mono();
     if (now - this.#window.startedAt > SECOND) this.#window = { startedAt: now, messages: this.#lastId };

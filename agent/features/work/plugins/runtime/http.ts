@@ -12,7 +12,7 @@ export const httpRequest = z.object({
     .toUpperCase()
     .pipe(z.enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']))
     .default('GET'),
-  // These would address another site on the same server, or another protocol.
+  // The excluded headers could address another site on the same server, or switch to another protocol.
   headers: z
     .record(
       z.string().regex(/^(?!(?:host|upgrade|content-length|transfer-encoding)$)[\w-]{1,64}$/i),
@@ -22,7 +22,10 @@ export const httpRequest = z.object({
   body: z.string().max(LIMITS.payloadBytesMax).optional(),
 });
 
-/** An entry without a port allows the scheme's default port. */
+/**
+ * Returns whether a URL matches one of the `HOST[:PORT]` entries of a plugin's `http` permission. An entry without a
+ * port allows the scheme's default port.
+ */
 export function isAllowed({ hostname, port, protocol }: URL, allowed: readonly string[]): boolean {
   return allowed.some((entry) => {
     const [host = '', allowedPort = ''] = entry.split(':');
@@ -36,7 +39,10 @@ export function isAllowed({ hostname, port, protocol }: URL, allowed: readonly s
   });
 }
 
-/** Redirects are returned, not followed, so that each request is checked. */
+/**
+ * Sends an HTTP request for a plugin, and returns the status, headers and body. A redirect is returned, not followed,
+ * so that every request is checked against the permissions.
+ */
 export async function sendRequest(
   { url, method, headers, body }: z.infer<typeof httpRequest>,
   stopping: AbortSignal,

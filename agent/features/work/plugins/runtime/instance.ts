@@ -20,10 +20,10 @@ export class Instance {
   readonly #runtime: Runtime;
   readonly #activity: Activity;
   readonly #calls = new Set<Promise<unknown>>();
-  /** Callers that ask at the same time share one result. */
+  /** The running queries, by name. Concurrent callers of a query share one result. */
   readonly #queries = new Map<string, Promise<Row[]>>();
   readonly #samples = new Map<string, readonly Sample[]>();
-  /** By query: how many collections in a row were incomplete, and why the last one was. */
+  /** For each query with missing metrics: how many collections in a row were incomplete, and why the last one was. */
   readonly #gaps = new Map<string, { readonly count: number; readonly why: string }>();
   #stopped: Promise<void> | undefined;
 
@@ -38,7 +38,7 @@ export class Instance {
     return [...this.#samples.values()].flat();
   }
 
-  /** Why metrics are missing. A single bad reading does not count. */
+  /** Why metrics are missing, or undefined if none are. A single incomplete collection does not count. */
   get missingMetrics(): string | undefined {
     return [...this.#gaps.values()].find(({ count }) => count > 1)?.why;
   }

@@ -14,9 +14,14 @@ import type { Permissions } from '../model/manifest.ts';
 import type { Files } from '../package/package.ts';
 import { type Tier, TIERS } from '../model/tiers.ts';
 
-/** From source, Node.js also loads its TypeScript compiler, which starts threads. */
+/**
+ * The extra memory and threads that a host process gets when roboNet runs from source, because Node.js then loads its
+ * TypeScript compiler.
+ */
 const FROM_SOURCE = { memoryBytes: 96 * 1024 * 1024, tasks: 4 };
-/** The agent has no privileges, and must be able to delete what a plugin saves. */
+/**
+ * A command prefix that clears the umask, so that the unprivileged agent can delete the files that a plugin creates.
+ */
 const WITH_UMASK = ['/bin/sh', '-c', 'umask 0; exec "$@"', 'sh'];
 
 export interface Workload {
@@ -24,7 +29,7 @@ export interface Workload {
   readonly tier: Tier;
   readonly files: Files;
   readonly permissions: Pick<Permissions, 'devices' | 'read'>;
-  /** Mounted writable at /state. */
+  /** The folder that is mounted writable at /state. Undefined if the plugin has none. */
   readonly stateFolder?: string | undefined;
 }
 
@@ -32,7 +37,10 @@ export interface Workload {
 export interface Prepared {
   readonly tier: Tier;
   execute(file: string, args: readonly string[]): Execution;
-  /** The host starts at full speed. Call `limitCpu` before it loads the plugin. */
+  /**
+   * Starts the host process of a JavaScript plugin without a CPU limit. Call `limitCpu` before the host loads the
+   * plugin.
+   */
   startHost(): Execution & { limitCpu(): Promise<void> };
   dispose(): void;
 }
@@ -48,7 +56,7 @@ export class Launcher {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Throws if this machine has no sandbox for plugins. */
+  /** Returns this machine's sandbox mechanism for plugins. Throws if there is none. */
   check(): Mechanism {
     const mechanism = strictMechanism();
     if (mechanism.kind === 'none')
@@ -132,7 +140,10 @@ export class Launcher {
   }
 }
 
-/** The host is this very program, so a node needs no Node.js. */
+/**
+ * Returns the command and mounts that start the host process. The host is the agent's own executable, so a node needs
+ * no separate Node.js.
+ */
 function hostProgram(words: readonly string[]): { command: readonly string[]; mounts: readonly Mount[] } {
   const executable = { from: realpathSync(process.execPath), to: '/robonet/robonet' };
   if (buildIdentity.packaged) return { command: [executable.to, 'plugin', 'host', ...words], mounts: [executable] };

@@ -1,4 +1,4 @@
-/** The plugins on this node. They follow the records in the store, and need no quorum to keep running. */
+/** Runs the plugins that the store's records assign to this node. Running plugins need no quorum. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Row } from '#agent/features/work/queries/public/question.ts';
@@ -128,7 +128,10 @@ export class LocalPlugins {
     this.#parts.platform.announce({ skills: runsScripts ? [...skills, `skill=${SCRIPT_SKILL}`] : skills });
   }
 
-  /** Tells the other nodes about a suspension or a disabled plugin. Without a quorum, the next round tries again. */
+  /**
+   * Records in the store that this node's plugins are suspended, or that it has disabled a plugin. Without a quorum,
+   * the next sync tries again.
+   */
   async #publish(self: string): Promise<void> {
     const { platform, records } = this.#parts;
     const key = `${self}/suspended`;
@@ -138,7 +141,7 @@ export class LocalPlugins {
     for (const { entry, disabledFor: reason } of this.supervisors.values()) {
       if (reason === undefined || records.whyDisabled(entry) !== undefined) continue;
       const ifRevision = records.disabled.local.get(entry.key)?.revision ?? 0;
-      // Of several nodes that fail together, one reports it.
+      // The conditional write lets only one node record the event when several fail together.
       if ((await records.disabled.put(entry.key, { revision: entry.revision, reason }, { ifRevision })).succeeded)
         platform.node.record({
           code: 'PLUGIN_DISABLED',
@@ -149,7 +152,10 @@ export class LocalPlugins {
     }
   }
 
-  /** Deletes only after a linearizable read, because a stale copy of the store could lack a plugin. */
+  /**
+   * Deletes unused packages and the data of removed plugins. Uses a linearizable read, because a stale copy of the
+   * store could lack a plugin.
+   */
   async #clean(self: string): Promise<void> {
     if (systemClock.mono() < this.#cleanAt) return;
     this.#cleanAt = systemClock.mono() + LIMITS.unusedPackageMs;

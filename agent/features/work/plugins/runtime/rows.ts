@@ -4,7 +4,7 @@ import type { Sample } from '#agent/platform/feature.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Manifest, Query } from '../model/manifest.ts';
 
-/** Keeps only the declared columns. A single object is one row. */
+/** Validates a query's result and returns it as rows with only the declared columns. A single object is one row. */
 export function rowsOf({ columns }: Query, result: unknown): Row[] {
   const rows: readonly unknown[] = Array.isArray(result) ? result.slice(0, LIMITS.rowsMax) : [result];
   return rows.map((row) => {
@@ -32,7 +32,10 @@ export function metricNamesOf({ queries }: Manifest): readonly string[] {
   );
 }
 
-/** Names the first row that has no number at all, as from a sensor that gave no reading. */
+/**
+ * Returns a message that names the first row without any number, as from a sensor that gave no reading. Returns
+ * undefined if there is no such row.
+ */
 export function missingValue({ columns }: Query, rows: readonly Row[]): string | undefined {
   const names = Object.keys(columns);
   const subject = names.find((column) => columns[column] === 'text');
@@ -42,7 +45,10 @@ export function missingValue({ columns }: Query, rows: readonly Row[]): string |
   return empty && `${subject === undefined ? 'a row' : String(empty[subject])} has no value`;
 }
 
-/** One gauge for each numeric column, labelled with the first text column. Prometheus counts time in seconds. */
+/**
+ * Converts a query's rows into one gauge for each numeric column, labelled with the first text column. Milliseconds
+ * become seconds, the unit of Prometheus.
+ */
 export function samplesOf(
   plugin: string,
   name: string,

@@ -20,10 +20,10 @@ export interface SkillCall {
 
 /** One version of a plugin, ready for calls. */
 export interface Runtime {
-  /** Resolves with the exit code. */
+  /** Runs one of the plugin's skills, and resolves with its exit code. */
   runSkill(name: string, call: SkillCall): Promise<number>;
   query(name: string, signal: AbortSignal): Promise<unknown>;
-  /** Also ends the calls in progress. */
+  /** Stops the plugin, and ends the calls in progress. */
   stop(): Promise<void>;
 }
 
@@ -82,7 +82,10 @@ export function describeExit(code: number | null, tier: Tier): string {
   return `it exited with code ${String(code)}`;
 }
 
-/** Passes on at most `bytesMax` bytes in all, through any number of streams, then calls `onExceeded`. */
+/**
+ * Returns a factory of writable streams that share one limit: together they pass on at most `bytesMax` bytes, and
+ * further output calls `onExceeded`.
+ */
 export function outputLimit(bytesMax: number, onExceeded: () => void): (take: (chunk: Buffer) => void) => Writable {
   let room = bytesMax;
   return (take) =>

@@ -18,7 +18,10 @@ import { asExecution, attach, describeExit, KILLED, outputLimit, type SkillCall 
 export class Scripts {
   readonly #platform: Platform;
   readonly #launcher: Launcher;
-  /** By the digest of the script. The approvers have read `start`. */
+  /**
+   * The scripts that may run once, by digest. `start` is the beginning of the script as the approvers saw it;
+   * `deadline` is when the approval expires.
+   */
   readonly #allowed = new Map<string, { readonly deadline: number; readonly start: string }>();
 
   constructor(platform: Platform, launcher: Launcher) {

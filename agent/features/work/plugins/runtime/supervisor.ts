@@ -38,11 +38,11 @@ export interface Parts {
 
 export class Supervisor {
   readonly activity: Activity;
-  /** Serves new calls. After a refused or failed upgrade, this is still the old version. */
+  /** The instance that serves new calls, if any. After a refused or failed upgrade, this is still the old version. */
   active: Instance | undefined;
-  /** Set when the files on disk no longer match their digest. */
+  /** A description of the change, if the plugin's files on disk no longer match their digest. */
   tampering: string | undefined;
-  /** Set when this node has decided to disable the plugin, until the installation changes. */
+  /** Why this node has disabled the plugin, if it has. Cleared when the installation changes. */
   disabledFor: string | undefined;
   state: NodeReport['state'] = 'starting';
   detail: string | null = null;
@@ -65,7 +65,7 @@ export class Supervisor {
     this.activity = new Activity(join(folder, 'behaviour.json'), (attempt, isNew) => this.#onDenial(attempt, isNew));
   }
 
-  /** Takes the latest record, and looks for changes on disk. */
+  /** Adopts the latest installation record, and checks that the plugin's manifest on disk is unchanged. */
   inspect(entry: Entry<Installation>): void {
     if (entry.revision !== this.entry.revision) {
       if (this.tampering !== undefined) this.#parts.cache.setAside(this.#alteredDigest);
@@ -105,7 +105,7 @@ export class Supervisor {
     this.#starting = { done, abort };
   }
 
-  /** With `drain`, calls in progress finish first. */
+  /** Stops every instance of the plugin. With `drain`, calls in progress finish first. */
   async stop(mode: 'drain' | 'now' = 'now'): Promise<void> {
     this.#starting?.abort.abort();
     this.active = undefined;
@@ -163,7 +163,7 @@ export class Supervisor {
     const prepared = await launcher.prepare({ ...manifest, tier: manifest.tier as Tier, files, stateFolder });
     const onCrash = (reason: string): void => {
       if (this.active !== instance) return activity.log(`version ${manifest.version} crashed: ${reason}`);
-      // An executable's other calls have their own sandboxes.
+      // The instance is drained rather than stopped, because an executable's other calls run in their own sandboxes.
       this.active = undefined;
       void this.#retire(instance, 'drain');
       this.#onCrash(reason);
@@ -196,7 +196,7 @@ export class Supervisor {
     const { platform } = this.#parts;
     this.#startAt = systemClock.mono() + LIMITS.refusedRetryMs;
     void platform.health.loop(`recording the crashes of plugin ${this.entry.key}`).run(async () => {
-      // systemd signals the plugins' processes together with the agent.
+      // An exit during shutdown is no crash: systemd signals the plugins' processes together with the agent.
       if ((await isSystemStopping()) || platform.signal.aborted) this.#set('restarting', 'the node is shutting down');
       else this.#countCrash(text);
     });
@@ -273,7 +273,10 @@ export class Supervisor {
   }
 }
 
-/** A sandbox can fail to start on a full disk before any write of the agent has failed. */
+/**
+ * Returns what is wrong with this node's disk, or undefined. Checks the free space too, because a sandbox can fail to
+ * start on a full disk before any write of the agent has failed.
+ */
 function diskFaultOf(platform: Platform): string | undefined {
   const reported = platform.problems().find(({ code }) => code.startsWith('STATE_DISK_'));
   if (reported !== undefined) return reported.text;

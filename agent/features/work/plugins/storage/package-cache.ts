@@ -30,7 +30,7 @@ export class PackageCache {
     }
   }
 
-  /** Cheap enough to call every few seconds. */
+  /** Returns whether a cached package's manifest still equals `expected`. Cheap enough to call every few seconds. */
   hasManifest(digest: string, expected: Uint8Array): boolean {
     return trySystemCall(() => readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected)) ?? false;
   }
@@ -44,7 +44,10 @@ export class PackageCache {
     renameSync(partial, join(this.#folder, digest));
   }
 
-  /** Only the latest altered copy is kept. */
+  /**
+   * Moves an altered package out of the cache, into the folder `packages.damaged`. Only the latest altered copy is
+   * kept.
+   */
   setAside(digest: string): void {
     if (!existsSync(join(this.#folder, digest))) return;
     rmSync(`${this.#folder}.damaged`, { recursive: true, force: true });
@@ -55,7 +58,10 @@ export class PackageCache {
     rmSync(join(this.#folder, digest), { recursive: true, force: true });
   }
 
-  /** From the disk, or else from any online member, `preferred` first. */
+  /**
+   * Returns a package from this node's disk, or else fetches it from an online member, trying the nodes in `preferred`
+   * first.
+   */
   async obtain(digest: string, preferred: readonly string[]): Promise<Package> {
     const own = this.load(digest);
     if (typeof own !== 'string') return own;

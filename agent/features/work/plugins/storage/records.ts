@@ -17,31 +17,34 @@ export const KEYS = {
   authors: 'approved/authors/',
   disabled: 'disabled/',
   data: 'data/',
-  /** Followed by `ID/DIGEST`. The value is the time at which a member changed that installation without a key. */
+  /**
+   * The prefix of the keys `ID/DIGEST`, which keep a release available for undo. The value is the time at which a
+   * member changed that installation without an operator's key.
+   */
   retained: 'retained/',
 } as const;
 
 export const installation = z.object({
-  /** Random. Grants of an earlier installation under the same name do not apply. */
+  /** A random id, so that the grants of an earlier installation under the same name do not apply. */
   id: z.string().regex(/^[0-9a-f]{16}$/),
-  /** The current version first. */
+  /** The kept releases, the current version first. */
   releases: z.tuple([release], release),
   nodes: z.array(z.string()),
-  /** Who installed or last resumed it. The package's signer is its `Author`. */
+  /** Who installed or last resumed the plugin. This is not the package's signer, whose type is `Author`. */
   installer: authorSchema.optional(),
 });
 export type Installation = z.infer<typeof installation>;
 
-/** What an installer signs. */
+/** Returns the subject text that is signed to record who installed a plugin. */
 export const subjectOf = ({ id }: Pick<Installation, 'id'>): string => `plugin ${id}`;
 
-/** Applies until the installation changes. */
+/** The record that a plugin is disabled. It applies only while the installation has this `revision`. */
 const disabled = z.object({ revision: z.int(), reason: z.string().max(1_000) });
 
 export class Records {
   readonly installations: FeatureStore<Installation>;
   readonly disabled: FeatureStore<z.infer<typeof disabled>>;
-  /** `NODE_ID/suspended`: why that node runs no plugins. */
+  /** Why a node runs no plugins, under the key `NODE_ID/suspended`. */
   readonly suspensions: FeatureStore<string>;
   readonly #platform: Platform;
 
@@ -66,7 +69,9 @@ export class Records {
     throw new Fault(errors['RN-PLUGIN-001'], `there is no plugin '${name}'${hint}`);
   }
 
-  /** The installations and packages that `sentinel undo` may bring back. Their data and grants stay. */
+  /**
+   * Returns the installations and packages that `sentinel undo` may restore. Their data and grants must not be deleted.
+   */
   retained(): readonly { readonly id: string; readonly digest: string }[] {
     return this.#retentions(false).map((key) => {
       const [id = '', digest = ''] = key.split('/');
@@ -74,7 +79,11 @@ export class Records {
     });
   }
 
-  /** For the transaction in which `by` changes or removes this installation. */
+  /**
+   * Returns the writes to add to the transaction in which `by` changes or removes an installation. They delete expired
+   * retentions and, if `by` is a single member that acts without an operator's key or a quorum, retain the
+   * installation's releases for undo.
+   */
   retain(before: Installation | undefined, by: Principal): readonly Write<unknown>[] {
     const { authority, clock } = this.#platform;
     const expired = this.#retentions(true).map((key) => ({ kind: 'delete', key: KEYS.retained + key }) as const);
