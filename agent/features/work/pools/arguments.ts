@@ -1,14 +1,20 @@
-/** Puts an item into a command's arguments. No shell ever reads it. Pure. */
+/** Substitutes an input item into a command's arguments. No shell ever interprets the item. Pure. */
 import { posix } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 
 const PLACEHOLDER = /\{(\.|\/|\/\/|\/\.)?\}/g;
 const NUMBER = /(?<!\$)\{#\}/g;
-/** The first or last input source of GNU parallel. There is only one here. */
+/**
+ * Matches `{1}` and `{-1}`, which name the first and last input source in GNU parallel. `map` has only one input
+ * source.
+ */
 const POSITIONAL = /(?<!\$)\{-?1(\.|\/|\/\/|\/\.)?\}/g;
 const FOREIGN = /(?<!\$)\{(?:%|-?\d*=.*=|-?[1-9]\d*(?:\.|\/|\/\/|\/\.)?)\}/;
-/** Braces after a letter or a bracket are more likely a regular expression, and those among other punctuation a program's own format string. */
+/**
+ * Matches a path that contains a replacement string. Braces after a letter or a bracket are more likely a regular
+ * expression, and braces among other punctuation a program's own format string.
+ */
 const IN_PATH = /^(?:[\w./=-]*[\w-][/=_-]|\.*\/)?(?:\{[^{}]*\}[\w./-]*)+$/;
 const SHELL = /(?:^|\/)(?:sh|ash|bash|dash|ksh|zsh|fish)$/;
 
@@ -34,14 +40,17 @@ export function expand(word: string, item: string, number?: string): string {
   );
 }
 
-/** Without a replacement string, the item is the last argument. */
+/** Returns the command for one item. If the template has no replacement string, the item becomes the last argument. */
 export function commandFor(template: readonly string[], item: string, number?: string): readonly string[] {
   return (number !== undefined && template.some(hasNumber) ? template : withPlaceholder(template)).map((word) =>
     expand(word, item, number),
   );
 }
 
-/** For `map`. Writes `{1}` as `{}`, `{1.}` as `{.}` and so on, except in what looks like a regular expression or a format string. */
+/**
+ * Rewrites `{1}` as `{}`, `{1.}` as `{.}` and so on in an argument of `map`, except in what looks like a regular
+ * expression or a format string.
+ */
 export function withoutPositions(word: string): string {
   const isFormat = /\{0[}:!]/.test(word);
   return word.replaceAll(/\S+/g, (token) =>
@@ -51,7 +60,10 @@ export function withoutPositions(word: string): string {
   );
 }
 
-/** For `map`. Refuses a word that can only be meant as a replacement string of GNU parallel that this lacks, and returns warnings for doubtful ones. */
+/**
+ * Checks the arguments of `map` for replacement strings of GNU parallel that it does not support. Throws if a word can
+ * only be meant as one, and returns a warning for each doubtful word.
+ */
 export function checkReplacements(words: readonly string[]): readonly string[] {
   return words.flatMap((word) => {
     const [found] = FOREIGN.exec(word) ?? [];
@@ -79,7 +91,7 @@ export function checkTemplate(template: readonly string[]): void {
       });
 }
 
-/** The first operand of a shell that has the option -c. */
+/** Returns the script from a shell's arguments: the first operand if the option -c precedes it, otherwise undefined. */
 function scriptOf(words: readonly string[]): string | undefined {
   const at = words.findIndex((word, index) => !/^[-+]/.test(word) && !/^[-+][a-z]*o$/i.test(words[index - 1] ?? ''));
   return words.slice(0, Math.max(0, at)).some((word) => /^-[a-z]*c/i.test(word)) ? words[at] : undefined;

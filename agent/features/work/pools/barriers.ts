@@ -9,7 +9,10 @@ import { splitKey } from './job.ts';
 import { WaitList } from './wait-list.ts';
 
 const PREFIX = 'barriers/';
-/** `arrived` is set when the round is decided. It has passed if that equals `parties`. */
+/**
+ * One party's record at a barrier. `arrived` is set to the number of arrivals when the round is decided; the barrier
+ * has opened if that equals `parties`.
+ */
 const arrival = z.object({ parties: z.int(), arrived: z.int().optional() });
 
 interface Request {

@@ -12,7 +12,7 @@ interface JobChange {
   readonly summary: string;
   readonly verb: string;
   readonly done: string;
-  /** The states of the jobs to which it applies. */
+  /** The states of the jobs to which the change applies, as text for error messages. */
   readonly states: string;
 }
 
@@ -67,6 +67,6 @@ function jobChange({ method, summary, verb, done, states }: JobChange): Change<S
       result: { pool: input.pool, count },
     }),
   });
-  // The number of jobs keeps changing while the pool works.
+  // Plans are compared by their input alone, because the number of jobs keeps changing while the pool works.
   return { ...change, plan: async (input, context) => ({ ...(await change.plan(input, context)), comparedBy: input }) };
 }

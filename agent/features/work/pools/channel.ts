@@ -1,6 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** Well below the limit of one call or stream message, even if every character takes three bytes. */
+/**
+ * The size in characters at which a batch is closed. It is well below the limit of one call or stream message, even if
+ * every character takes three bytes.
+ */
 const BATCH_WEIGHT_MAX = 48 * 1024;
 const ITEM_WEIGHT = 32;
 
@@ -19,7 +22,10 @@ export function* batchesOf<Item>(items: Iterable<Item>, weigh: (item: Item) => n
   if (batch.length > 0) yield batch;
 }
 
-/** A queue with one reader, who receives the items of one turn of the event loop together. */
+/**
+ * A queue with one reader. The items that are pushed during one turn of the event loop reach the reader together, in
+ * batches.
+ */
 export class Channel<Item> implements AsyncIterable<Item[]> {
   readonly #weigh: (item: Item) => number;
   #items: Item[] = [];
@@ -36,7 +42,7 @@ export class Channel<Item> implements AsyncIterable<Item[]> {
     this.#notify();
   }
 
-  /** The reader gets the remaining items, and then the error if there is one. */
+  /** Ends the queue. The reader still gets the remaining items, and then `error` is thrown if one was given. */
   close(error?: unknown): void {
     this.#end ??= { error };
     this.#notify();

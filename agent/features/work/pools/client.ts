@@ -26,7 +26,7 @@ export class PoolClient {
   readonly #platform: Platform;
   readonly #link: CoordinatorLink;
   readonly #watcher: ResultWatcher;
-  /** Submissions of this turn of the event loop, by pool and options. */
+  /** The jobs submitted during this turn of the event loop, which are sent together. Keyed by pool and options. */
   readonly #batches = new Map<string, Batch>();
 
   constructor(platform: Platform, link: CoordinatorLink) {
@@ -59,7 +59,7 @@ export class PoolClient {
       await abortable(batch.committed, signal);
     } catch (error) {
       if (!isFault(error, 'RN-POOL-002') || batch.jobs.length === jobs.length) throw error;
-      // The refused job may be another caller's.
+      // The batch may have been refused for another caller's job, so this caller's jobs are sent again alone.
       const header = validate(submission, { pool, owner, options: { priority, retries, timeoutMs }, jobs: [] });
       for (const part of batchesOf(jobs, ([id, input]) => id.length + input.length))
         await this.#link.call('pools.add-jobs', { ...header, jobs: part });
@@ -81,12 +81,15 @@ export class PoolClient {
     for (;;) {
       await this.#submitWhenPossible(pool, [job], options, ['RN-POOL-003', 'RN-POOL-004']);
       const result = await this.wait(pool, job.id, options.signal);
-      // Otherwise the retention limit deleted the result before it was read.
+      // `unknown` means that the retention limit deleted the result before it was read, so the job is submitted again.
       if (result.state !== 'unknown') return result;
     }
   }
 
-  /** Yields one result for each request, in the order of completion. Waits for room, but not for a quorum. */
+  /**
+   * Submits jobs and yields one result for each, in the order of completion. Waits while the pools are full, but throws
+   * if there is no quorum.
+   */
   async *runAll(
     pool: string,
     requests: AsyncIterable<readonly JobRequest[]>,

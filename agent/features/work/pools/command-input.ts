@@ -10,11 +10,14 @@ import { errors } from './errors.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { readLines } from './lines.ts';
 
-/** Longer than the agent waits for a coordinator, so that its error arrives first. */
+/**
+ * The timeout of a pool command's API calls. It is longer than the agent waits for a coordinator, so that the agent's
+ * own error arrives first.
+ */
 export const CALL_MS_MAX = 90_000;
 
 export interface Line {
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number;
   readonly text: string;
 }
@@ -49,7 +52,10 @@ export async function deploymentOf(
   };
 }
 
-/** The lines of standard input that are not empty. The lines before a bad one are yielded before it throws. */
+/**
+ * Yields the non-empty lines of standard input, in batches. At an invalid line, yields the lines before it and then
+ * throws.
+ */
 export async function* inputLines(separator?: '\0'): AsyncGenerator<readonly Line[]> {
   let number = 0;
   for await (const texts of readLines(process.stdin, separator)) {

@@ -30,20 +30,23 @@ export const jobView = jobStatus.extend({
   input: z.unknown().optional().describe('not kept after the job succeeds'),
   output: z.unknown().optional().describe("a command's standard output as text, or as {base64} if it is not UTF-8"),
 });
-/** In a result, `state` is neither `waiting` nor `running`. The last of `failures` says why a job failed or was parked. */
+/**
+ * A job with its state, input and output. In a job's result, `state` is neither `waiting` nor `running`, and the last
+ * of `failures` gives the reason why it failed or was parked.
+ */
 export type JobView = z.infer<typeof jobView>;
 
 export interface SubmitOptions extends Partial<JobOptions> {
-  /** Owners take turns within a priority. */
+  /** Who submitted the jobs. Within a priority, the jobs of different owners are scheduled in turn. */
   readonly owner?: string;
-  /** Stops waiting. The job continues; use `cancel` to stop it. */
+  /** Aborts the wait, but not the job; use `cancel` to stop the job. */
   readonly signal?: AbortSignal;
 }
 
 export interface RunningJob {
   readonly id: string;
   readonly input: unknown;
-  /** From 1. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
   /** Fencing token: greater for each later attempt of this job. */
   readonly token: number;
@@ -56,13 +59,22 @@ export interface WorkerHandle {
   drain(): Promise<void>;
 }
 
-/** `platform.use('pools')`. Jobs run at least once, and exactly one result is recorded. Concurrent calls share messages and commits. */
+/**
+ * The interface of pools for other features, from `platform.use('pools')`. Jobs run at least once, and exactly one
+ * result is recorded. Concurrent calls share messages and commits.
+ */
 export interface Pools {
-  /** Resolves when the jobs are durable. Throws RN-POOL-003 without a quorum and RN-POOL-004 when full; repeating it is safe. */
+  /**
+   * Adds jobs to a pool, and resolves when they are durable. Throws RN-POOL-003 without a quorum and RN-POOL-004 when
+   * the pools are full. Repeating the call is safe.
+   */
   submit(pool: string, jobs: readonly JobRequest[], options?: SubmitOptions): Promise<void>;
   /** Waits for the result, through any failover or outage. */
   wait(pool: string, id: string, signal?: AbortSignal): Promise<JobView>;
-  /** Submits and waits, also for a quorum and for room. The same id again returns the same result while that is retained. */
+  /**
+   * Submits a job and returns its result, waiting if there is no quorum or the pools are full. Repeating the call with
+   * the same id returns the same result while that is retained.
+   */
   run(pool: string, job: JobRequest, options?: SubmitOptions): Promise<JobView>;
   /** Cancels waiting, running and parked jobs. Returns how many. */
   cancel(pool: string, ids: readonly string[]): Promise<number>;
@@ -72,7 +84,7 @@ export interface Pools {
 
 const word = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
 
-/** Workers that the agents run in their sandbox. */
+/** The definition of a pool's workers that the agents run in their sandbox, on every matching node. */
 export const deployment = z.object({
   command: z.array(word).min(1).readonly(),
   jsonLines: z.boolean().default(false),

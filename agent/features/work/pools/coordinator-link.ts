@@ -1,4 +1,4 @@
-/** Finds the coordinator, and repeats requests while it changes. */
+/** Finds the node that coordinates the pools, and retries requests during a change of coordinator. */
 import { setMaxListeners } from 'node:events';
 import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -37,7 +37,7 @@ export class CoordinatorLink {
     });
   }
 
-  /** Throws if there is no coordinator now. */
+  /** Returns the current coordinator's term. Throws if no coordinator is elected. */
   term(): Term {
     const node = this.#platform.leader.current(COORDINATOR);
     if (node !== null) {
@@ -81,13 +81,18 @@ export class CoordinatorLink {
     }
   }
 
-  /** A node that may not start work cannot be elected, and the others stand by only once pools have been used. Any call starts the feature there. */
+  /**
+   * Starts the pools feature on a few nodes that can be elected coordinator, by sending them any call. This is needed
+   * if this node may not start work and so cannot be elected, because other nodes become candidates only once pools
+   * have been used.
+   */
   async #wakeCandidates(): Promise<void> {
     const { members, rpc, store } = this.#platform;
     if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || members.self().access?.rights.work !== false)
       return;
     const candidates = members.online().filter(({ access }) => access?.rights.work === true);
-    // They refuse until one is elected, and `retry` reports it if none is.
+    // The errors are ignored: the nodes refuse this call until a coordinator is elected, and `retry` reports it if none
+    // is.
     await Promise.allSettled(candidates.slice(0, CANDIDATES_MAX).map(({ aid }) => rpc.call(aid, 'pools.list', {})));
     await systemClock.sleep(WAKE_MS);
   }

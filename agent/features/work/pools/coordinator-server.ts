@@ -1,4 +1,4 @@
-/** Runs for coordinator, and serves other members while this node has the role. */
+/** Takes part in the election of the coordinator, and serves other members while this node has that role. */
 import { once } from 'node:events';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -15,7 +15,7 @@ type Handlers = Service<'pools'>;
 export interface CoordinatorServer {
   readonly rpc: Omit<Handlers['rpc'], 'pools.refusal'>;
   readonly streams: Handlers['streams'];
-  /** Undefined while another node has the role. */
+  /** Returns the coordinator if it runs on this node, otherwise undefined. */
   local(): Coordinator | undefined;
 }
 
@@ -98,7 +98,10 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
   };
 }
 
-/** A new leader of the log restarts every lease, which would delay the failover when both roles were on one node. */
+/**
+ * On the log's leader, deletes the coordinator's key if the coordinator's node has failed. Waiting for the lease would
+ * delay the failover when both roles were on one node, because a new leader of the log restarts every lease.
+ */
 function deposeIfDown({ members, store }: Platform): void {
   const holder = store.local.get(COORDINATOR_KEY);
   if (

@@ -42,7 +42,10 @@ export interface Subscriber {
 export interface WorkerSession {
   readonly worker: PoolWorker;
   receive(message: WorkerMessage): void;
-  /** After a clean exit the worker leaves at once. Otherwise it keeps its jobs until its lease expires. */
+  /**
+   * Ends the session. After a clean exit the worker leaves the pool at once; otherwise it keeps its jobs until its
+   * lease expires.
+   */
   end(isClean: boolean): void;
 }
 
@@ -126,7 +129,10 @@ export class Coordinator {
     return null;
   }
 
-  /** Of the jobs that the pool has, how many have these inputs, and which have others. */
+  /**
+   * Compares input digests with the jobs that the pool already has. Returns how many have the same input, and the ids
+   * of those with a different input.
+   */
   compare(name: string, jobs: readonly (readonly [id: string, digest: string])[]): { same: number; changed: string[] } {
     const known = jobs.flatMap(([id, digest]) => {
       const job = this.#pools.get(name)?.jobs.get(id);
@@ -213,7 +219,10 @@ export class Coordinator {
     return this.jobs(pool, ids).filter((job) => states.includes(job.record.outcome ?? job.state));
   }
 
-  /** Less than the limit while other features use the store's shared space. */
+  /**
+   * The bytes that all jobs may take in the store. This is less than `retainedBytesMax` while other features use the
+   * store's shared space.
+   */
   get #budget(): number {
     return Math.max(LIMITS.retainedBytesMin, Math.min(LIMITS.retainedBytesMax, this.#platform.store.raw.budget()));
   }
@@ -300,7 +309,10 @@ export class Coordinator {
     if (isHeartbeat) this.#publishProblems();
   }
 
-  /** The `map` that owned this pool has ended. This node has seen its deployment once it has committed one of its jobs. */
+  /**
+   * Returns whether a temporary pool's `map` has ended, which is when its deployment is gone. A committed job is
+   * required, because only then is this node sure to have seen the deployment.
+   */
   #isAbandoned({ name, jobs }: Pool): boolean {
     if (!isTemporary(name) || deploymentsIn(this.#platform.store).local.get(name) !== undefined) return false;
     return [...jobs.values()].some(({ isCommitted }) => isCommitted);
@@ -333,7 +345,7 @@ export class Coordinator {
     }
   }
 
-  /** Through the store, so that `status` shows them on every node. */
+  /** Writes the pools' problems to the store when they change, so that `status` shows them on every node. */
   #publishProblems(): void {
     const problems = problemsOf(this.views());
     if (now() < this.#dispatchFrom + LIMITS.heartbeatMs || isDeepStrictEqual(problems, this.#problems)) return;

@@ -22,13 +22,13 @@ import { deploymentsIn, isTemporary, subjectOf } from './records.ts';
 import { WorkerGrants } from './worker-grants.ts';
 import { type Connect, Worker } from './worker.ts';
 
-/** A node's capabilities and drain state change without an event. */
+/** How often the deployments are checked, because a node's capabilities and drain state change without an event. */
 const CHECK_MS = 2_000;
 const REASONS_MAX = 8;
 
 interface Program {
   readonly name: string;
-  /** Where it is looked for. */
+  /** The value of PATH in which the program is looked up. */
   readonly path: string;
 }
 
@@ -42,7 +42,10 @@ export class Deployments {
   readonly grants: WorkerGrants;
   readonly #platform: Platform;
   readonly #connect: Connect;
-  /** By pool. A worker that an operator has drained stays listed, so that it does not start again. */
+  /**
+   * The workers started on this node, by pool. A worker that an operator has drained stays listed, so that it does not
+   * start again.
+   */
   readonly #deployed = new Map<string, Deployed>();
 
   constructor(platform: Platform, connect: Connect) {

@@ -7,7 +7,10 @@ import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { Launch, Process } from './processes.ts';
 import { type Executor, OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
-/** A shell reports "cannot execute" as 126, "not found" as 127, and a signal as 128 plus its number. */
+/**
+ * Returns whether an exit code counts as a crash. A shell reports "cannot execute" as 126, "not found" as 127, and a
+ * signal as 128 plus its number.
+ */
 const isCrash = (code: number | null): boolean =>
   code === null || code === 126 || code === 127 || (code > 128 && code < 160);
 

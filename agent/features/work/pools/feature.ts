@@ -13,7 +13,7 @@ export const pools: Feature = {
   changes: () => import('./changes.ts'),
   undoable: [{ prefix: 'trusted/deployments/', what: 'pool workers' }],
   service: () => import('./service.ts'),
-  // Once pools are in use, every node stands by as coordinator and runs the workers that are deployed to it.
+  // Once pools are in use, every node is a candidate for coordinator and runs the workers that are deployed to it.
   background: ({ store }, wake) => {
     const check = (): void => {
       if (store.local.list('trusted/', { limit: 1 }).entries.length > 0) wake();

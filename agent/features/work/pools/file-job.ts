@@ -17,23 +17,26 @@ import { commandFor, expand } from './arguments.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
-/** Moves each file to its path with its mode, and makes the folders of the results. */
+/**
+ * A shell script that runs before an item's command. It moves each transferred file to its path, sets its mode, and
+ * creates the folders of the result files.
+ */
 const ARRANGE = `while [ "$1" != -- ]; do
   case $2 in */*) [ -d "\${2%/*}" ] || mkdir -p -- "\${2%/*}";; esac; [ -z "$1" ] || { chmod "$3" "$1"; mv -- "$1" "$2"; }; shift 3
 done; shift; exec "$@"`;
 
 export interface FileJob {
   readonly command: readonly string[];
-  /** Paths with replacement strings. */
+  /** The paths of the files to send with each item. They may contain replacement strings such as `{}`. */
   readonly transfers: readonly string[];
   readonly returns: readonly string[];
-  /** Sent with every item. */
+  /** The files from `--file`, which are sent with every item. */
   readonly files: readonly LocalFile[];
   readonly env: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
 }
 
-/** A line of the input. `id` is its number. */
+/** One line of the input of `map`. `id` is its line number. */
 export interface FileItem {
   readonly id: string;
   readonly input: string;
@@ -43,12 +46,18 @@ export function pathsOf(templates: readonly string[], { id, input }: FileItem): 
   return templates.map((template) => expand(template, input, id));
 }
 
-/** A command can write only below its working directory, so /a/b becomes a/b there, and ../b becomes __/b. */
+/**
+ * Maps a local path to its path on the node. A command can write only below its working directory, so /a/b becomes a/b
+ * there, and ../b becomes __/b.
+ */
 export function remotePath(path: string): string {
   return path.replace(/^\/+/, '').replaceAll(/(?<=^|\/)\.\.(?=\/|$)/g, '__');
 }
 
-/** The command of an item as its node runs it. */
+/**
+ * Returns an item's command as its node runs it, with the paths of transferred and returned files rewritten by
+ * `remotePath`.
+ */
 export function remoteCommand({ command, transfers, returns }: FileJob, item: FileItem): readonly string[] {
   const { id, input } = item;
   const paths = new Set(pathsOf([...transfers, ...returns], item));
@@ -72,7 +81,10 @@ export function stampOf({ transfers }: FileJob, item: FileItem): string {
   return pathsOf(transfers, item).map(stamp).join(' ');
 }
 
-/** `crashed` if its node was lost. Throws a fault if it cannot start there. */
+/**
+ * Runs one attempt of an item as a task on `node`, and saves its result files if it succeeds. The result is `crashed`
+ * if the node was lost. Throws a fault if the task cannot start there.
+ */
 export async function runFileJob(
   client: AgentClient,
   job: FileJob,
@@ -114,7 +126,8 @@ export async function runFileJob(
     repeatable: false,
     dryRun: false,
   } as const;
-  // Otherwise both nodes would write every result to their disks, in place of the results of other tasks.
+  // The task stores as little output as possible. Otherwise both nodes would write every result to their disks, and
+  // evict the results of other tasks.
   const { task } = await client
     .call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin })
     .catch((error: unknown) => {
@@ -142,7 +155,7 @@ export async function runFileJob(
     let last = task;
     for await (const piece of client.stream('tasks.output', { task: id }, { signal })) {
       last = piece.task;
-      // A queued task would wait for its node however long that is away.
+      // A queued task would wait for its node however long that node is offline.
       if (last.state === 'waiting' && !(await isOnline(client, node, signal)))
         throw new Fault('RN-TASK-002', `${node} is offline`);
       reader.push(Buffer.from(piece.output, 'base64'));
@@ -182,7 +195,9 @@ async function isOnline(client: AgentClient, node: string, signal: AbortSignal):
   );
 }
 
-/** Result files wait under temporary names, so that a failed command replaces nothing. */
+/**
+ * Receives an item's result files. They keep temporary names until `commit`, so that a failed command replaces nothing.
+ */
 class Returned implements ResultSink {
   readonly #targets: readonly string[];
   readonly #partial = new Map<string, string>();

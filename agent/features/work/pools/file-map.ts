@@ -1,4 +1,7 @@
-/** `map` with files. The files are on this computer, so the command hands out the items itself, as tasks. */
+/**
+ * `map` with `--transferfile` or `--return`. The files are on this computer, so the command itself distributes the
+ * items, as tasks.
+ */
 import { EventEmitter, once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -14,7 +17,7 @@ import { readLines } from './lines.ts';
 import type { Failure } from './messages.ts';
 import type { Result } from './worker.ts';
 
-/** A node that was lost gets no item for this long, while others can take it. */
+/** How long a node that was lost gets no item, provided that other nodes can take it. */
 const AVOID_MS = 30_000;
 
 export interface Slots {
@@ -102,7 +105,7 @@ export async function* mapFiles(
   try {
     yield* results;
   } finally {
-    // After Ctrl-C, each cancels its task and removes its partial files.
+    // After Ctrl-C, each running item cancels its task and removes its partial files.
     if (signal.aborted) await Promise.all(running);
   }
 }

@@ -18,7 +18,7 @@ export function preview(value: unknown): string {
   return printable(text.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (text.length > PREVIEW_LENGTH ? '...' : '');
 }
 
-/** For example "failed on shed: exited with code 1". */
+/** Describes why a job did not succeed, for example "failed on shed: exited with code 1". */
 export function describeFailure({ state, failures }: JobView): string {
   const last = failures?.at(-1);
   if (last === undefined || state === 'cancelled') return `was ${state}`;

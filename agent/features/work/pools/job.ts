@@ -6,7 +6,7 @@ import type { JobState } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { failure, jobOptions, type JobStatus } from './messages.ts';
 
-/** The whole state of a job. Its latest record replaces all earlier ones. */
+/** The whole stored state of a job. A job's latest record replaces all its earlier ones. */
 export const jobRecord = z.object({
   pool: z.string(),
   id: z.string(),
@@ -14,10 +14,10 @@ export const jobRecord = z.object({
   options: jobOptions,
   number: z.number(),
   turn: z.number(),
-  /** Rises with every return to the queue. A lease is valid only for the current value. */
+  /** A counter that rises each time the job returns to the queue. A lease is valid only for the current value. */
   attempt: z.number(),
   input: z.string().optional(),
-  /** Replaces the input once that is dropped. Absent if an earlier release dropped it. */
+  /** A digest of the input, kept once the input itself is dropped. Absent if an earlier release dropped the input. */
   inputDigest: z.string().optional(),
   errors: z.number().optional(),
   crashes: z.number().optional(),
@@ -33,13 +33,18 @@ export type Outcome = NonNullable<JobRecord['outcome']>;
 
 export class Job {
   readonly record: JobRecord;
-  /** Undefined once it has an outcome. */
+  /** The job's entry in its pool's queue. Undefined once the job has an outcome. */
   ticket: Ticket<Job> | undefined;
-  /** What it counts against the limits. */
+  /** The job's size in bytes, as counted against the pools' limits. */
   bytes: number;
-  /** False from a change until its commit. Until then the job is not leased and its result is not shown. */
+  /**
+   * False from a change of the job until that change is committed. Meanwhile the job is not leased and its result is
+   * not shown.
+   */
   isCommitted = false;
-  /** The journal segment with its latest record: null before its first commit, undefined once the job is deleted. */
+  /**
+   * The journal segment with the job's latest record: null before its first commit, undefined once the job is deleted.
+   */
   segment: { live: number; jobs: readonly Job[] } | null | undefined = null;
 
   constructor(record: JobRecord) {
@@ -98,12 +103,15 @@ export function inputDigestOf(input: string): string {
   return hash('sha256', input, 'base64url').slice(0, 8);
 }
 
-/** False if it has the same input, or if that is no longer known. */
+/**
+ * Returns whether a job's input differs from the input with `digest`. Returns false if the job's input is no longer
+ * known.
+ */
 export function hasOtherInput({ input, inputDigest }: JobRecord, digest: string): boolean {
   return (input === undefined ? (inputDigest ?? digest) : inputDigestOf(input)) !== digest;
 }
 
-/** Names a job across pools. A pool's name has no slash. */
+/** Returns `POOL/ID`, which identifies a job across pools. A pool's name has no slash. */
 export function jobKey(pool: string, id: string): string {
   return `${pool}/${id}`;
 }

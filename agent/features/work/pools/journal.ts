@@ -19,9 +19,9 @@ import { COORDINATOR_KEY } from './records.ts';
 
 const PREFIX = 'trusted/journal/';
 const SEGMENT_BYTES = STORE_LIMITS.valueBytesMax - 16;
-/** A segment's key and header. */
+/** The bytes counted for a segment's key and header. */
 const SEGMENT_OVERHEAD_BYTES = 100;
-/** Changed jobs in one commit. Compaction copies up to twice as much. */
+/** The most bytes of changed jobs in one commit. Compaction copies up to twice as much in addition. */
 const COMMIT_BYTES_MAX = 256 * 1024;
 const GARBAGE_BYTES_MIN = 64 * 1024;
 const DELETIONS_MAX = 500;
@@ -30,11 +30,11 @@ const INFLATED_BYTES_MAX = 16 * 1024 * 1024;
 interface Segment {
   readonly key: string;
   readonly storedBytes: number;
-  /** Of all its records, as the limits count them. */
+  /** The size of all the segment's records, as the pools' limits count them. */
   readonly jobBytes: number;
-  /** Released when none of them is live. */
+  /** The jobs that have a record in this segment. Emptied when none of those records is live, to free memory. */
   jobs: readonly Job[];
-  /** Jobs whose latest record it holds. */
+  /** The number of jobs whose latest record is in this segment. */
   live: number;
 }
 
@@ -45,10 +45,10 @@ interface Version {
 
 interface Listener {
   liveBytes(): number;
-  /** The size in the store above which the journal is always compacted. */
+  /** Returns the journal's size in the store, in bytes, above which it is always compacted. */
   budget(): number;
   committed(jobs: readonly Job[]): void;
-  /** Memory and store may differ now, so the coordinator must start over. */
+  /** Called when a commit has failed. Memory and store may now differ, so the coordinator must restart. */
   failed(error: unknown): void;
 }
 
@@ -79,12 +79,15 @@ export class Journal {
     return this.#total.storedBytes;
   }
 
-  /** Changed jobs that wait for a commit. */
+  /** The number of changed jobs that wait for a commit. */
   get backlog(): number {
     return this.#changed.size;
   }
 
-  /** Reads the newest segment first, so that replaced records are skipped. It yields often, because the lease must be renewed meanwhile. */
+  /**
+   * Loads every job from the store, newest segment first, so that replaced records are skipped. Yields to the event
+   * loop often, because the coordinator's lease must be renewed meanwhile.
+   */
   async load(): Promise<readonly Job[]> {
     const { entries } = await this.#store.at(PREFIX, z.instanceof(Uint8Array)).list('');
     const seen = new Map<string, Set<string>>();
@@ -196,8 +199,8 @@ export class Journal {
   }
 
   /**
-   * The live records of the oldest segments, if the log is mostly garbage. They are copied as stored: a job that waits for a later
-   * commit can be far larger in memory.
+   * Returns the live records of the oldest segments for rewriting, if the log is mostly garbage or over its budget.
+   * They are copied as stored, because a job that waits for a later commit can be far larger in memory.
    */
   #toCompact(bytesMax: number, changed: ReadonlySet<Job>): readonly Version[] {
     const { storedBytes, jobBytes } = this.#total;
@@ -261,14 +264,17 @@ function segmentOf(key: string, value: Uint8Array, records: readonly JobRecord[]
   return { key, storedBytes: value.length + SEGMENT_OVERHEAD_BYTES, jobBytes, jobs, live: 0 };
 }
 
-/** Without this, a deleted job would stay in memory until its segment is deleted. */
+/**
+ * Removes a job from its segment's live count, and drops the segment's list of jobs at zero. Otherwise a deleted job
+ * would stay in memory until its segment is deleted.
+ */
 function leaveSegment({ segment }: Job): void {
   if (segment == null) return;
   segment.live -= 1;
   if (segment.live === 0) segment.jobs = [];
 }
 
-/** Keeps one copy of equal values. */
+/** Makes a record reuse the strings and options of another record where they are equal, to save memory. */
 function share(record: JobRecord, { pool, owner, worker, options }: JobRecord): void {
   if (record.pool === pool) record.pool = pool;
   if (record.owner === owner) record.owner = owner;

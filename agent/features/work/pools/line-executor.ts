@@ -12,15 +12,18 @@ import type { Execution, Executor, Result } from './worker.ts';
 const LIFETIME_MS_MAX = 365 * DAY;
 
 interface Listener {
-  /** A line of standard output that is not the reply to a job. */
+  /** Called with each line of standard output that is not the reply to a job. */
   stray(line: string): void;
-  /** The program failed before it was given any job. */
+  /** Called if the program exits before it was given any job. */
   failedAtStart(reason: string): void;
 }
 
 interface Session {
   readonly child: Process;
-  /** By job id. A revoked attempt may still be running when the next one arrives. */
+  /**
+   * The callbacks that wait for a reply, by job id. A job can have several, because a revoked attempt may still be
+   * running when the next attempt arrives.
+   */
   readonly pending: Map<string, ((result: Result) => void)[]>;
 }
 
@@ -49,7 +52,7 @@ export class LineExecutor implements Executor {
       child.stdin.write(
         `{"id":${JSON.stringify(id)},"input":${input},"attempt":${String(attempt)},"token":${String(token)}}\n`,
       );
-      // A revoked job runs to its end, because stopping it would stop the others.
+      // A revoked job runs to its end, because stopping the process would stop the other jobs too.
       return { result: promise, stop: (why) => (why === 'timeout' ? child.stop() : undefined) };
     } catch (error) {
       resolve({ kind: 'crashed', reason: `did not start: ${messageOf(error)}` });
@@ -91,7 +94,10 @@ export class LineExecutor implements Executor {
   }
 }
 
-/** False if the value is not the reply to a pending job. The id may be left out while only one job is pending. */
+/**
+ * Resolves the pending job to which `reply` belongs. Returns false if there is none. A reply may omit the id while only
+ * one job is pending.
+ */
 function settle(pending: Session['pending'], reply: unknown): boolean {
   if (typeof reply !== 'object' || reply === null) return false;
   const isAnonymous = !('id' in reply) && pending.size === 1 && ('output' in reply || 'error' in reply);

@@ -4,7 +4,10 @@ import { errors } from './errors.ts';
 
 const LINE_CHARACTERS_MAX = 4 * 1024 * 1024;
 
-/** The complete lines of each chunk, blank ones included. Accepts CRLF, a byte order mark, and a last line without a line break. */
+/**
+ * Yields the complete lines of each chunk, blank ones included. Accepts CRLF, a byte order mark, and a last line
+ * without a line break.
+ */
 export async function* readLines(
   chunks: AsyncIterable<Uint8Array>,
   separator: '\n' | '\0' = '\n',

@@ -44,10 +44,16 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
     ...(job?.returns ?? []).flatMap((file) => ['--return', file]),
   ];
   const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command], workers);
-  /** What a saved result depends on, besides the item. */
+  /**
+   * Describes what a saved result depends on besides the item: its number, if `{#}` is used, and the size and time of
+   * its files.
+   */
   const circumstances = (item: FileItem): string | undefined =>
     words.some(hasNumber) ? `#${item.id} ${job === undefined ? '' : stampOf(job, item)}` : job && stampOf(job, item);
-  /** By id, from before an item's files are sent: a file that changes later must run again. */
+  /**
+   * Each item's `circumstances` from before its files were sent, by item id, so that an item whose file changes later
+   * runs again.
+   */
   const sentAs = new Map<string, string | undefined>();
   const savedResult = (item: FileItem): JobView | undefined => {
     if (resume === undefined) return undefined;
@@ -129,7 +135,7 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   return runLocalChange({ method: 'pools.map', plan, run }, invocation, context);
 }
 
-/** Undefined if no file goes with the items. */
+/** Returns the job for a `map` that transfers or returns files, or undefined if it does neither. */
 async function fileJobOf(invocation: Invocation, { command, env }: Deployment): Promise<FileJob | undefined> {
   const both = invocation.texts('trc');
   const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])].map(withoutPositions);
@@ -152,7 +158,7 @@ function replacesInput({ transfers, returns }: FileJob, item: FileItem): boolean
   );
 }
 
-/** The returned function throws for an item whose result would replace another's. */
+/** Returns a function that records each item's result paths, and throws if a result would overwrite another item's. */
 function resultClaims(returns: readonly string[]): (item: FileItem) => void {
   const owners = new Map<string, string>();
   // Items may share a folder, such as {//}.

@@ -53,7 +53,7 @@ export type Submission = z.infer<typeof submission>;
 
 export const workerIdentity = z.object({
   pool: name,
-  /** Follows the node's name in the worker's name. */
+  /** The part of the worker's name that follows its node's name, as in `NODE/LABEL`. */
   label: z
     .string()
     .regex(/^[\w.-]{0,64}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' }),
@@ -62,21 +62,21 @@ export const workerIdentity = z.object({
 
 export const hello = workerIdentity.extend({
   id: z.string().max(32),
-  /** Leases that it holds from before a reconnection. */
+  /** The keys of the leases that the worker still holds from before it reconnected. */
   held: z.array(z.string()),
   isDraining: z.boolean(),
 });
 export type Hello = z.infer<typeof hello>;
 
 const lease = z.object({
-  /** Names this lease in reports. */
+  /** The key that identifies this lease in the worker's reports. */
   key: z.string(),
   id: z.string(),
   input: z.string(),
   attempt: z.number(),
   token: z.number(),
   timeoutMs: z.number(),
-  /** It has crashed before, so no other job may run beside it. */
+  /** True if one more crash would park the job. No other job may then run beside it on the worker. */
   isExclusive: z.boolean().optional(),
 });
 export type Lease = z.infer<typeof lease>;
@@ -91,22 +91,22 @@ const report = z.object({
 });
 export type Report = z.infer<typeof report>;
 
-/** Without reports it is a heartbeat. */
+/** A worker's message to the coordinator. A message without reports is a heartbeat. */
 export const workerMessage = z.object({ reports: z.array(report), isDraining: z.boolean() });
 export type WorkerMessage = z.infer<typeof workerMessage>;
 
 export const coordinatorMessage = z.object({
   name: z.string(),
   leases: z.array(lease),
-  /** Leases whose report is committed. */
+  /** The keys of the leases whose report is now committed. */
   recorded: z.array(z.string()),
-  /** Leases that expired, or whose job was cancelled. */
+  /** The keys of the leases that expired, or whose job was cancelled. */
   revoked: z.array(z.string()),
   drain: z.boolean(),
 });
 export type CoordinatorMessage = z.infer<typeof coordinatorMessage>;
 
-/** Roughly its characters, for batching. */
+/** Estimates the size of a job's status in characters, for batching. */
 export function weightOf({ id, input = '', output = '', stderr = '', failures = [] }: JobStatus): number {
   return id.length + input.length + output.length + stderr.length + failures.length * LIMITS.reasonCharactersMax;
 }

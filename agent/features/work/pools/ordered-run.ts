@@ -7,7 +7,7 @@ import { describeFailure, preview, textOf } from './job-text.ts';
 import { jsonLines } from './lines.ts';
 import { Progress } from './progress.ts';
 
-/** Input is read this far ahead of the output, so that the progress bar knows the total. */
+/** The most items that are read ahead of the output. Reading ahead lets the progress bar show the total. */
 const READ_AHEAD_MAX = 200_000;
 
 export interface Item extends JobRequest {
@@ -17,7 +17,7 @@ export interface Item extends JobRequest {
 
 interface Run {
   readonly items: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
-  /** Jobs that are submitted ahead of the output. */
+  /** The most jobs that are submitted ahead of the printed output. */
   readonly window: number;
   readonly isLine: boolean;
   open(body: AsyncIterable<Uint8Array>): AsyncIterable<readonly JobView[]>;
@@ -25,7 +25,10 @@ interface Run {
   onResults?(items: readonly Item[]): void;
 }
 
-/** If the input is bad, the jobs before the bad line finish, and then its error is thrown. */
+/**
+ * Runs the items as jobs, prints their results in input order, and returns the counts. If the input is invalid, the
+ * jobs before the invalid line finish, and then the input error is thrown.
+ */
 export async function runInOrder(
   run: Run,
   { output, signal }: VerbContext,

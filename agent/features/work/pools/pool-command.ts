@@ -113,7 +113,10 @@ function detailsOf({ id, state, worker, input, output, stderr, failures = [] }: 
   );
 }
 
-/** Unlike the button, the command waits until the workers have left. */
+/**
+ * Runs `pool drain`. Unlike the web page's button, the command waits until the workers have left, unless `--detach` is
+ * given.
+ */
 export function drain(invocation: Invocation, context: VerbContext): Promise<number> {
   const [pool = '', worker] = invocation.arguments;
   const run: typeof drainWorkers.run = async (resolved, runContext) => {

@@ -16,12 +16,12 @@ export class PoolWorker {
   readonly name: string;
   readonly concurrency: number;
   readonly health: WorkerHealth;
-  /** By lease key, oldest first. */
+  /** The jobs leased to this worker, by lease key, oldest first. */
   readonly leases = new Map<string, Job>();
   connection: WorkerConnection | undefined;
   isDraining = false;
   heardAt = 0;
-  /** Breaks ties, so that idle workers take turns. */
+  /** The sequence number of this worker's latest lease. It breaks ties, so that idle workers get jobs in turn. */
   lastLease = 0;
 
   constructor(id: string, name: string, concurrency: number) {
@@ -40,7 +40,10 @@ export class PoolWorker {
     return meanMs === null ? null : (1_000 * this.concurrency) / Math.max(meanMs, 0.001);
   }
 
-  /** The worker with the lower load gets the next job. */
+  /**
+   * Returns whether this worker gets the next job before `other`: it has the lower load, or at equal load has waited
+   * longer.
+   */
   isBefore(other: PoolWorker): boolean {
     return (
       (this.leases.size / this.concurrency - other.leases.size / other.concurrency ||

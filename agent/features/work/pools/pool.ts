@@ -6,15 +6,15 @@ import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import type { Failure, Report } from './messages.ts';
 import { type PoolWorker, workerViews } from './pool-worker.ts';
 
-/** Waiting jobs that one dispatch passes over, because they are uncommitted or wait for another worker. */
+/** The most waiting jobs that one dispatch skips, because they are uncommitted or wait for another worker. */
 const SKIPPED_MAX = 256;
 
 export interface PoolHost {
-  /** Monotonic. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
-  /** Milliseconds since 1970, for stored times. */
+  /** Returns the milliseconds since 1970, for stored times. */
   wall(): number;
-  /** The job's record has changed. */
+  /** Stores a job whose record is new or has changed. */
   save(job: Job, isNew: boolean): void;
 }
 
@@ -53,7 +53,7 @@ export class Pool {
     }
   }
 
-  /** Ignores an id that it already has. */
+  /** Adds and queues a new job. Does nothing if the pool already has a job with this id. */
   add({ id, input, owner, options }: Pick<JobRecord, 'id' | 'input' | 'owner' | 'options'>): void {
     if (this.jobs.has(id)) return;
     const job = new Job({ pool: this.name, id, owner, options, number: 0, turn: 0, attempt: 0, input });
@@ -74,7 +74,7 @@ export class Pool {
     this.#finish(job, 'cancelled');
   }
 
-  /** Queues a failed or parked job again, with all its attempts. */
+  /** Queues a failed or parked job again, and resets its counts of errors and crashes. */
   retry(job: Job): void {
     const { record } = job;
     if (record.outcome !== undefined) this.#finished[record.outcome] -= 1;
@@ -88,7 +88,10 @@ export class Pool {
     this.#host.save(job, false);
   }
 
-  /** Confirms or revokes the leases that a connecting worker holds, and takes back those that never reached it. */
+  /**
+   * Adds a connecting worker. Confirms or revokes the leases that it holds, and requeues the jobs whose leases never
+   * reached it.
+   */
   connect(worker: PoolWorker, held: readonly string[]): void {
     this.workers.set(worker.id, worker);
     const keys = new Set(held);
@@ -102,7 +105,10 @@ export class Pool {
     }
   }
 
-  /** `reason` is given if the worker was lost, which counts as a crash of the jobs that it was running. */
+  /**
+   * Removes a worker and takes back its jobs. `reason` is given if the worker was lost, which counts as a crash of the
+   * jobs that it was running.
+   */
   disconnect(worker: PoolWorker, reason?: string): void {
     this.workers.delete(worker.id);
     worker.connection?.close();
@@ -114,7 +120,10 @@ export class Pool {
     worker.leases.clear();
   }
 
-  /** Returns the keys of the reports that it accepted. The others are fenced off. */
+  /**
+   * Applies a worker's reports, and returns the lease keys of those accepted. A report for a lease that the worker no
+   * longer holds is ignored.
+   */
   report(worker: PoolWorker, reports: readonly Report[]): readonly string[] {
     const now = this.#host.now();
     const peers = [...this.workers.values()].flatMap((other) =>
@@ -143,13 +152,16 @@ export class Pool {
     });
   }
 
-  /** Leases waiting jobs to workers with room. `token` must be greater than at the previous lease of any of them. */
+  /**
+   * Leases waiting jobs to workers with free capacity. The fencing token `token` must be greater than at the previous
+   * lease of any of these jobs.
+   */
   dispatch(token: number): void {
     if (this.#queue.waitingCount === 0) return;
     const now = this.#host.now();
     const available = [...this.workers.values()].filter(({ isAvailable }) => isAvailable);
     const healthy = available.filter(({ health }) => health.state === 'healthy');
-    // With no healthy worker to prefer, holding work back would help nobody.
+    // If no worker is healthy, all get their full concurrency, because withholding jobs would not help.
     const hasRoom = (worker: PoolWorker): boolean =>
       worker.leases.size < (healthy.length === 0 ? worker.concurrency : worker.health.capacity(now));
     let open = available.filter(hasRoom);
@@ -218,7 +230,7 @@ export class Pool {
     record.failures = [...(record.failures ?? []), { ...failure, worker: worker.name, at: this.#host.wall() }].slice(
       -LIMITS.failuresMax,
     );
-    // A trial on a suspect worker must not use up the job's attempts.
+    // A failure on an unhealthy worker must not use up the job's attempts while a healthy worker is available.
     const isTrial =
       worker.health.state !== 'healthy' &&
       [...this.workers.values()].some((other) => other.isAvailable && other.health.state === 'healthy');
@@ -254,7 +266,10 @@ function leaseKey({ id, record }: Job): string {
   return `${String(record.attempt)}/${id}`;
 }
 
-/** A job that has failed waits for a healthy worker that has not failed it, if there is one. */
+/**
+ * Picks the least loaded of the `open` workers for a job, or undefined if the job must wait. A job that has failed
+ * waits for a healthy worker on which it has not failed, if there is one.
+ */
 function choose(
   { record: { failures } }: Job,
   open: readonly PoolWorker[],

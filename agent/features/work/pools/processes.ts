@@ -13,24 +13,24 @@ import type { Deployment } from './contract.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface Exit {
-  /** Null if it was killed, or did not start. */
+  /** The exit code, or null if the process was killed or did not start. */
   readonly code: number | null;
-  /** Such as "exited with code 1: no such file". */
+  /** How the process ended, such as "exited with code 1: no such file". */
   readonly reason: string;
-  /** The end of its standard error. */
+  /** The end of the process's standard error. */
   readonly stderr: string;
 }
 
 export interface Process {
   readonly stdin: Writable;
   readonly stdout: Readable;
-  /** Resolves when its output has ended. */
+  /** Resolves when the process has exited and its output has ended. */
   readonly exit: Promise<Exit>;
-  /** SIGTERM, then SIGKILL, to everything that it started. */
+  /** Sends SIGTERM, then SIGKILL, to the process and everything that it started. */
   stop(): void;
 }
 
-/** May throw if the system refuses the arguments. */
+/** Starts a worker's program. May throw if the system refuses the arguments. */
 export type Launch = (
   command: readonly string[],
   variables: Readonly<Record<string, string>>,
@@ -83,7 +83,7 @@ export function launchInSandbox(
   };
 }
 
-/** Every member can read results. */
+/** Masks secrets in a process's output, because every member can read a pool's results. */
 function masked(child: Spawned, secrets: readonly string[]): Spawned {
   if (secrets.length === 0) return child;
   const stdout = child.stdout.pipe(secretMask(secrets));

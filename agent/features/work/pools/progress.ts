@@ -11,7 +11,7 @@ export class Progress {
   total = 0;
   done = 0;
   failed = 0;
-  /** Of `done`, those that took no time. */
+  /** The number of items in `done` that were not run, because an earlier run had their result. */
   skipped = 0;
   isTotalKnown = false;
   readonly #output: Output;
@@ -24,7 +24,7 @@ export class Progress {
     this.#timer = systemClock.every(output.noteInteractive ? REDRAW_MS : LINE_MS, () => this.#draw()).unref();
   }
 
-  /** Call before other output. */
+  /** Erases the progress bar. Call this before printing other output. */
   clear(): void {
     if (this.#isDrawn) this.#output.noteRaw('\r\u001b[K');
     this.#isDrawn = false;

@@ -9,10 +9,10 @@ import { leaderKey } from '#agent/platform/store/leader.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { type Deployment, deployment, type PoolView } from './contract.ts';
 
-/** The name of the election, and the key that its winner holds. */
+/** The name of the coordinator's election. The winner holds the store key `COORDINATOR_KEY`. */
 export const COORDINATOR = 'coordinator';
 export const COORDINATOR_KEY = leaderKey(COORDINATOR);
-/** Pools of `map` have this prefix, and end with their deployment. */
+/** The name prefix of the temporary pools of `map`. Such a pool is deleted when its deployment is. */
 export const TEMPORARY_PREFIX = '_map-';
 const PROBLEMS_MAX = 20;
 
@@ -30,19 +30,22 @@ export function isTemporary(pool: string): boolean {
   return pool.startsWith(TEMPORARY_PREFIX);
 }
 
-/** By pool. */
+/** Returns the part of the store that holds the worker deployments, keyed by pool name. */
 export function deploymentsIn(
   store: FeatureStore,
 ): FeatureStore<Deployment & { readonly author?: Author | undefined }> {
   return store.at('trusted/deployments/', deployment.extend({ author: authorSchema.optional() }));
 }
 
-/** What the author of a deployment signs. */
+/** Returns the subject text that is signed to record who made a deployment. */
 export function subjectOf(pool: string, { command, env }: Deployment): string {
   return `pool ${pool} ${hash('sha256', JSON.stringify([command, env]), 'hex')}`;
 }
 
-/** What a grant for a deployment covers. The token makes each approval good for one deployment. */
+/**
+ * Returns the digest of everything that a grant for a deployment covers. The grant token makes each approval valid for
+ * only one deployment.
+ */
 export function digestOf(pool: string, { grantToken, command, jsonLines, env, files }: Deployment): string {
   const covered = [
     pool,
@@ -55,12 +58,15 @@ export function digestOf(pool: string, { grantToken, command, jsonLines, env, fi
   return createHash('sha256').update(JSON.stringify(covered)).digest('hex');
 }
 
-/** Its only key is the empty one. */
+/** Returns the part of the store that holds the pools' problems, as one list under the empty key. */
 export function problemsIn(store: FeatureStore): FeatureStore<Problem[]> {
   return store.at<Problem[]>('trusted/problems', problems);
 }
 
-/** They hold no counts, because each change is a write to the store. */
+/**
+ * Returns the problems of the pools. Their texts contain no counts, because each change of a problem is a write to the
+ * store.
+ */
 export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
   const found: Problem[] = [];
   for (const { name, jobs, workers } of pools.filter((pool) => !isTemporary(pool.name))) {

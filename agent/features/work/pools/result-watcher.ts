@@ -20,7 +20,7 @@ export class ResultWatcher {
     this.#link = link;
   }
 
-  /** Calls the listener once. */
+  /** Calls `listener` once, with the result of the job whose `jobKey` is `key`. */
   watch(key: string, listener: Listener): void {
     this.#listeners.set(key, [...(this.#listeners.get(key) ?? []), listener]);
     this.#requests?.push(key);

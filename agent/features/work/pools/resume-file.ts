@@ -19,17 +19,22 @@ const finished = z.object({
 });
 
 export class ResumeFile {
-  /** How many of the results taken were made with another `--file` or `--env`. */
+  /** How many of the results returned by `take` were made with a different `--file` or `--env`. */
   outdated = 0;
   readonly #path: string;
   /** A digest of `--file` and `--env`. */
   readonly #setup: string;
-  /** By item, so the input may come in another order. */
+  /** The saved results, keyed by item rather than by position, so the input may come in another order. */
   readonly #saved = new Map<string, { readonly result: JobView; readonly isOutdated: boolean }[]>();
-  /** Written before the next records. */
+  /**
+   * Text to write before the next records: the header of a new file, or the line break that the file's last line lacks.
+   */
   #preamble: string;
 
-  /** `command` includes the options that name files. */
+  /**
+   * Reads the resume file, if it exists, and throws if it belongs to another command. `command` includes the options
+   * that name files.
+   */
   constructor(path: string, command: readonly string[], { env, files: scripts }: Deployment) {
     this.#path = path;
     const parts = [...Object.entries(env), ...scripts.map(({ name, base64 }) => [name, base64])].map((part) =>
@@ -64,7 +69,10 @@ export class ResumeFile {
     }
   }
 
-  /** An item that occurs twice needs two results. `files` describes the files that go with it; a result for other files does not count. */
+  /**
+   * Removes and returns a saved result for an item, if there is one; an item that occurs twice needs two results.
+   * `files` describes the item's files, and a result that was saved for other files does not match.
+   */
   take(item: string, files = ''): JobView | undefined {
     const saved = this.#saved.get(`${files}\0${item}`)?.shift();
     if (saved?.isOutdated === true) this.outdated += 1;

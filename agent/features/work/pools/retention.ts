@@ -4,17 +4,20 @@ import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { isTemporary } from './records.ts';
 
 interface Group {
-  /** Oldest first, with the time at which this coordinator first held each. */
+  /** The group's jobs, oldest first, each with the monotonic time at which this coordinator first held it. */
   readonly jobs: Map<Job, number>;
   readonly keptMs: number;
   bytes: number;
 }
 
-/** One owner's finished jobs in one pool. A flood of successes does not push out the failed and parked ones. */
+/**
+ * One owner's finished jobs in one pool. Failed and parked jobs form their own group, so that many successes do not
+ * evict them.
+ */
 type Share = readonly [results: Group, failed: Group];
 
 export class Retention {
-  /** By owner, then by pool. None is empty. */
+  /** The finished jobs, by owner and then by pool. No map or share in it is empty. */
   readonly #shares = new Map<string, Map<string, Share>>();
   /** Finished jobs whose only reader has been sent the result, oldest first. */
   readonly #delivered = new Set<Job>();
@@ -44,7 +47,10 @@ export class Retention {
     group.bytes += job.bytes;
   }
 
-  /** Only the `map` that owns a temporary pool reads its results. Those of other pools may be read again. */
+  /**
+   * Marks a job's result as delivered, so that it is deleted first. Applies only to temporary pools, whose results only
+   * their `map` reads; results of other pools may be read again.
+   */
   noteDelivery(job: Job): void {
     const { pool } = job.record;
     const share = this.#shares.get(job.owner)?.get(pool);
@@ -65,7 +71,10 @@ export class Retention {
     if (pools?.size === 0) this.#shares.delete(job.owner);
   }
 
-  /** The caller removes each job before it takes the next. Beyond a limit, delivered results are deleted first. */
+  /**
+   * Yields the jobs to delete because of their age or a limit. The caller must remove each job before it takes the
+   * next. Beyond a limit, delivered results come first.
+   */
   *expired(now: number, bytesMax: number = LIMITS.retainedBytesMax): Generator<Job> {
     for (const { jobs, keptMs } of [...this.#shares.values()].flatMap((pools) => [...pools.values()].flat()))
       for (const [job, since] of jobs) {
@@ -80,7 +89,10 @@ export class Retention {
     }
   }
 
-  /** From the largest pool of the owner who uses the most, so that more pools do not give an owner more space. */
+  /**
+   * Returns the oldest finished job from the largest pool of the owner who uses the most, so that more pools do not
+   * give an owner more space.
+   */
   #oldestOfLargest(isByBytes: boolean): Job | undefined {
     const sizeOf = (groups: readonly Group[]): number =>
       groups.reduce((sum, { bytes, jobs }) => sum + (isByBytes ? bytes : jobs.size), 0);
@@ -92,7 +104,7 @@ export class Retention {
   }
 }
 
-/** `items` is not empty. */
+/** Returns the largest of `items`, which must not be empty. */
 function largest<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Item {
   return items.reduce((most, item) => (sizeOf(item) > sizeOf(most) ? item : most));
 }

@@ -62,7 +62,7 @@ export async function* acquire(
       await changed;
     }
   } finally {
-    // A holder that was cut off may run until it notices.
+    // A holder that lost its connection may run until it notices, so its slot is released only after that time.
     if (isHeld && !released.signal.aborted)
       systemClock.after(LIMITS.slotSilenceMsMax + LIMITS.heartbeatMs, () => void list.lease.release()).unref();
     else await list.lease.release();

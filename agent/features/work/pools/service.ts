@@ -23,9 +23,15 @@ import { deploymentsIn, isTemporary, problemsIn, subjectOf, TEMPORARY_PREFIX } f
 import { acquire, listSemaphores } from './semaphores.ts';
 import { type Connect, Worker } from './worker.ts';
 
-/** Outlasts any election, so that a failover does not end a `map`. */
+/**
+ * The duration of the lease on the deployment of a `map`. It is longer than any election, so that a failover does not
+ * end the `map`.
+ */
 const MAP_LEASE_MS = 30_000;
-/** A worker that lost its coordinator still runs its jobs, so it stays listed while it connects again. */
+/**
+ * How long a disconnected worker stays in this node's list of workloads, because it still runs its jobs while it
+ * reconnects to a coordinator.
+ */
 const RECONNECT_GRACE_MS = 2_000;
 
 export function start(platform: Platform): Service<'pools'> {
@@ -188,7 +194,9 @@ async function* readJson<Value>(body: AsyncIterable<Uint8Array>, schema: z.ZodTy
     yield lines.filter((line) => line !== '').map((line) => validate(schema, jsonOf(line)));
 }
 
-/** A worker drains with the node that it is connected through. */
+/**
+ * Parses a worker's messages, and marks them as draining while the node that the worker is connected through drains.
+ */
 async function* workerMessages(
   body: AsyncIterable<Uint8Array>,
   isNodeDraining: () => boolean,

@@ -19,7 +19,10 @@ import { countOf, exitCodeOf, preview } from './job-text.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 import { runInOrder } from './ordered-run.ts';
 
-/** All input is checked before the first job is submitted, so it is held in memory. */
+/**
+ * The largest input of one submission. All input is held in memory, because it is checked before the first job is
+ * submitted.
+ */
 const INPUT_BYTES_MAX = 64 * 1024 * 1024;
 const COMPARED_PER_CALL = 400;
 const UNCHANGED = { effect: 'No job was submitted.', changedNothing: true };
@@ -83,7 +86,10 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
   return runLocalChange({ method: 'pools.submit', plan, run }, invocation, context);
 }
 
-/** Throws if an id has other input. Null if an agent of an earlier release cannot say. */
+/**
+ * Returns how many of the jobs the pool already has, or null if the agent cannot report that, as with an earlier
+ * release. Throws if an id is in use with different input.
+ */
 async function countDuplicates(
   client: AgentClient,
   pool: string,
@@ -95,7 +101,8 @@ async function countDuplicates(
     const digests = jobs
       .slice(at, at + COMPARED_PER_CALL)
       .map(({ id, input }): [string, string] => [id, inputDigestOf(JSON.stringify(input))]);
-    // Any other cause also fails the submission, where the coordinator compares again.
+    // Any fault is taken as "unknown". A cause other than an old agent also fails the submission, during which the
+    // coordinator compares the ids again.
     const found = await client
       .call('pools.compare', { pool, jobs: digests }, { signal, timeoutMs: CALL_MS_MAX })
       .catch((error: unknown) => {

@@ -18,7 +18,7 @@ export class WaitList<Value> {
     this.lease = lease;
   }
 
-  /** Release the lease to leave. */
+  /** Adds an entry with a new lease to the list `name`. Release the lease to leave the list. */
   static async join<Value>(store: FeatureStore<Value>, name: string, value: Value): Promise<WaitList<Value>> {
     const lease = await store.lease(LIMITS.slotLeaseMs);
     try {
@@ -30,7 +30,10 @@ export class WaitList<Value> {
     return new WaitList(store, name, lease);
   }
 
-  /** The local copy has every entry that arrived before this one. Throws once the lease is lost. */
+  /**
+   * Returns this entry and all entries in order of arrival, from the local copy of the store, which has every entry
+   * that arrived before this one. Throws once the lease is lost.
+   */
   read(): { readonly own: Entry<Value>; readonly all: readonly Entry<Value>[] } {
     const all = byArrival(this.#store.local.list(`${this.#name}/`).entries);
     const own = all.find(({ lease }) => lease === this.lease.id);

@@ -60,7 +60,10 @@ function asksForGrant(invocation: Invocation): boolean {
   return grantOf(invocation) !== undefined || invocation.texts('secret').length > 0;
 }
 
-/** The approval names the nodes, so the deployment is limited to those that match now. */
+/**
+ * Returns the deployment with a grant token, and the operation that approves the grant. The approval names the nodes,
+ * so the deployment is limited to those that match now.
+ */
 async function withGrant(
   invocation: Invocation,
   context: VerbContext,

@@ -13,7 +13,7 @@ import { digestOf } from './records.ts';
 export class WorkerGrants {
   readonly #platform: Platform;
   readonly #file: StateFile;
-  /** Approved and not yet deployed, by digest. */
+  /** The grants that are approved but whose deployment has not been seen yet, by digest. */
   readonly #offered = new Map<string, WorkerGrant>();
   /** The digest of each pool's grant, once this agent has seen its deployment. */
   readonly #inUse = new Map<string, string>();
@@ -49,7 +49,10 @@ export class WorkerGrants {
     }
   }
 
-  /** Throws if the deployment claims a grant that this node does not have. */
+  /**
+   * Returns the approved grant and the secrets' values for a deployment's workers. Throws if the deployment claims a
+   * grant that this node does not have.
+   */
   async accessFor(pool: string, deployment: Deployment): Promise<Pick<SandboxCommand, 'grant' | 'secrets'>> {
     if (deployment.grantToken === undefined) return {};
     const granted = this.#list().find((one) => one.pool === pool && one.digest === digestOf(pool, deployment));

@@ -1,15 +1,27 @@
-/** Measures a worker's speed, and gives it less work when it becomes slow or wrong. Pure. */
+/**
+ * Measures a worker's speed, and gives it less work when it becomes slow or fails jobs that other workers complete.
+ * Pure.
+ */
 import { formatDuration } from '#core/terminal/duration.ts';
 import { POOL_LIMITS as LIMITS } from './public/limits.ts';
 
-/** A job is slow if it takes this many times as long as on other workers and as it used to here. A machine that was always slow is healthy. */
+/**
+ * The thresholds for a slow job: it takes more than `thanPeers` times as long as on other workers, `thanUsual` times as
+ * long as usual on this worker, and `msMin`. A machine that was always slow is therefore healthy.
+ */
 const SLOW = { thanPeers: 6, thanUsual: 4, msMin: 200 };
-/** A bad job adds 1 to the penalty, and a good one takes 0.5 off. */
+/**
+ * The penalty scores at which a worker gets less work, and is put on probation. A slow or wrongly failed job adds 1 to
+ * the score, and a good job subtracts 0.5.
+ */
 const PENALTY = { reduced: 3, probation: 6 };
-/** Good jobs in a row that end the first probation. Each further probation doubles it, which prevents oscillation. */
+/**
+ * The number of good jobs in a row that ends a worker's first probation. It doubles with each further probation, which
+ * prevents oscillation.
+ */
 const TRIALS = 3;
 const DOUBLINGS_MAX = 5;
-/** Failures this close together have one cause, such as a crash. */
+/** Failures within this many milliseconds of each other are assumed to have one cause, such as a crash. */
 const TOGETHER_MS = 5;
 const REDUCED_PAUSE_MS = 1_000;
 
@@ -30,21 +42,24 @@ export class WorkerHealth {
   #streak = 0;
   #probations = 0;
   #pausedUntil = 0;
-  /** Jobs that went wrong together count once. */
+  /** The time up to which bad jobs have been counted, so that jobs which went wrong together are penalized once. */
   #countedUntil = -Infinity;
 
   constructor(concurrency: number) {
     this.#concurrency = concurrency;
   }
 
-  /** How many jobs it may hold now. */
+  /** Returns how many jobs the worker may hold now. */
   capacity(now: number): number {
     if (this.state === 'healthy') return this.#concurrency + this.#prefetch;
     if (now < this.#pausedUntil) return 0;
     return this.state === 'probation' ? 1 : Math.ceil(this.#concurrency / 2);
   }
 
-  /** `peersMs` is the usual time of a job on the other workers. */
+  /**
+   * Records a job that succeeded after `ms`. `peersMs` is the usual time of a job on the other workers, or null if that
+   * is unknown.
+   */
   onSuccess(ms: number, peersMs: number | null, now: number): void {
     this.succeeded += 1;
     this.errorRate = average(this.errorRate, 0, 0.1);
@@ -77,7 +92,7 @@ export class WorkerHealth {
     this.#countedUntil = now;
   }
 
-  /** The job may be at fault, so this alone is no penalty. */
+  /** Records a failed job. A failure alone adds no penalty, because the job itself may be at fault. */
   onFailure(now: number): void {
     this.failed += 1;
     this.errorRate = average(this.errorRate, 1, 0.1);
@@ -85,14 +100,14 @@ export class WorkerHealth {
     this.#pause(now);
   }
 
-  /** It held a job that it could not start soon. */
+  /** Stops prefetching, because the worker returned a job that it could not start soon. */
   onRelease(): void {
     this.#prefetch = 0;
   }
 
-  /** Another worker completed a job that this one failed at `failedAt`. */
+  /** Penalizes this worker because the worker `other` completed a job that this worker failed at `failedAt`. */
   onContradiction(other: WorkerHealth, why: string, failedAt: number, now: number): void {
-    // Jobs that fail at random everywhere say nothing about a worker.
+    // Jobs that fail at random on all workers are no evidence against this worker.
     if (failedAt <= this.#countedUntil + TOGETHER_MS || this.errorRate <= 2 * other.errorRate) return;
     this.#countedUntil = failedAt;
     this.#penalize(`wrong: it failed jobs that other workers completed (${why})`, now);

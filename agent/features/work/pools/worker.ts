@@ -14,7 +14,7 @@ const RECONNECT_MS = 250;
 export type Result = Omit<Report, 'key' | 'ms'>;
 
 export interface Execution {
-  /** Never rejects. */
+  /** The outcome of the attempt. This promise never rejects. */
   readonly result: Promise<Result>;
   stop(why: 'timeout' | 'revoked'): void;
 }
@@ -48,7 +48,7 @@ interface Held {
   readonly lease: Lease;
   readonly receivedAt: number;
   execution?: Execution;
-  /** Kept until the coordinator has committed it. */
+  /** The job's report, kept for resending until the coordinator has committed it. */
   report?: Report;
 }
 
@@ -67,7 +67,10 @@ export class Worker {
     this.#options = options;
   }
 
-  /** Resolves when the worker has drained. `signal` stops its jobs at once. Rejects if the pool refuses it. */
+  /**
+   * Takes and runs jobs until the worker has drained. Aborting `signal` stops the jobs at once. Rejects if the pool
+   * refuses the worker.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const heartbeat = systemClock.every(LIMITS.heartbeatMs, () => this.#beat());
     try {
@@ -126,7 +129,7 @@ export class Worker {
       this.#isConnected = false;
     } finally {
       clearTimeout(silence);
-      // Not a clean end of the upload, which would mean that the worker leaves.
+      // The upload ends with an error, because a clean end would mean that the worker leaves the pool.
       outbox.close(new Error('the connection has ended'));
     }
   }

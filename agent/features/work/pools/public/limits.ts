@@ -5,72 +5,77 @@ const KIB = 1_024;
 const MIB = 1_024 * KIB;
 
 export const POOL_LIMITS = {
-  /** A job's input as JSON; a larger one is refused. */
+  /** The largest input of a job, as JSON; a larger one is refused. */
   inputBytesMax: 16 * KIB,
-  /** A job's output as JSON; a larger one fails the job. */
+  /** The largest output of a job, as JSON; a larger one fails the job. */
   outputBytesMax: 40 * KIB,
-  /** The end of a command's standard error that is kept with its result. */
+  /** The characters from the end of a command's standard error that are kept with its result. */
   stderrCharactersMax: 1_000,
-  /** Failed attempts that are kept with a job. */
+  /** The most failed attempts that are recorded with a job. */
   failuresMax: 4,
-  /** Length of a failed attempt's reason. */
+  /** The most characters in the reason of a failed attempt. */
   reasonCharactersMax: 400,
-  /** Bytes charged for each job, besides its id, input and output. */
+  /** The bytes counted for each job, in addition to its id, input and output. */
   jobOverheadBytes: 16,
-  /** Unfinished jobs of all pools; further ones are refused. */
+  /** The largest total size of the unfinished jobs of all pools; further jobs are refused. */
   unfinishedBytesMax: 4 * MIB,
-  /** Their number, which the coordinator's heap limits; further ones are refused. */
+  /** The most unfinished jobs of all pools, which the coordinator's heap limits; further jobs are refused. */
   unfinishedMax: 100_000,
-  /** Unfinished jobs and results of all pools; beyond it the oldest results are deleted. */
+  /**
+   * The largest total size of the unfinished jobs and results of all pools; beyond it the oldest results are deleted.
+   */
   retainedBytesMax: 5 * MIB,
-  /** That limit falls this far while other features use the shared space of the replicated store. */
+  /**
+   * The lowest value to which `retainedBytesMax` falls while other features use the shared space of the replicated
+   * store.
+   */
   retainedBytesMin: 512 * KIB,
-  /** Finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
+  /** The most finished jobs of all pools, which bounds memory and failover time; beyond it the oldest are deleted. */
   resultsMax: 20_000,
-  /** How long a result is kept at most. */
+  /** The longest time that a job's result is kept. */
   resultMsMax: DAY,
-  /** How long a failed or parked job is kept at most. */
+  /** The longest time that a failed or parked job is kept. */
   failedMsMax: 7 * DAY,
-  /** Further attempts after a job reports an error, by default. */
+  /** The default number of further attempts after a job reports an error. */
   retriesDefault: 2,
   /** The most retries that a job may ask for. */
   retriesMax: 100,
-  /** Crashes and expired leases after which a job is parked. */
+  /** The number of crashes and expired leases after which a job is parked. */
   crashesMax: 3,
-  /** Default time for one attempt. */
+  /** The default timeout of one attempt of a job. */
   timeoutMsDefault: HOUR,
-  /** Longest time for one attempt. */
+  /** The longest timeout of one attempt of a job. */
   timeoutMsMax: 7 * DAY,
-  /** Jobs that one worker runs at once. */
+  /** The most jobs that one worker runs at once. */
   concurrencyMax: 256,
-  /** A worker holds this much work in advance. */
+  /** How much work a worker is given in advance, measured in its run time. */
   prefetchMs: 50,
-  /** A worker returns a prefetched job that has not started after this time. */
+  /** How long a worker keeps a prefetched job that has not started; then it returns the job. */
   prefetchWaitMsMax: SECOND,
-  /** Jobs that one worker holds in advance. */
+  /** The most jobs that one worker holds in advance. */
   prefetchMax: 512,
-  /** Workers and the coordinator send a message at least this often. */
+  /** The longest interval between messages from a worker to the coordinator, and back. */
   heartbeatMs: SECOND,
-  /** A worker that is silent for this long loses its jobs. */
+  /** How long a worker may send nothing before it loses its jobs. */
   workerLeaseMs: 6 * SECOND,
-  /** A dead coordinator keeps its role for this long. */
+  /** How long a failed coordinator keeps its role. */
   coordinatorLeaseMs: 4 * SECOND,
-  /** A new coordinator waits this long for workers to report the jobs that they still hold. */
+  /** How long a new coordinator waits for workers to report the jobs that they still hold. */
   reconnectMs: SECOND,
-  /** A request fails after this long without a coordinator. */
+  /** How long a request waits for a coordinator; then it fails. */
   unavailableMsMax: 20 * SECOND,
-  /** A worker on probation gets no job for this long after a bad one. */
+  /** How long a worker on probation gets no job after a failed or slow job. */
   probationPauseMs: 5 * SECOND,
-  /** Files that are sent with a command, together. */
+  /** The largest total size of the files that are sent with a worker's command. */
   filesBytesMax: 32 * KIB,
-  /** A client that waits for results submits no more while it has this many unfinished jobs. */
+  /** The number of unfinished jobs at which a client that waits for results pauses its submissions. */
   runWindow: 4_096,
-  /** Items that `map` reads ahead of its output. */
+  /** The most items that `map` submits ahead of its output. */
   mapWindow: 1_024,
-  /** Lease of a semaphore slot or a place at a barrier. */
+  /** The duration of the lease on a semaphore slot or on a place at a barrier. */
   slotLeaseMs: 10 * SECOND,
-  /** A holder that hears nothing from its agent for this long kills its command. */
+  /** How long the holder of a semaphore slot may receive nothing from its agent; then it kills its command. */
   slotSilenceMsMax: 5 * SECOND,
-  /** Slots of a semaphore, and parties of a barrier. */
+  /** The most slots of a semaphore, and the most parties of a barrier. */
   partiesMax: 256,
 } as const;
