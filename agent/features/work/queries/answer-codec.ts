@@ -1,6 +1,7 @@
 /**
- * Encodes query answers. They are compressed, because a newcomer's messages are limited to 4 KiB. Trailing rows that still do not fit are dropped and counted.
- * The decoder ignores columns that the question does not define.
+ * Encodes query answers. They are compressed, because the messages of a member that is not trusted yet are limited to 4
+ * KiB. Trailing rows that still do not fit are dropped and counted. The decoder ignores columns that the query does not
+ * define.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
@@ -16,7 +17,7 @@ const schema = z.strictObject({
   left: z.int().min(0),
 });
 
-/** As many rows as fit. */
+/** Compresses as many of the first rows as fit into `bytesMax`, together with the count of omitted rows. */
 export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {
   let kept = Math.min(rows.length, LIMITS.rowsMax);
   for (;;) {

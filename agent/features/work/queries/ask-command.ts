@@ -136,7 +136,7 @@ export function tellOutcomes(
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
 }
 
-/** A node that did not answer. */
+/** Returns the id, name and reason of a node that did not answer. */
 export function missing(outcome: Outcome): { readonly aid: string; readonly name: string; readonly why: string } {
   return { aid: outcome.aid, name: outcome.name, why: outcome.kind === 'answered' ? '' : outcome.why };
 }

@@ -8,7 +8,7 @@ import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 const SSH = 'SSH-';
 const GREETING = 'SSH-2.0-robonet_knocks\r\n';
 
-/** Resolves once the socket is closed. */
+/** Returns whether a TCP port accepts connections. Resolves only once the socket is closed. */
 export async function answersAt(host: string, port: number): Promise<boolean> {
   const farewell = {
     reply: (greeting: string) => (greeting.startsWith(SSH) ? GREETING : ''),

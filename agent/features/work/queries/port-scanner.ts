@@ -1,7 +1,7 @@
 /**
- * Finds which of a node's ports are really reachable. A node's own list is not enough: a firewall may block a port, and an intruder may hide one. So the
- * requester also probes the address of its link to that node (port-probe.ts). This node is probed by another member. A member can only be asked to probe the
- * requester.
+ * Finds which of a node's ports are really reachable. A node's own list is not enough: a firewall may block a port, and
+ * an intruder may hide one. The requesting node therefore also probes the address of its link to that node
+ * (port-probe.ts), and has another member probe its own ports. A member can only be asked to probe the requesting node.
  */
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { isIP, isIPv4 } from 'node:net';
@@ -21,7 +21,7 @@ import { answersAt } from './port-probe.ts';
 import { QUESTION_LIMITS as LIMITS } from './public/limits.ts';
 import type { Row } from './public/question.ts';
 
-/** A member asks to be probed from here. Requires T1. */
+/** The RPC method with which a member asks this node to probe that member's ports. Requires trust level T1. */
 export const PROBE_METHOD = 'ports.knock?';
 
 const ports = z.array(z.int().min(1).max(65_535)).max(LIMITS.portsMax);
@@ -63,7 +63,10 @@ export class PortScanner {
     return compareWith(found, rows, left === 0);
   }
 
-  /** Probes the requester and no other host. Each member gets one probe at a time, for at most half of the time. */
+  /**
+   * Handles a member's probe request, by probing that member and no other host. Each member gets one probe at a time,
+   * for at most half of the time.
+   */
   async answer(body: Uint8Array, from: string): Promise<Uint8Array> {
     const question = decodeMessage(wanted, body);
     if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has just scanned that node; try again in a moment');
@@ -87,7 +90,10 @@ export class PortScanner {
     return { host, open: open.flat() };
   }
 
-  /** Tries the members that follow this one by name, which spreads the load. */
+  /**
+   * Has another member probe this node's ports. The members are tried in name order, starting after this node's name,
+   * which spreads the load.
+   */
   async #byAnother(tried: readonly number[]): Promise<Seen> {
     const { self, nodes } = this.#mesh.status();
     const others = nodes

@@ -1,4 +1,4 @@
-/** Sends a question to the selected nodes in parallel, and answers questions for this node. Loaded on first use. */
+/** Sends a query to the selected nodes in parallel, and answers queries about this node. Loaded on first use. */
 import * as z from 'zod';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
@@ -45,11 +45,11 @@ const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = {
   addresses,
 };
 
-/** The public verb needs the right `read`, and the private one `work`. */
+/** The RPC methods for queries. The public method needs the right `read`, and the private method the right `work`. */
 export const PUBLIC_VERB = 'question?';
 export const PRIVATE_VERB = 'question';
 
-/** Every verb that members send for queries. */
+/** Every RPC method that members call for queries. */
 export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof PROBE_METHOD;
 
 const asked = z.strictObject({
@@ -57,7 +57,10 @@ const asked = z.strictObject({
   bytesMax: z.int().min(0),
   subject: z.string().max(64).optional(),
 });
-/** The size of one answer from a newcomer and from other members, leaving room for the frame. */
+/**
+ * The largest answer, in bytes, from a member that is not trusted yet and from other members. Both leave room for the
+ * frame.
+ */
 const BYTES_NEWCOMER = 3_600;
 const BYTES = 60_000;
 
@@ -68,11 +71,11 @@ export interface AskRequest {
   /** Node names; empty selects all nodes that meet `needs`. */
   readonly on: readonly string[];
   readonly deadlineMs?: Millis | undefined;
-  /** Only rows about this are wanted. A node may skip the work for others. */
+  /** Requests only the rows about this subject, so that a node may skip the work for other rows. */
   readonly subject?: string | undefined;
 }
 
-/** What questions need of the mesh. */
+/** The parts of the mesh node that queries use. */
 export type AskedMesh = Pick<MeshNode, 'status' | 'ownStatus' | 'ping' | 'request' | 'linkedHost'>;
 
 /** Queries that are installed at run time. A node that answers one announces `query=NAME`. */
@@ -111,7 +114,7 @@ export class Questions {
     return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
-  /** One outcome per selected node, sorted by name. */
+  /** Sends a query to the selected nodes, and returns one outcome for each node, sorted by name. */
   async ask({ question: typed, needs, on, subject, ...request }: AskRequest): Promise<readonly Outcome[]> {
     const question = questionOf(typed);
     const { source } = this;
@@ -146,7 +149,8 @@ export class Questions {
         machine: this.#machine,
         subject,
       });
-    // People repeat a scan to check a change that they have just made.
+    // A security scan is never served from the cache, because people repeat it to check a change that they have just
+    // made.
     return name === 'security' ? this.#fresh.getUncached(key, look) : this.#fresh.get(key, look);
   }
 

@@ -8,7 +8,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 export class SingleFlight<Value> {
   /** Running and recently finished computations. */
   readonly #known = new Map<string, Promise<Value>>();
-  /** Finished computations. Each promise resolves when that result leaves the cache. */
+  /** For each finished computation, a promise that resolves when its result leaves the cache. */
   readonly #expiries = new Map<string, Promise<void>>();
 
   /** Like `get`, but waits for a cached result to expire instead of returning it. */

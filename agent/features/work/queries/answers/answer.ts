@@ -1,4 +1,4 @@
-/** The inputs that a node uses to answer a question about itself. */
+/** The inputs that a node uses to answer a query about itself. */
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import type { Machine } from '#agent/platform/machine/machine.ts';
@@ -14,9 +14,9 @@ export interface QuerySources {
   readonly state: FeatureState;
   readonly machine: Machine;
   readonly mesh: Pick<MeshNode, 'status' | 'ownStatus' | 'ping'>;
-  /** One of the question's `subjects`: only rows about it are wanted. */
+  /** One of the query's `subjects`, if the requester wants only the rows about that subject. */
   readonly subject?: string | undefined;
 }
 
-/** Answers one question. */
+/** Computes this node's rows for one query. */
 export type Answerer = (around: QuerySources) => Promise<readonly Row[]> | readonly Row[];

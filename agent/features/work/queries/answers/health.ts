@@ -5,10 +5,13 @@ import { Fault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Answerer, HealthSource } from './answer.ts';
 
-/** For agents of earlier versions, which ask each node. */
+/** Answers the `health` query for this node. Only agents of earlier versions send this query to each node. */
 export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
 
-/** Most notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
+/**
+ * Returns a node's problems as rows. Most notices are included only if they concern the hardware. Throws for a node
+ * that has no known problem but did not report its health.
+ */
 export function healthOf(
   { aid, name, conditions }: NodeView,
   { checks, problems }: ReturnType<HealthSource['current']>,

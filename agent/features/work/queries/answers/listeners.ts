@@ -5,12 +5,12 @@ import { listenersIn } from '#agent/platform/workloads/listening.ts';
 export interface Listener {
   readonly kind: 'tcp' | 'udp';
   readonly port: number;
-  /** `0.0.0.0` and `::` stand for all addresses. */
+  /** The address that the socket is bound to; `0.0.0.0` and `::` stand for all addresses. */
   readonly address: string;
   readonly inode: string;
 }
 
-/** Sockets bound to loopback are left out. */
+/** Returns the listening TCP and UDP sockets, except those bound to loopback. */
 export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[] {
   return (['tcp', 'udp'] as const).flatMap((kind) =>
     [`/proc/net/${kind}`, `/proc/net/${kind}6`]
@@ -21,7 +21,7 @@ export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[]
   );
 }
 
-/** The kernel writes 32-bit words in host byte order. */
+/** Converts a hexadecimal address from /proc/net to text. The kernel writes it as 32-bit words in host byte order. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
   if (bytes.length !== 4 && bytes.length !== 16) return '';
@@ -31,7 +31,7 @@ function addressOf(hex: string): string {
   return shortIpv6((text.match(/.{4}/g) ?? []).join(':'));
 }
 
-/** The canonical form of an address, without its zone. */
+/** Returns the canonical form of an IPv6 address, without its zone. */
 export function shortIpv6(address: string): string {
   return new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1);
 }

@@ -2,10 +2,10 @@
 import { DAY, type Millis, SECOND } from '#core/time/time.ts';
 import type { LogMessage } from './log-message.ts';
 
-/** Longer lines are truncated. */
+/** The characters of a log line that are parsed; the rest is cut off. */
 const LINE_CHARACTERS_MAX = 1_000;
 
-/** A line of `journalctl --output=json`. */
+/** Parses a line of `journalctl --output=json`. Returns undefined if it is no journal entry. */
 export function journalMessage(line: string): LogMessage | undefined {
   const entry = fieldsOf(line);
   if (typeof entry['__REALTIME_TIMESTAMP'] !== 'string') return undefined;
@@ -27,7 +27,9 @@ function wordsIn(text: string | undefined): string {
   return typeof message === 'string' ? message : text;
 }
 
-/** None for the last line where the output was cut off. */
+/**
+ * Parses a line of JSON into its fields. Returns no fields for invalid JSON, such as the last line of truncated output.
+ */
 function fieldsOf(line: string): Readonly<Record<string, unknown>> {
   try {
     const entry: unknown = JSON.parse(line);
@@ -38,14 +40,20 @@ function fieldsOf(line: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** journald gives unprintable text as a list of bytes, a repeated field as a list of texts, and an overlong field as null. */
+/**
+ * Returns the text of a journal field. journald gives unprintable text as a list of bytes, a repeated field as a list
+ * of texts, and an overlong field as null.
+ */
 function journalText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return undefined;
   return value.every((item) => typeof item === 'number') ? Buffer.from(value).toString('utf8') : journalText(value[0]);
 }
 
-/** `Dec 24 19:27:44 host sshd[7]: text`, with a whole date, or with `auth.err` in front of the program, as BusyBox has it. */
+/**
+ * Matches a syslog line such as `Dec 24 19:27:44 host sshd[7]: text`. Also accepts an ISO date, and a priority such as
+ * `auth.err` before the program, as BusyBox writes it.
+ */
 const FILE_LINE =
   /^([A-Z][a-z]{2} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT[\d:.,]+(?:Z|[+-]\d\d:?\d\d)?) \S{1,255} (?:[a-z\d]{2,12}\.([a-z]{3,7}) )?([^\s:[\]]{1,64})(?:\[\d+\])?: (.*)$/;
 const PRIORITIES = new Map(
@@ -61,7 +69,7 @@ const PRIORITIES = new Map(
   ].flatMap((names, priority) => names.map((name) => [name, priority])),
 );
 
-/** A line of `/var/log/syslog` and its like. */
+/** Parses a line of `/var/log/syslog` or a similar file. Returns undefined if the format is not recognised. */
 export function fileMessage(line: string, now: Millis): LogMessage | undefined {
   const [whole, time = '', priority = '', program = '', text = ''] =
     FILE_LINE.exec(line.slice(0, LINE_CHARACTERS_MAX)) ?? [];
@@ -75,11 +83,11 @@ export function fileMessage(line: string, now: Millis): LogMessage | undefined {
 function timeWithoutYear(time: string, now: Millis): Millis {
   const year = new Date(now).getFullYear();
   const at = Date.parse(`${time} ${String(year)}`);
-  // Read in January, December was last year.
+  // A date in the future belongs to last year, as with a December line that is read in January.
   return at > now + DAY ? Date.parse(`${time} ${String(year - 1)}`) : at;
 }
 
-/** A record of `/dev/kmsg`: `priority,number,microseconds since boot,…;text`, with details on further lines. */
+/** Parses a record of `/dev/kmsg`: `priority,number,microseconds since boot,…;text`, with details on further lines. */
 export function kernelMessage(record: string, bootedAt: Millis): LogMessage | undefined {
   const [, prefix = '', since = '', escaped = ''] = /^(\d+),\d+,(\d+),[^;\n]*;([^\n]*)/.exec(record) ?? [];
   if (prefix === '') return undefined;

@@ -7,9 +7,9 @@ import type { Row } from '#agent/features/work/queries/public/question.ts';
 import { wordingOf } from '#agent/features/work/queries/public/wording.ts';
 
 export interface LogMessage {
-  /** As in syslog: 0 emergency … 7 debug; null where the log does not say. */
+  /** The syslog priority, from 0 (emergency) to 7 (debug); null if the log does not record one. */
   readonly priority: number | null;
-  /** Wall clock. */
+  /** The wall-clock time of the message. */
   readonly at: Millis;
   readonly program: string;
   readonly text: string;
@@ -17,7 +17,7 @@ export interface LogMessage {
 
 const WARNING = 4;
 const SEVERITIES = ['critical', 'critical', 'critical', 'error', 'warning'] as const;
-/** Sorts after every named severity. */
+/** The rank of a message without a severity, which sorts after every named severity. */
 const NO_SEVERITY = SEVERITIES.length;
 
 /** Keywords that mark a problem in logs without severities. */
@@ -32,7 +32,10 @@ interface MessageGroup {
   readonly text: string;
 }
 
-/** Rows for the question `logs`. */
+/**
+ * Returns the rows of the `logs` query: recent warnings and errors, with similar messages merged, the most severe
+ * first.
+ */
 export function rowsOf(messages: Iterable<LogMessage>, now: Millis): readonly Row[] {
   const known = new Map<string, MessageGroup>();
   for (const { priority, at, program, text } of messages) {
@@ -63,7 +66,10 @@ export function rowsOf(messages: Iterable<LogMessage>, now: Millis): readonly Ro
     }));
 }
 
-/** One line without terminal control sequences. Truncates first, so that huge messages cannot keep this node busy. */
+/**
+ * Returns a message as one line without terminal control sequences. Truncates first, so that huge messages cannot keep
+ * this node busy.
+ */
 function clean(text: string): string {
   const line = stripVTControlCharacters(text.slice(0, 2 * LIMITS.valueCharactersMax)).replace(/\s+/g, ' ');
   return printable(line.trim()).slice(0, LIMITS.valueCharactersMax);

@@ -85,7 +85,10 @@ export function kernelMessages(now: Millis, path = '/dev/kmsg'): readonly LogMes
   }
 }
 
-/** Bytes of the next record; 0 at the end, -1 where records were overwritten meanwhile. */
+/**
+ * Reads the next kernel log record into `record` and returns its length in bytes: 0 at the end, or -1 if records were
+ * overwritten meanwhile.
+ */
 function nextRecord(descriptor: number, record: Buffer): number {
   try {
     return readSync(descriptor, record, 0, record.length, null);
@@ -112,7 +115,9 @@ function endOf(path: string): string | null {
   }
 }
 
-/** Non-blocking, because the file could be a pipe. */
+/**
+ * Opens a file for reading, or returns null if that fails. The open is non-blocking, because the file could be a pipe.
+ */
 const opened = (path: string): number | null =>
   trySystemCall(() => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)) ?? null;
 

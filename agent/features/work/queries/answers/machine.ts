@@ -39,7 +39,10 @@ async function cpuUse(facts: FactsRoot): Promise<number | null> {
   return cpuUseBetween(before, facts.text('/proc/stat') ?? '');
 }
 
-/** From two readings of /proc/stat. Its first line counts ticks: user, nice, system, idle, iowait, irq, softirq, steal. */
+/**
+ * Returns the CPU use in percent between two readings of /proc/stat, or null if no time has passed. The file's first
+ * line counts ticks: user, nice, system, idle, iowait, irq, softirq, steal.
+ */
 export function cpuUseBetween(before: string, after: string): number | null {
   const [first = [], second = []] = [before, after].map((text) => text.split(/\s+/, 9).slice(1).map(Number));
   const ticks = second.map((value, at) => value - (first[at] ?? 0));
@@ -47,7 +50,9 @@ export function cpuUseBetween(before: string, after: string): number | null {
   return total > 0 ? Math.round((100 * (total - (ticks[3] ?? 0) - (ticks[4] ?? 0))) / total) : null;
 }
 
-/** A file system that cannot be measured has a row without values. */
+/**
+ * Answers the `disk` query with one row for each file system. A file system that cannot be measured has null values.
+ */
 export const disk: Answerer = ({ facts }) =>
   facts.filesystems().map(({ mount, usage }) => ({
     mount,

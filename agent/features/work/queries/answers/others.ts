@@ -25,7 +25,10 @@ export const processes: Answerer = ({ facts }) => {
     .slice(0, LIMITS.processesMax);
 };
 
-/** Node names the main thread of every program "MainThread", so the name comes from the command line. */
+/**
+ * Returns a process's program name. Node.js names the main thread of every program "MainThread", so then the name is
+ * taken from the command line.
+ */
 function programOf(facts: FactsRoot, pid: string): string | null {
   const name = facts.text(`/proc/${pid}/comm`);
   return name === 'MainThread'

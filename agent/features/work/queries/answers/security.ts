@@ -1,4 +1,7 @@
-/** A scan for weaknesses and tampering. It changes nothing but its own record, with which the next scan is compared. */
+/**
+ * A scan for weaknesses and tampering. The scan changes nothing except its own record, with which the next scan is
+ * compared.
+ */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { trySystemCall } from '#core/node/try-system-call.ts';
 import { join } from 'node:path';
@@ -20,7 +23,7 @@ import { type SocketJudge, socketJudge } from '../scan/sockets.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 
-/** UDP ports from here on are ephemeral client ports. */
+/** The first ephemeral port. UDP sockets from this port upwards are treated as clients, not servers. */
 const RANDOM_PORT_FIRST = 32_768;
 const SECURITY_UPDATES = 'security updates';
 const WHY_UNKNOWN = {
@@ -58,7 +61,10 @@ export const security: Answerer = async ({ subject, state, machine }) => {
   return rows;
 };
 
-/** An incomplete scan has no record, because the next one would report all that it missed as new. */
+/**
+ * Scans the system under `root`, and returns the rows to show and the record to save. An incomplete scan returns no
+ * record, because the next scan would report everything that it missed as new.
+ */
 export async function scan(
   root: string,
   previous: ScanRecord | undefined,
@@ -128,7 +134,10 @@ export function sshSettings(facts: FactsRoot): readonly Finding[] {
   });
 }
 
-/** Records of `btmp`, as glibc lays them out on 64-bit Linux. x86-64 keeps the narrow fields of its 32-bit programs; ARM does not. */
+/**
+ * The size of a `btmp` record and the offset of its time, as glibc lays them out on 64-bit Linux. x86-64 keeps the
+ * narrow fields of its 32-bit programs; ARM does not.
+ */
 const RECORD_X64 = { recordBytes: 384, timeAt: 340 };
 const RECORD_ARM64 = { recordBytes: 400, timeAt: 344 };
 const RECORDS_MAX = 2_000;
@@ -151,7 +160,10 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
   }
 }
 
-/** No row means that the node is up to date, and a row without a count that this is unknown. */
+/**
+ * Returns the rows about pending package updates. No row means that the node is up to date; a row without a count means
+ * that this is unknown.
+ */
 export function outdatedRows(outdated: Outdated): readonly Count[] {
   const unknown = (why: string): readonly Count[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
   if (outdated.kind === 'unknown') return unknown(WHY_UNKNOWN[outdated.why]);

@@ -5,7 +5,7 @@ import { SECOND } from '#core/time/time.ts';
 import type { Answerer, QuerySources } from './answer.ts';
 import { outputOf } from './program.ts';
 
-/** By systemd's active state, in the order of the rows. */
+/** Maps systemd's active states to the `state` column, in the order in which the rows are listed. */
 const STATES = new Map([
   ['failed', 'failed'],
   ['activating', 'starting'],
@@ -22,7 +22,10 @@ export const services: Answerer = async (around) => {
   return [...failingReplicas(around), ...(listed === null ? [{ service: null, state: null }] : serviceRows(listed))];
 };
 
-/** A replica is started again and again, so systemd never lists it as failed. */
+/**
+ * Returns a `failed` row for each mesh service that is failing on this node. systemd never lists these as failed,
+ * because a replica is restarted again and again.
+ */
 export function failingReplicas({ health, mesh }: QuerySources): readonly Row[] {
   const { aid } = mesh.ownStatus().self;
   return health
@@ -34,7 +37,10 @@ export function failingReplicas({ health, mesh }: QuerySources): readonly Row[] 
     .map(({ problem }) => ({ service: problem.subject ?? null, state: 'failed' }));
 }
 
-/** Lines of `systemctl list-units`: unit, load state, active state, sub-state, description. */
+/**
+ * Converts the output of `systemctl list-units` into rows. Its columns are unit, load state, active state, sub-state
+ * and description.
+ */
 export function serviceRows(listed: string): readonly Row[] {
   const units = [...listed.matchAll(/^\s*(\S+)\.service\s+\S+\s+(\S+)/gm)];
   return [...STATES].flatMap(([active, state]) =>

@@ -4,7 +4,10 @@ import { cell } from './values.ts';
 import { someNames } from '#agent/cli/gathered.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 
-/** The anomalies, or why there is no comparison. */
+/**
+ * Returns one line for each anomaly, or a line saying that there are none. Adds a note if too few nodes responded for a
+ * comparison.
+ */
 export function anomalyLines(
   anomalies: readonly Anomaly[],
   count: number,
@@ -34,7 +37,7 @@ export function answerLines(
   return renderTable(['NODES', ...question.columns.map(({ name }) => name.toUpperCase())], rows, dim);
 }
 
-/** Matrix columns shown side by side; the rest continue in further tables. */
+/** The most columns of a matrix that are shown side by side; the rest continue in further tables. */
 const MATRIX_COLUMNS = 10;
 
 function matrixLines(

@@ -1,6 +1,6 @@
 import type { Row } from './question.ts';
 
-/** Rows, and how many were left out. */
+/** The rows of one node's answer, and how many further rows were omitted because of the size limit. */
 export interface AnswerRows {
   readonly rows: readonly Row[];
   readonly left: number;

@@ -18,10 +18,10 @@ export interface Group {
   readonly rows: readonly Row[];
 }
 
-/** What sets a node apart. */
+/** One way in which a node differs from the others, or is suspicious. */
 export interface Anomaly {
   readonly name: string;
-  /** Describes the value here and on the other nodes. */
+  /** Describes the value on this node and on the other nodes. */
   readonly text: string;
 }
 
@@ -54,7 +54,10 @@ export function groupsOf(question: Question, answers: readonly Answered[]): read
     }));
 }
 
-/** One group per message, with the total count and the latest time. Nodes without messages come last. */
+/**
+ * Groups log messages by their normalized text, each with its total count and latest time. Nodes without messages come
+ * last.
+ */
 function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonly Group[] {
   const texts = columns.filter(({ unit }) => unit === 'text');
   const sayings = new Map<string, { readonly names: string[]; row: Row }>();
@@ -81,7 +84,7 @@ function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonl
   ];
 }
 
-/** Adds the counts and takes the other values from the newer row. */
+/** Merges two rows of the same message: adds the counts and takes the other values from the newer row. */
 function together(columns: readonly Column[], one: Row, other: Row): Row {
   const age = columns.find(({ unit }) => unit === 'seconds')?.name ?? '';
   const younger = Number(one[age] ?? Number.POSITIVE_INFINITY) <= Number(other[age]) ? one : other;
@@ -93,7 +96,10 @@ function together(columns: readonly Column[], one: Row, other: Row): Row {
 
 /** The fewest nodes that can be compared: with two, neither is the outlier. */
 export const COMPARED_MIN = 3;
-/** Smaller differences are ignored: an absolute amount, and a share of the usual value. */
+/**
+ * The smallest difference from the usual value that is an anomaly, by unit. It must reach both the absolute amount
+ * `least` and the `share` of the usual value.
+ */
 const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly share: number }>>> = {
   percent: { least: 25, share: 0 },
   celsius: { least: 12, share: 0 },
@@ -131,7 +137,10 @@ function outliersOf(question: Question, answers: readonly Answered[]): readonly 
   return found.sort((a, b) => (a.name === b.name ? (a.text < b.text ? -1 : 1) : a.name < b.name ? -1 : 1));
 }
 
-/** What the nodes find suspicious, highest risk first, and then what only sets a node apart from its peers. */
+/**
+ * Returns the anomalies of a query whose nodes judge their own rows: first the suspicious rows, highest risk first,
+ * then those in which a node only differs from its peers.
+ */
 function rankedAnomalies(question: Question, answers: readonly Answered[]): readonly Anomaly[] {
   const subjects = question.columns.filter(({ isSubject }) => isSubject === true);
   const subjectOf = (row: Row): string => subjects.map(({ name }) => String(row[name])).join(' ');
@@ -148,7 +157,10 @@ function rankedAnomalies(question: Question, answers: readonly Answered[]): read
   return [...judged, ...outliersOf(question, rest)];
 }
 
-/** Whether so few nodes can show no anomaly in these queries. */
+/**
+ * Returns whether `count` nodes are too few to find anomalies in these queries, because a query needs a comparison with
+ * peers.
+ */
 export function lacksPeers(questions: readonly string[], count: number): boolean {
   return count < COMPARED_MIN && !questions.every((name) => questionOf(name)?.isJudged === true);
 }
@@ -166,7 +178,7 @@ function oddByItself(
   });
 }
 
-/** At most one, or a fifth of all. */
+/** Returns whether `count` nodes are a small minority of `all`: one node, or up to a fifth. */
 function areFew(count: number, all: number): boolean {
   return count > 0 && count <= Math.max(1, Math.floor(all / 5));
 }

@@ -1,4 +1,4 @@
-/** Questions about a machine's hardware and state. */
+/** Queries about a machine's hardware and state. */
 import { SECOND } from '#core/time/time.ts';
 import { phrases, type Question } from './question.ts';
 

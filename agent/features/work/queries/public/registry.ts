@@ -1,4 +1,7 @@
-/** Lists every question that nodes answer. Declare a new one in `declarations/` and implement it in `questions.ts`. */
+/**
+ * Lists every built-in query. Declare a new query in one of the lists that are joined here, and implement it in
+ * `../questions.ts`.
+ */
 import { MACHINE_QUESTIONS } from './machine.ts';
 import { SYSTEM_QUESTIONS } from './system.ts';
 import { USAGE_QUESTIONS } from './usage.ts';

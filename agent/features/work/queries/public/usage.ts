@@ -1,4 +1,4 @@
-/** Questions about how much of a machine is in use. */
+/** Queries about how much of a machine is in use. */
 import { SECOND } from '#core/time/time.ts';
 import { phrases, type Question } from './question.ts';
 

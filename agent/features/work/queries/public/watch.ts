@@ -1,4 +1,4 @@
-/** Questions about a machine's links, weak points, ports and logs. */
+/** Queries about a machine's links, weak points, ports and logs. */
 import { SECOND } from '#core/time/time.ts';
 import { phrases, type Question } from './question.ts';
 

@@ -5,7 +5,7 @@ import type { Finding } from './finding.ts';
 
 const NO_LOGIN = /\/(?:nologin|false|sync|shutdown|halt)$/;
 const ROOT_GROUPS = /^(?:root|sudo|wheel|admin|docker|lxd|disk|shadow|robonet.*)$/;
-/** Packages give these system accounts a shell. */
+/** Matches the system accounts to which packages give a login shell. */
 const WITH_SHELL = /^(?:root|postgres|git|rpi-first-boot-wizard)$/;
 const USER_ID_MIN = 1_000;
 
@@ -53,7 +53,7 @@ function groups(evidence: Evidence): readonly Finding[] {
   });
 }
 
-/** A key is named by the start of the fingerprint that `ssh-keygen -l` prints. */
+/** Returns a finding for each authorized SSH key, named by the start of the fingerprint that `ssh-keygen -l` prints. */
 function keys(evidence: Evidence): readonly Finding[] {
   return evidence('key').flatMap((line): readonly Finding[] => {
     const [, path, key, comment = ''] = /^([^:]+):(?!\s*#).*?(?:ssh|ecdsa|sk)-\S+\s+(\S+)\s*(.{0,40})/.exec(line) ?? [];

@@ -1,10 +1,16 @@
-/** Collects what a security scan examines. It runs in a unit of its own, because the agent cannot read home folders. */
+/**
+ * Collects the data that a security scan examines. The collection runs in its own systemd unit, because the agent
+ * cannot read home folders.
+ */
 import { text } from 'node:stream/consumers';
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import { startRootUnit } from '#agent/platform/workloads/root-unit.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** Each line of output begins with its section. Paths are relative to the root, `$1`. It writes nothing. */
+/**
+ * The shell script that collects the data; it writes no files. Each line of its output begins with the name of a
+ * section. Paths are relative to the root folder, `$1`.
+ */
 const SCRIPT = String.raw`
 cd "$1" || exit 1
 export LC_ALL=C
@@ -104,7 +110,7 @@ type Section =
   | 'parent'
   | 'end';
 
-/** The lines of a section. `end` is empty if the collection was cut short. */
+/** Returns the collected lines of one section. The section `end` is empty if the collection was cut short. */
 export type Evidence = (section: Section) => readonly string[];
 
 export async function collectEvidence(root: string): Promise<Evidence> {

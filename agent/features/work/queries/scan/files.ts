@@ -15,7 +15,10 @@ interface File {
   readonly isPackaged: boolean;
 }
 
-/** Without the folder, because a file may be reached through a link, as `/bin/ls` is. */
+/**
+ * Returns the key under which a file is matched with its package's record: its digest and base name. The folder is left
+ * out, because a file may be reached through a link, as `/bin/ls` is.
+ */
 const keyOf = (digest: string, path: string): string => `${digest} ${path.replace(/.*\//, '')}`;
 
 export function fileFindings(evidence: Evidence): readonly Finding[] {
@@ -89,7 +92,10 @@ export function fileFindings(evidence: Evidence): readonly Finding[] {
   ];
 }
 
-/** A file that is as its package made it is only remembered, so an upgrade reports nothing. */
+/**
+ * Returns the finding for a file, or a finding without risk if the file is unchanged from its package. A package
+ * upgrade therefore reports nothing.
+ */
 function unlessPackaged({ what, digest, isPackaged }: File, finding: Omit<Finding, 'what'>): Finding {
   return isPackaged ? { finding: finding.finding, what, risk: 'none', isLocal: true } : { ...finding, what, digest };
 }

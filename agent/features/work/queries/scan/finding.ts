@@ -7,12 +7,12 @@ export interface Finding {
   readonly finding: string;
   readonly what: string;
   readonly count?: number | null;
-  /** How much it matters, if it is suspicious or has changed. */
+  /** The finding's risk level, which applies if the item is suspicious or has changed. */
   readonly risk: Risk;
-  /** Why it is suspicious in itself. */
+  /** Why the item is suspicious in itself; undefined if it is not. */
   readonly warning?: string | undefined;
-  /** Changes with its content. It never leaves the node. */
+  /** A value that changes with the item's content. It never leaves the node. */
   readonly digest?: string;
-  /** Differs between healthy nodes, so it is listed only if it is suspicious or has changed. */
+  /** True if the item differs between healthy nodes, so that it is listed only if it is suspicious or has changed. */
   readonly isLocal?: boolean;
 }

@@ -13,7 +13,7 @@ export const scanRecord = z.object({
     z.object({
       digest: z.string(),
       change: change.optional(),
-      /** Only for a high risk: when a scan first found it as it is now. */
+      /** When a scan first found the item in its present state. Set only for a high-risk finding. */
       highRiskSince: z.number().optional(),
     }),
   ),
@@ -22,7 +22,10 @@ export type ScanRecord = z.infer<typeof scanRecord>;
 
 const keyOf = ({ finding, what }: Finding): string => `${finding} ${what}`;
 
-/** A change stays on record for a while, so that one person's scan does not hide it from the next. */
+/**
+ * Returns the record of a scan, in which each finding is marked if it is new or changed since `previous`. A mark is
+ * kept for `changeReportedMs`, so that one person's scan does not hide a change from the next person.
+ */
 export function recordOf(findings: readonly Finding[], previous: ScanRecord | undefined, now: number): ScanRecord {
   const changeOf = (finding: Finding): z.infer<typeof change> | undefined => {
     if (previous === undefined || finding.risk === 'none') return undefined;
@@ -47,7 +50,7 @@ export function recordOf(findings: readonly Finding[], previous: ScanRecord | un
   };
 }
 
-/** The highest risk is first, because a long answer is cut at its end. */
+/** Returns the findings as rows. The highest risk is first, because a long answer is truncated at its end. */
 export function rowsOf(findings: readonly Finding[], record: ScanRecord): readonly Row[] {
   const rows = [...new Map(findings.map((one) => [keyOf(one), one]))].flatMap(
     ([key, { finding, what, count = null, risk, warning, isLocal }]) => {

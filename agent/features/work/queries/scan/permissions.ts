@@ -1,4 +1,6 @@
-/** Who else can change the files that give rights, or read those with secrets. Pure. */
+/**
+ * Finds files that other users can change although they control access, or can read although they hold secrets. Pure.
+ */
 import { QUESTION_LIMITS as LIMITS } from '#agent/features/work/queries/public/limits.ts';
 import type { Evidence } from './evidence.ts';
 import type { Finding } from './finding.ts';
@@ -8,7 +10,10 @@ const SECRET =
 const READ = 4;
 const WRITE = 2;
 
-/** A group's rights count only if it has other members, which Debian's `shadow`, `crontab` and `staff` have not. */
+/**
+ * Returns a finding for each sensitive file with an unsafe owner or mode. A group's permissions count only if the group
+ * has other members, which Debian's `shadow`, `crontab` and `staff` do not.
+ */
 export function permissionFindings(evidence: Evidence, agentUid: number): readonly Finding[] {
   const finding = 'permissions of';
   const users = evidence('passwd').map((line) => {

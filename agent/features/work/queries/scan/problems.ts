@@ -9,7 +9,10 @@ import { scanRecord } from './history.ts';
 
 const CODE = 'SECURITY_FINDING';
 
-/** It names no finding, because a viewer may read problems but not scans. */
+/**
+ * Returns a problem if this node's last scan has high-risk findings that are not accepted. The problem names no
+ * finding, because a viewer may read problems but not scans.
+ */
 export function scanProblems(platform: Platform): readonly Problem[] {
   const { aid, name } = platform.members.self();
   const { findings = {} } = platform.state.file(SCAN_FILE).readJson((json) => scanRecord.parse(json)).value ?? {};

@@ -5,9 +5,15 @@ import type { Finding } from './finding.ts';
 
 const MESH_UNIT = /\/robonet(?:-colonize|-(?:service|container|plugin)-[^/]+)?\.service(?:\/|$)/;
 const SYSTEM_PROGRAM = /^\/(?:usr\/)?(?:s?bin|lib|libexec)\//;
-/** Podman starts it outside the app's unit, and it listens only on the app's network. */
+/**
+ * Matches Podman's DNS server, which is harmless: Podman starts it outside the app's unit, but it listens only on the
+ * app's network.
+ */
 const CONTAINER_DNS = /^\/usr\/lib(?:exec)?\/podman\/aardvark-dns$/;
-/** Docker's usual ports count whoever listens, because systemd or a proxy may hold the socket. */
+/**
+ * Matches the usual ports of Docker's API. They are reported whichever process listens, because systemd or a proxy may
+ * hold the socket.
+ */
 const ENGINE_PORT = /^tcp 237[56]$/;
 const ENGINE = /\/(?:dockerd|podman|balenad)$/;
 const OPEN_ENGINE = "a container engine's API gives its rights to all who reach it, unless it requires certificates";
@@ -34,7 +40,7 @@ export function socketJudge(evidence: Evidence, agentPid: number): SocketJudge {
   return (inode, port) => {
     const pids = (holders.get(inode) ?? []).map(pidIn);
     const program = programs.get(pids[0] ?? '') ?? '';
-    // An engine also holds published ports, so only an address among its options is its API.
+    // A container engine also holds its containers' published ports, so only a port named in its options is its API.
     const isApi = ENGINE.test(program) && evidence('api').some((number) => port === `tcp ${number}`);
     if (isApi || ENGINE_PORT.test(port)) return { risk: 'high', digest: program, warning: OPEN_ENGINE };
     if (pids.some((pid) => isOfMesh(pid)) || CONTAINER_DNS.test(program)) return { risk: 'none' };
