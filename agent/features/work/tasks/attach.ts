@@ -10,7 +10,7 @@ import { TranscriptReader } from './public/transcript.ts';
 
 export interface SharedOutput {
   readonly id: string;
-  /** Null after the task's last item. */
+  /** The task's next item of output; null after its last item. */
   readonly item: TaskOutput | null;
 }
 
@@ -18,14 +18,20 @@ export interface TaskResult {
   readonly task: TaskView;
   readonly stdout: string;
   readonly stderr: string;
-  /** The output reached the stored limit, so the rest is missing. */
+  /** True if the output reached the stored limit, so that the rest is missing. */
   readonly truncated: boolean;
 }
 
-/** Live output is claimed once a task has written this much: small tasks need no stream, and large ones never wait for it. */
+/**
+ * The output size at which a client's node opens the stream for live output. Small tasks then need no stream, and large
+ * tasks never wait for it.
+ */
 const CLAIM_BYTES = 32 * 1024;
 
-/** The stored output as it grows and, if `isLive`, the output beyond the stored limit. Ends when the task is over. */
+/**
+ * Yields a task's stored output as it grows and, if `isLive`, the output beyond the stored limit. Ends when the task is
+ * over.
+ */
 export async function* attachOutput(
   peers: Peers,
   task: Task,
@@ -99,7 +105,10 @@ export async function awaitResult(task: Task, signal: AbortSignal): Promise<Task
   };
 }
 
-/** Claims the live output of a task's current attempt, however far the client lags behind in the stored part. */
+/**
+ * Opens the stream for the live output of a task's current attempt in time, however far the client lags behind in the
+ * stored output.
+ */
 class LiveClaim {
   readonly #task: Task;
   readonly #released = new AbortController();
@@ -130,7 +139,7 @@ class LiveClaim {
     check();
   }
 
-  /** Returns whether all live output was received. */
+  /** Yields the output beyond the stored limit, and returns whether all of it was received. */
   async *read(): AsyncGenerator<TaskOutput, boolean> {
     if (this.#stream === undefined) return false;
     const { chunks, first } = this.#stream;
@@ -152,7 +161,7 @@ class LiveClaim {
   }
 }
 
-/** Sends `chunks` to the task's standard input once it runs, and closes that. */
+/** Sends `chunks` to the task's standard input once the task runs, and then closes that input. */
 export async function attachInput(
   peers: Peers,
   task: Task,

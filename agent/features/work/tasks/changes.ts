@@ -1,4 +1,4 @@
-/** The changes to tasks and to the grants of skills. Those that take a node out of service are in `public/`. */
+/** The changes to tasks and to the grants of skills. The changes that take a node out of service are in `public/`. */
 import * as z from 'zod';
 import type { OperationRequest } from '#agent/platform/calls/operations.ts';
 import { defineChange, type Plan } from '#agent/platform/changes/change.ts';

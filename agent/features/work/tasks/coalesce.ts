@@ -1,4 +1,7 @@
-/** A message between nodes costs about as much as 100 KiB of its content, and programs write 4 to 10 KiB at a time. */
+/**
+ * Joins small writes into large messages. Programs write 4 to 10 KiB at a time, and the fixed cost of a message between
+ * nodes is about that of sending 100 KiB.
+ */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
@@ -40,7 +43,8 @@ export async function* coalesce(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     if (bytes > 0) yield take(bytes);
   } finally {
     clearTimeout(timer);
-    // Not awaited: a source that waits for input ends only after that read. The reader has left, so nobody needs its error.
+    // This is not awaited, because a source that waits for input ends only after that read. Its error is ignored,
+    // because the reader has left.
     source.return?.().catch(() => undefined);
   }
 }

@@ -45,7 +45,9 @@ const skillOnNodes = (invocation: Invocation) => ({
   reason: invocation.text('reason'),
 });
 
-/** These changes skip only unreachable nodes. */
+/**
+ * Returns the exit code `tryAgain` if a change skipped any node. The changes that use this skip only unreachable nodes.
+ */
 const tryAgainIfSkipped = (outcome: Outcome | undefined): ExitCode | undefined =>
   (outcome?.skipped ?? []).length > 0 ? EXIT.tryAgain : undefined;
 

@@ -24,9 +24,12 @@ export interface DrainView {
   readonly aid: string;
   readonly name: string;
   readonly fingerprint: string;
-  /** `done`: safe to unplug. `cut-short`: it went offline too early, and `account` lists what was at risk. */
+  /**
+   * The stage of the drain. `done` means safe to unplug. `cut-short` means that the node went offline too early, and
+   * `account` lists what was at risk.
+   */
   readonly stage: 'in-service' | DrainStage | 'cut-short';
-  /** What only that node holds; null if it has not reported here. */
+  /** The work and data that only the draining node holds; null if it has not reported them to this node. */
   readonly account: DrainAccount | null;
 }
 
@@ -37,7 +40,7 @@ const taskNumber = z
 const needs = z.string().max(1_000).default('').describe('requirements, as in `robonet run --needs`');
 const prefers = z.string().max(1_000).default('').describe('preferences, as in `robonet run --prefer`');
 
-/** Only the API has defaults. Orders between nodes and on disk are complete. */
+/** The fields of a task order with defaults, for the API. Orders between nodes and on disk always have every field. */
 const order = {
   ...orderFields,
   environment: orderFields.environment.default({}),
@@ -50,9 +53,12 @@ const order = {
 export interface TasksInterface {
   /** Adds skills that are not commands from the configuration. The providing feature announces them. */
   provideSkills(provider: SkillProvider): void;
-  /** Allows one run that `from` submits. The caller has checked that the voters approved it. */
+  /**
+   * Allows one run with extra privileges, to be submitted by the member `from`. The caller must have checked that the
+   * voters approved it.
+   */
   grantRun(run: Privileges & { readonly command: string; readonly digest: string }, from: string): Promise<void>;
-  /** Handles a task call of another mesh. */
+  /** Handles a request about tasks from a federated mesh. */
   answerSite(site: SiteView, body: Uint8Array): Promise<Uint8Array>;
   /** Runs a command for another mesh to completion. */
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;

@@ -1,6 +1,7 @@
 /**
- * Runs this node's queue, carrying out the decisions of the state machine in mesh/queue. A task submitted here starts at once if a node has room. Otherwise it
- * waits, also across a restart. A repeatable task restarts if its node is lost.
+ * Runs this node's task queue, carrying out the decisions of the state machine in mesh/queue. A task submitted here
+ * starts at once if a node has free capacity. Otherwise it waits, also across a restart. A repeatable task restarts if
+ * its node is lost.
  */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -28,13 +29,13 @@ interface Parts {
   readonly peers: Peers;
   readonly launcher: Launcher;
   readonly results: ResultStore;
-  /** The queue file. */
+  /** The path of the queue file. */
   readonly path: string;
   readonly storage: TaskStorage;
   readonly runningPerOwnerMax: number;
-  /** Why the operator may no longer act, if so. */
+  /** Returns why the operator who submitted a task has lost the right to run it, or undefined if they have not. */
   readonly revocationOf?: ((operator: Submitter) => string | undefined) | undefined;
-  /** Stops a task if it runs on this node. */
+  /** Stops a task if it runs on this node, and returns whether it did. */
   readonly stopHere: (id: string, reason: string) => boolean;
   readonly log: Log;
 }
@@ -58,9 +59,9 @@ export class Dispatcher {
   readonly #queue: WorkQueue;
   readonly #asked = new Map<string, Asked & { readonly task: Task }>();
   readonly #askers = new Map<string, Asker>();
-  /** Why contact with a task was lost. */
+  /** Why contact with a task was lost, by task id. Set only while the queue handles the loss. */
   readonly #lost = new Map<string, string>();
-  /** The node that last lost a task. It is tried last, because a bad link would lose the task again. */
+  /** The node that last lost each task. That node is tried last, because a bad link would lose the task again. */
   readonly #lostBy = new WeakMap<Task, string>();
   /** Cancelled tasks, and the result to record if their node is lost before reporting one. */
   readonly #recalled = new WeakMap<Task, Parameters<Task['end']>[0]>();
@@ -163,7 +164,10 @@ export class Dispatcher {
     return left.slice(0, LIMITS.unreachedMax).map(({ node: aid }) => ({ aid, name: peers.nameOf(aid) }));
   }
 
-  /** Whether the node has confirmed that the task stopped, and has reported its end or is still doing so. */
+  /**
+   * Asks `node` to cancel a task. Returns whether the node confirmed that the task stopped, and has reported its end or
+   * is still sending its output.
+   */
   async #endsAt(node: Party, task: Task): Promise<boolean> {
     const { peers } = this.#parts;
     const isThere = (): boolean => peers.isOnline(node.aid);
@@ -172,7 +176,7 @@ export class Dispatcher {
       .ask(node.aid, 'task.cancel', { id: task.view.id }, LIMITS.cancelMsMax)
       .catch(notAnswered);
     if (answer === null || (answer.task !== null && !isOver(answer.task))) return false;
-    // Its last output comes before its end.
+    // The task's last output arrives before its end does.
     const heard = task.transcript.length;
     for (const until = systemClock.mono() + LIMITS.cancelMsMax; !task.isOver && systemClock.mono() < until;)
       await task.beyond(Infinity, until - systemClock.mono());
@@ -230,7 +234,7 @@ export class Dispatcher {
       .unref();
   }
 
-  /** Places the task and starts it. */
+  /** Chooses a node for a queued task and starts it there, trying the suitable nodes in order. */
   async #begin(id: string): Promise<void> {
     const asked = this.#asked.get(id);
     assert(asked !== undefined, 'what begins was asked for');
@@ -251,7 +255,7 @@ export class Dispatcher {
         await this.#file.confirmed();
         const revocation = this.#revocationOf(id);
         if (revocation !== undefined) this.withdraw(id, revocation);
-        // A task that can no longer be stored is not sent, because the next start would send it again.
+        // A task is not sent once the queue file is closed, because the agent's next start would send it again.
         if (task.isOver || this.#isClosed) return this.#answer(id, choice);
         try {
           if (await this.#parts.launcher.start(node, { ...order, attempt: task.view.attempt }, task)) {
@@ -264,7 +268,8 @@ export class Dispatcher {
           isFull = true;
         } catch (error) {
           if (!isFault(error)) throw error;
-          // A link that just broke will either return, or its node will soon count as gone.
+          // A node that did not respond is treated as full: its link will either return, or the node will soon count as
+          // offline.
           if (isUnanswered(error)) isFull = true;
           else refusals.push(error);
         }
@@ -299,7 +304,7 @@ export class Dispatcher {
     this.#askers.delete(id);
   }
 
-  /** A task stays in memory until it ends, and then moves to the result store. */
+  /** Tracks a task in memory until it ends, and then saves it in the result store. */
   #watch(task: Task): void {
     const { id } = task.view;
     this.#parts.results.add(task);
@@ -312,7 +317,11 @@ export class Dispatcher {
     });
   }
 
-  /** The node that runs a task knows its operator only from a signature, which expires while the task waits and is lost in a restart. */
+  /**
+   * Cancels a task when the operator who submitted it loses their rights. The submitting node must check this, because
+   * the node that runs the task knows the operator only from a signature, which expires while the task waits and is
+   * lost in a restart.
+   */
   #watchRights(task: Task): void {
     const { id } = task.view;
     let hasWaited = false;
@@ -322,7 +331,7 @@ export class Dispatcher {
         const reason = isWatched ? this.#revocationOf(id) : undefined;
         if (!isWatched) clearInterval(timer);
         if (reason === undefined || this.withdraw(id, reason) || this.#parts.stopHere(id, reason)) return;
-        // The node that runs it gets one round to stop it by itself, and so to give the reason.
+        // The node that runs the task gets one interval to stop it by itself, so that it can record the reason.
         if (!hasWaited) {
           hasWaited = true;
           return;
@@ -392,7 +401,8 @@ export class Dispatcher {
 
   async #dismiss(id: string, node: string, attempt: number, ends: boolean): Promise<void> {
     const { peers } = this.#parts;
-    // This node loses an attempt only when its agent restarts, which has ended it.
+    // No message is needed for this node: it loses an attempt only when its agent restarts, which has ended that
+    // attempt.
     const heard = await (node === peers.self.aid
       ? Promise.resolve({})
       : peers.ask(node, 'task.dismiss', { id, attempt, ends }).catch(notAnswered));

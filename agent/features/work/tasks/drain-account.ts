@@ -1,4 +1,4 @@
-/** What only a draining node holds, as it reports to the other members. */
+/** The report in which a draining node lists for the other members the work and data that only it holds. */
 import * as z from 'zod';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
@@ -22,11 +22,11 @@ export const accountSchema = z.object({
   vote: z.enum(VOTES),
   running: z.array(heldTask).max(LIMITS.namedMax).readonly(),
   results: z.array(heldTask).max(LIMITS.namedMax).readonly(),
-  /** The number of unlisted tasks. */
+  /** The number of further tasks that the lists omit. */
   more: z.int().min(0),
-  /** What the object store still needs it for; absent if nothing. */
+  /** What the object store still needs the node for; absent if nothing. */
   stored: z.strictObject({ bytes: z.int().min(0), hasRecords: z.boolean(), hasKey: z.boolean() }).optional(),
-  /** Workloads other than tasks, and data that stays behind; absent if none. */
+  /** The node's workloads other than tasks, and the data that stays on it; absent if there are none. */
   held: z.array(holdingSchema).max(LIMITS.namedMax).readonly().optional(),
 });
 
@@ -51,7 +51,7 @@ export function accountOf({ since, vote, running, results, stored, holdings = []
       by: by.name,
     }));
   const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);
-  // What blocks comes first, so that the limit never hides it. `running` already names the tasks.
+  // Holdings that block the drain come first, so that the limit never hides them. `running` already names the tasks.
   const others = holdings.filter(({ kind }) => kind !== 'task').sort((a, b) => Number(b.blocks) - Number(a.blocks));
   const held = others.slice(0, LIMITS.namedMax).map(({ folder, next, ...rest }) => ({
     ...rest,
@@ -69,13 +69,16 @@ export function accountOf({ since, vote, running, results, stored, holdings = []
   };
 }
 
-/** The next thing to hand over. The vote goes last, because it is useful until then. `done` means safe to unplug. */
+/**
+ * Returns the stage of a drain, which names what must be handed over next. The vote goes last, because the mesh can use
+ * it until then. `done` means safe to unplug.
+ */
 export function stageOf({ vote, running, results, stored, held = [] }: DrainAccount): DrainStage {
   if (running.length + results.length > 0 || stored !== undefined || held.some(({ blocks }) => blocks)) return 'tasks';
   return vote === 'none' ? 'done' : 'vote';
 }
 
-/** Summarises an account in one line. */
+/** Summarises in one line the work and data that keep a draining node from being safe to unplug. */
 export function heldWords({ running, results, more, stored, held = [] }: DrainAccount): string {
   const list = (tasks: readonly HeldTask[]): string =>
     tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');

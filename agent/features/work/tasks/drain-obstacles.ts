@@ -10,7 +10,10 @@ export interface DrainObstacle {
   readonly next?: string | undefined;
 }
 
-/** The vote and the store's key move within seconds if any node can take them, so these count only once they have lasted. */
+/**
+ * Returns what prevents a drain from finishing. The vote and the store's key move within seconds if any node can take
+ * them, so the caller should report an obstacle only once it has lasted.
+ */
 export function obstaclesOf(account: DrainAccount): readonly DrainObstacle[] {
   const obstacles: DrainObstacle[] = (account.held ?? []).filter(({ isStuck }) => isStuck === true);
   const next = 'Bring a verified node online.';

@@ -1,7 +1,7 @@
 /**
- * Drains this node: no new tasks start, running ones finish, unique results are copied, and the mesh moves its vote (mesh/node/voters/voter-selection.ts).
- * Meanwhile it reports what it still holds, so that the others can say what was lost if it is unplugged early. It is safe to unplug only while `stage` is
- * `done`.
+ * Drains this node: no new tasks start, running tasks finish, results with no other copy are copied, and the mesh moves
+ * the node's vote (mesh/node/voters/voter-selection.ts). Meanwhile the node reports what it still holds, so that other
+ * members can list what was lost if it is unplugged early. The node is safe to unplug only while `stage` is `done`.
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
@@ -20,19 +20,19 @@ import type { HandOver } from './hand-over.ts';
 import { DRAIN_LIMITS as LIMITS } from './public/limits.ts';
 
 const PROBLEM_KEY = 'drain';
-/** An obstacle that lasts this long is a problem. */
+/** How long an obstacle to the drain must last before it is reported as a problem. */
 const STUCK_MS = 30 * SECOND;
 
 export interface DrainParts {
   readonly node: Pick<MeshNode, 'status' | 'request' | 'record'>;
-  /** Null if this node has never handled tasks. */
+  /** Returns the component that copies task results to other nodes; null if this node has never handled tasks. */
   readonly handOver: () => Promise<HandOver | null>;
-  /** Undefined if the object store is not in use. */
+  /** Returns what the object store still needs this node for; undefined if the store is not in use. */
   readonly stored: () => Promise<DrainAccount['stored']>;
   readonly holdings: () => Promise<readonly Holding[]>;
   readonly since: number;
   readonly onStage: (stage: DrainStage) => void;
-  /** This node has left its mesh, so there is nobody to hand over to. */
+  /** Called when this node has left its mesh, so that no member remains to take over its work. */
   readonly onLeft: () => void;
   readonly health: Health;
   readonly log: Log;
@@ -42,11 +42,11 @@ export class Drain {
   readonly #parts: DrainParts;
   #stage: DrainStage = 'tasks';
   #account: DrainAccount;
-  /** The last account sent to each member. */
+  /** The report that was last sent to each member, as JSON, by member id. */
   readonly #told = new Map<string, string>();
   #timer: NodeJS.Timeout | null = null;
   #isOver = false;
-  /** Since when the drain has had an obstacle. Monotonic. */
+  /** The monotonic time since which the drain has had an obstacle; undefined while it has none. */
   #stuckSince: number | undefined;
 
   constructor(parts: DrainParts) {
@@ -89,7 +89,7 @@ export class Drain {
     this.#account = accountOf({ since, vote: voteOf(status), running, results, stored, holdings });
     this.#reportObstacles(status.self.name);
     const stage = stageOf(this.#account);
-    // Sends the account before the stage changes, so that members never act on a stale one.
+    // The report is sent before the stage changes, so that members never act on a stale report.
     if (!isRemote(status.self)) await this.#tell(status);
     if (stage === this.#stage || this.#isOver) return;
     const wasSafe = this.#stage === 'done';
@@ -113,7 +113,10 @@ export class Drain {
     else health.raise(PROBLEM_KEY, stuckDrainProblem(self, obstacles));
   }
 
-  /** Sends each change to each member once. Members that are offline or do not trust this node yet get it later. */
+  /**
+   * Sends the current report to each online member that does not have it yet. Members that are offline or do not trust
+   * this node yet get it in a later round.
+   */
   async #tell({ nodes }: StatusView): Promise<void> {
     const text = JSON.stringify(this.#account);
     const send = (aid: string, account: object): Promise<unknown> =>

@@ -17,7 +17,10 @@ import type { DrainAccount } from './drain-account.ts';
 import type { Drain, DrainParts } from './drain-progress.ts';
 import type { HandOver } from './hand-over.ts';
 
-/** A file in the state folder with the start time in Unix milliseconds. */
+/**
+ * The name of the file in the state folder that marks this node as draining. It holds the drain's start time in Unix
+ * milliseconds.
+ */
 const MARK = 'draining';
 const MARK_BYTES_MAX = 64;
 const NOTHING = new Uint8Array(0);
@@ -42,7 +45,7 @@ export class Drains {
   readonly #mark: string;
   #stage: DrainStage | null = null;
   #own: Promise<Drain> | null = null;
-  /** Each other node's latest account, by AID. */
+  /** The latest drain report of each other node, by AID. */
   readonly #accounts = new Map<string, DrainAccount>();
   #unsubscribe: () => void = () => undefined;
 
@@ -75,12 +78,15 @@ export class Drains {
     };
   }
 
-  /** What this node still has to hand over; null while it is in service. */
+  /** The stage of this node's drain; null while the node is in service. */
   get stage(): DrainStage | null {
     return this.#stage;
   }
 
-  /** Resumes a drain from the previous run. */
+  /**
+   * Starts watching for draining nodes that go offline, and resumes this node's drain if the agent was restarted during
+   * one.
+   */
   start(): void {
     this.#unsubscribe = this.#options.node.onEvent((event) => {
       this.#onEvent(event).catch((error: unknown) => {
@@ -170,7 +176,7 @@ export class Drains {
     };
   }
 
-  /** Removes the entries that another node turns out to hold. */
+  /** Returns a drain report without the tasks whose result another node turns out to hold. */
   async #atRisk(account: DrainAccount): Promise<DrainAccount> {
     const handOver = await this.#options.handOver();
     if (handOver === null) return account;

@@ -2,12 +2,15 @@
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from './public/task.ts';
 
-/** Starts the skill that the order names, or returns undefined if it has no such skill. */
+/** Starts the skill that the order names, or returns undefined if this provider has no such skill. */
 export type SkillProvider = (order: TaskOrder) => Execution | undefined;
 
-/** Puts the object store between a task and its standard input and output. */
+/**
+ * Connects a task to the object store: stored objects reach it through standard input, and result files from its
+ * standard output are stored.
+ */
 export interface StoreAttachment {
-  /** With the stored inputs as its first files. */
+  /** The task's order, with the stored inputs added as its first files. */
   readonly order: TaskOrder;
   connect(child: Execution): Execution;
 }

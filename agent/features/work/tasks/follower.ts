@@ -11,17 +11,24 @@ import { HEAD_BYTES } from './public/transcript.ts';
 /** The largest valid transcript. */
 const TRANSCRIPT_BYTES_MAX = LIMITS.outputBytesMax + HEAD_BYTES;
 const PAUSE_MS = SECOND / 2;
-/** Most tasks are over after this many calls, which cost less than opening a stream. */
+/**
+ * The number of polling calls before a stream is opened. Most tasks are over by then, and calls cost less than opening
+ * a stream.
+ */
 const CALLS_BEFORE_STREAM = 2;
 
 export interface FollowOptions {
-  /** `source` only holds a copy. If the task restarts, so does the copy. */
+  /**
+   * True if the followed node may hold only a copy of the task. The local copy then follows the task into its later
+   * attempts.
+   */
   readonly isCopy?: boolean;
   readonly msMax?: Millis;
 }
 
 /**
- * Resolves with null when the task ends or moves. Otherwise resolves with the reason for giving up: `source` went silent, forgot the task, sent invalid data or
+ * Copies a task's output and state from the node `source` into `task`. Resolves with null when the task ends or moves.
+ * Otherwise resolves with the reason for giving up: `source` stopped responding, forgot the task, sent invalid data or
  * exceeded `msMax`. Later responses are ignored.
  */
 export async function follow(
@@ -62,13 +69,13 @@ export async function follow(
         if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes)
           task.end({ state, exitCode, reason, tookMs });
       }
-      // A source that returns at once without news must not cause a busy loop.
+      // A source that returns at once without new output must not cause a busy loop.
       if (!isSettled() && task.transcript.length === start && systemClock.mono() - askedAt < PAUSE_MS)
         await systemClock.sleep(PAUSE_MS);
     } catch (error) {
       if (!isFault(error)) throw error;
       if (peers.isClosed) return 'this node is stopping';
-      // A link opened while the peer was a newcomer accepts only small responses until it reconnects.
+      // A link that opened while the peer was not trusted yet accepts only small responses until it reconnects.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
       else if (systemClock.mono() - heardAt > LIMITS.silentMsMax)
         return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;

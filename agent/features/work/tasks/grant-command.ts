@@ -15,7 +15,7 @@ import type { PlacementView } from './placement.ts';
 import type { Party, TaskOrder } from './public/task.ts';
 
 export interface RunGrant extends NeededOperation<'tasks.grant-run'> {
-  /** Goes with the order, and claims the grant. */
+  /** The token that is sent with the task's order to claim the grant. */
   readonly grantToken: string;
 }
 
@@ -36,7 +36,10 @@ export async function grantOfRun(
   return { name: 'tasks.grant-run', input, nodes: idsOf(nodes), step, grantToken };
 }
 
-/** The best candidate that can read every --secret. If none can, the best one says which secret it lacks. */
+/**
+ * Returns the AID of the best candidate that can read every secret named with `--secret`. If none can, returns the best
+ * candidate, whose error then names the secret that it lacks.
+ */
 export async function chooseNode(
   invocation: Invocation,
   context: VerbContext,

@@ -27,7 +27,7 @@ export class Grants {
   constructor(platform: Platform) {
     this.#platform = platform;
     this.#file = platform.state.file({ name: 'skill-grants.json' });
-    // The next mesh that this node joins has approved none of them.
+    // Grants end when the node leaves its mesh, because the next mesh that it joins has not approved them.
     platform.node.onEvent(({ code }) => {
       if (code.startsWith('LEFT') && this.#file.isInUse) this.#file.remove();
     });
@@ -37,7 +37,7 @@ export class Grants {
     return this.#file.readJson((json) => skillGrant.array().parse(json)).value ?? [];
   }
 
-  /** The skill grants of the named nodes, or of all. */
+  /** Collects the skill grants of the nodes in `on`, or of all nodes if it is empty. */
   async gather(
     on: readonly string[],
     signal: AbortSignal,
@@ -78,7 +78,7 @@ export class Grants {
   async accessFor(order: TaskOrder, from: string): Promise<Access> {
     const privileges = order.grantToken === undefined ? this.#forSkill(order) : this.#forRun(order, from);
     if (privileges === undefined) return {};
-    // Resolved now, so that a change of settings cannot replace the command that was checked.
+    // The command is resolved now, so that a later change of settings cannot replace the command that was checked.
     const command = commandFor(order, this.#platform.settings.skills);
     const { activity, authority } = this.#platform;
     activity.record(from, 'secrets', {
@@ -120,7 +120,7 @@ export class Grants {
       throw new Fault('RN-TASK-003', `the command of skill ${name} has changed since its grant`, {
         next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
       });
-    // Each would let a caller use the privileges for something other than the skill.
+    // Each of these options would let a caller use the privileges for something other than the skill.
     if (
       Object.keys(environment).length + files.length + fromStore.length > 0 ||
       (outputs.length > 0 && granted.grant.workdir !== undefined)

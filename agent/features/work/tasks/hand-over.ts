@@ -1,4 +1,7 @@
-/** For draining: finds the tasks that run or wait here and the results that exist only here, and copies those results to a node that stays. */
+/**
+ * Finds the tasks that run or wait on a draining node and the results that exist only there, and copies those results
+ * to a node that stays in service.
+ */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -12,7 +15,7 @@ export class HandOver {
   readonly #results: ResultStore;
   /** For each result, a node that has confirmed holding it. */
   readonly #keepers = new Map<string, string>();
-  /** When every reachable node last refused a result. */
+  /** The monotonic time at which no reachable node accepted a result, by task id. */
   readonly #refusedAt = new Map<string, number>();
 
   constructor(peers: Peers, results: ResultStore) {
@@ -20,7 +23,10 @@ export class HandOver {
     this.#results = results;
   }
 
-  /** Copies what it can and returns what remains. */
+  /**
+   * Copies results that exist only here to other nodes, and returns the unfinished tasks and the results that are still
+   * not copied.
+   */
   async left(): Promise<{ readonly running: readonly TaskView[]; readonly results: readonly TaskView[] }> {
     const { aid } = this.#peers.self;
     const tasks = this.#results.list();
@@ -53,7 +59,10 @@ export class HandOver {
     return (await Promise.all(asked)).flat();
   }
 
-  /** Tries the nodes that should already have the result, then the most trusted one. */
+  /**
+   * Makes sure that a node which stays in service holds a task's result. Checks the nodes that should already have it,
+   * and otherwise asks the most trusted node to copy it.
+   */
   async #place({ id, node, by }: TaskView, staying: readonly NodeView[]): Promise<void> {
     const [best] = mostTrusted(staying);
     const likely = staying.filter(({ aid }) => [node.aid, by.aid, best?.aid].includes(aid));

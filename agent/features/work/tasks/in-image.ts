@@ -1,4 +1,6 @@
-/** Runs a task in a container. It counts as running while its image is fetched and loaded, which can take minutes. */
+/**
+ * Runs a task in a container. The task counts as running while its image is fetched and loaded, which can take minutes.
+ */
 import { PassThrough } from 'node:stream';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
@@ -7,7 +9,7 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { TaskOrder } from './public/task.ts';
 
-/** As `docker run` exits when the container could not be started. */
+/** The exit code for a container that could not be started, as with `docker run`. */
 const NOT_STARTED = 125;
 
 export function withImages(launch: Launch, platform: Platform): Launch {

@@ -1,4 +1,4 @@
-/** Starts a task on a local or remote node and follows it. It knows nothing about queues. */
+/** Chooses a node for a task and starts the task there, locally or remotely. Queueing is left to the dispatcher. */
 import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -53,7 +53,10 @@ export class Launcher {
     };
   }
 
-  /** True if the task has or may have started, false if the node is full. Throws if it definitely did not start for another reason. */
+  /**
+   * Starts a task on a node. Returns true if the task has or may have started, and false if the node is full. Throws if
+   * it definitely did not start for another reason.
+   */
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
     if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
@@ -111,7 +114,10 @@ export class Launcher {
     }
   }
 
-  /** A node that does not know the task by now will never start it. Null if there is no response even after waiting for the link to return. */
+  /**
+   * Returns whether a node has a task, or null if the node does not respond even after a wait for its link to return. A
+   * node that does not have the task by now will never start it.
+   */
   async #isKnownAt(aid: string, id: string): Promise<boolean | null> {
     const question = { id, offset: 0, bytesMax: 0, waitMs: 0 };
     for (let left = LIMITS.askAgainMax; left > 0; left -= 1) {
@@ -124,7 +130,10 @@ export class Launcher {
     return null;
   }
 
-  /** A task that ran on its submitting node has only one copy of its result, so the most trusted peer gets another. */
+  /**
+   * Asks the most trusted peer to copy a task's result. A task that ran on its submitting node would otherwise have
+   * only one copy.
+   */
   async #copyElsewhere(id: string): Promise<void> {
     const [keeper] = mostTrusted(this.#peers.online().filter((node) => !isRemote(node)));
     if (keeper !== undefined)

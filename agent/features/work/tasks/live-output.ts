@@ -11,7 +11,7 @@ import { recordOf, type Stream } from './public/transcript.ts';
 interface Producer {
   pause(): void;
   resume(): void;
-  /** There is output that nobody will read. */
+  /** Called when the command has written output that no reader will receive. */
   overflow(): void;
 }
 
@@ -40,21 +40,24 @@ export class LiveOutput {
     this.#changed.notify();
   }
 
-  /** The command has exited. Resolves when the remaining output has been read or discarded. */
+  /**
+   * Marks the end of the output, after the command has exited. Resolves when the remaining output has been read or
+   * discarded.
+   */
   async end(): Promise<void> {
     this.#isEnded = true;
     this.#changed.notify();
     while (this.#bytes > 0) await this.#changed.wait();
   }
 
-  /** The command is being stopped and must not wait for a reader. */
+  /** Drops the buffered and all further output, so that a command which is being stopped does not wait for a reader. */
   discard(): void {
     clearTimeout(this.#timer);
     this.#isDiscarded = true;
     this.#take();
   }
 
-  /** Yields transcript records. */
+  /** Yields the live output as transcript records, until it ends. Throws if another reader is attached. */
   async *read(signal: AbortSignal): AsyncGenerator<Uint8Array> {
     if (this.#hasReader) throw new Fault('RN-TASK-006', 'another client is reading the live output of this task');
     this.#hasReader = true;

@@ -1,4 +1,4 @@
-/** The nodes on which a grant can be given now. */
+/** Selects the online nodes to which a grant can be given. */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -17,14 +17,14 @@ export interface PlacementConstraints {
   readonly prefers: string;
   /** A node chosen by name, fingerprint or AID; null lets the mesh choose. */
   readonly on: string | null;
-  /** Set if the task uses the object store: the nodes that hold its inputs. */
+  /** The AIDs of the nodes that hold the task's inputs. Set only if the task uses the object store. */
   readonly holders?: readonly string[] | undefined;
 }
 
-/** Selects several nodes for the same work. */
+/** The constraints for choosing several nodes that run the same command. */
 export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
   readonly command: readonly string[];
-  /** A percentage refers to the nodes that fit. */
+  /** How many nodes to choose. A percentage refers to the nodes that meet the requirements. */
   readonly size: Share;
   /** The key of the label over whose values the nodes are spread. */
   readonly spread: string | null;
@@ -32,7 +32,7 @@ export interface SetConstraints extends Omit<PlacementConstraints, 'on'> {
 
 /** The placement as the API returns it. */
 export interface PlacementView {
-  /** The best first. */
+  /** The candidate nodes, best first. */
   readonly candidates: readonly {
     readonly aid: string;
     readonly name: string;
@@ -45,10 +45,13 @@ export interface PlacementView {
   readonly deciding: string;
 }
 
-/** A node's load in percent; null if it does not respond, which excludes it. */
+/** Requests a node's load in percent. Resolves with null if the node does not respond, which excludes it. */
 export type AskBusy = (node: NodeFacts, withinMs?: number) => Promise<number | null>;
 
-/** The nodes that could run a command, ignoring load. Throws a fault that says what each lacks. `seed` varies the order between requests. */
+/**
+ * Ranks the nodes that could run a command, ignoring load. If there are none, throws a fault that lists what each node
+ * lacks. `seed` varies the order between requests.
+ */
 export function fitting(status: StatusView, constraints: PlacementConstraints, seed: string): Choice {
   const members = membersOf(status);
   const nodes = members.map(taskFacts);
@@ -59,7 +62,9 @@ export function fitting(status: StatusView, constraints: PlacementConstraints, s
   return choice;
 }
 
-/** Ranks the fitting nodes by load. */
+/**
+ * Ranks the nodes that could run a command, after asking the best of them for their load. Throws if none accepts work.
+ */
 export async function place(
   status: StatusView,
   constraints: PlacementConstraints,
@@ -92,8 +97,8 @@ export async function place(
 }
 
 /**
- * Returns the requested number of nodes, or throws. Every fitting node is asked for its load, because each label value's best node may be anywhere in the
- * ranking.
+ * Chooses the requested number of nodes for a command, or throws. Every suitable node is asked for its load, because
+ * the best node for each label value may be anywhere in the ranking.
  */
 export async function placeSet(
   status: StatusView,
@@ -152,7 +157,9 @@ function requestOf(
   };
 }
 
-/** An explicitly named node skips the trust and load checks, but must meet `needs`. */
+/**
+ * Returns the node that the user named as the only choice. It skips the trust and load checks, but must meet `needs`.
+ */
 function chosenByPerson(members: readonly NodeView[], on: string, request: Request): Choice {
   const member = findMember(members, on);
   const node = taskFacts(member);

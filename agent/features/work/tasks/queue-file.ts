@@ -62,7 +62,7 @@ const keptTask = z.strictObject({
 });
 const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
 
-/** Next to the results folder. */
+/** Returns the path of the queue file, which lies next to the results folder. */
 export function queuePath(folder: string): string {
   return `${folder}.queue`;
 }
@@ -74,12 +74,14 @@ export class QueueFile {
   #retry: NodeJS.Timeout | undefined;
   readonly #log: Log;
   readonly #kept = new Map<string, Uint8Array>();
-  /** Unwritten changes, by task. */
+  /** The encoded changes that are not yet written, by task ID. */
   readonly #news = new Map<string, Uint8Array>();
   #confirmation: Promise<void> | null = null;
   #journal: JournalFile | null = null;
   #keptBytes = 0;
-  /** After a disk failure the queue continues in memory, and is rewritten once the disk works again. */
+  /**
+   * True after a disk failure. The queue then continues in memory, and the file is rewritten once the disk works again.
+   */
   #isBroken = false;
 
   constructor(path: string, { state, health }: TaskStorage, log: Log) {
@@ -176,7 +178,10 @@ export class QueueFile {
     clearTimeout(this.#retry);
   }
 
-  /** Tolerates records from another version that cannot be decoded. */
+  /**
+   * Decodes a record of the queue file. A record that cannot be decoded, as from another version, is logged and treated
+   * as empty.
+   */
   #understand(bytes: Uint8Array): z.infer<typeof record> {
     try {
       return decodeMessage(record, bytes);

@@ -51,7 +51,7 @@ export async function replay(
   return code;
 }
 
-/** The exit code of a command that got SIGKILL. The kernel does not tell the agent why. */
+/** The exit code of a command that got SIGKILL. The kernel does not report why it was killed. */
 const KILLED = 137;
 
 /** The message for a queued task. */
@@ -59,7 +59,9 @@ export function waitWords({ id, position }: TaskView): string {
   return `all suitable nodes are busy: queued at position ${String(position ?? '?')} (cancel with \`robonet task cancel ${id}\`)`;
 }
 
-/** "attic, exit code 0, 0.4 s; again: `robonet task 3fa9…`". */
+/**
+ * Returns the line that reports a task's end, such as "attic: exit code 0, 0.4 s (replay with `robonet task 3fa9…`)".
+ */
 function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): string {
   const how =
     state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;

@@ -18,7 +18,10 @@ import { isOver, Task, type TaskView } from './public/task.ts';
 import { Transcript } from './public/transcript.ts';
 
 const FILE = /^([0-9a-f]{16})\.task$/;
-/** For a small result the thread pool costs more than the write. */
+/**
+ * The largest output that is written synchronously, because for a small result the thread pool costs more than the
+ * write.
+ */
 const DIRECT_WRITE_BYTES_MAX = 16 * 1024;
 const RETRY_MS = 10_000;
 const HEAD_BYTES_MAX = 128 * 1024;
@@ -31,16 +34,19 @@ export class ResultStore {
   readonly #log: Log;
   /** Tasks that are queued, running or not yet written. */
   readonly #fresh = new Map<string, Task>();
-  /** Results on disk. */
+  /** The results on disk, by task ID. */
   readonly #kept = new Map<string, TaskView>();
   /** Caches the result that was opened last, because results are read in chunks. */
   #opened: Promise<Task | undefined> = Promise.resolve(undefined);
-  /** An upper bound of the stored output, corrected by each sweep. */
+  /** An upper bound of the stored output in bytes, corrected by each sweep. */
   #bytes = 0;
   #retry: NodeJS.Timeout | undefined;
   /** Finished tasks, oldest first, with this node's time when each was kept. */
   readonly #keptAt = new Map<string, number>();
-  /** Known for tasks that were submitted here since the agent started. The others count for the node that asked. */
+  /**
+   * The owner of each task that was submitted here since the agent started, by task ID. Any other task is attributed to
+   * its submitting node.
+   */
   readonly #owners = new Map<string, string>();
   readonly #storage: TaskStorage;
   readonly #file: StateFile;
@@ -92,7 +98,10 @@ export class ResultStore {
     return this.#fresh.has(id) || this.#kept.has(id);
   }
 
-  /** Takes the full ID. */
+  /**
+   * Returns a task with its output, or undefined if it is unknown or unreadable. `id` must be the full ID, not a
+   * prefix.
+   */
   async get(id: string): Promise<Task | undefined> {
     const fresh = this.#fresh.get(id);
     if (fresh !== undefined || !this.#kept.has(id)) return fresh;
@@ -101,12 +110,15 @@ export class ResultStore {
     return this.#opened;
   }
 
-  /** A task that is not yet on disk. */
+  /** Returns a task that is not yet on disk, or undefined. */
   inMemory(id: string): Task | undefined {
     return this.#fresh.get(id);
   }
 
-  /** Part of a result on disk. Several readers would otherwise load each other's whole results in turns. */
+  /**
+   * Reads part of a result's output from disk. Unlike `get`, it does not load the whole result, so that several readers
+   * do not keep evicting each other's results from the cache.
+   */
   async read(
     id: string,
     offset: number,
@@ -228,7 +240,10 @@ export class ResultStore {
     if (this.#kept.delete(id)) this.#remove(`${id}.task`);
   }
 
-  /** Forgets what has expired. Beyond the limits, the owner who uses the most of them loses the oldest result. */
+  /**
+   * Deletes the results that have expired. Beyond the limits on count and size, deletes the oldest result of the owner
+   * who uses the most.
+   */
   sweep(cutoff: number = this.#storage.state.retention.cutoff(LIMITS.keptMs)): void {
     const shares = new Map<string, { readonly views: TaskView[]; bytes: number }>();
     let count = 0;
@@ -262,7 +277,10 @@ export class ResultStore {
     this.#bytes = bytes;
   }
 
-  /** A power cut often leaves a new result empty. That is expected, because results are not synced. */
+  /**
+   * Renames an unreadable result file and reports the damage. An empty file is only deleted: results are not synced, so
+   * a power cut often leaves one.
+   */
   #setAside(name: string, size: number): void {
     if (size === 0) return this.#remove(name);
     this.#file.reportDamage(`${name} cannot be read`);

@@ -20,7 +20,10 @@ import { refusalForData, type Retirement, retirement } from './public/retirement
 /** How long a node may take to announce its drain, also after a restart. */
 const ANNOUNCE_MS = 10 * SECOND;
 
-/** A node in service looks the same before its drain, and after somebody has ended that. */
+/**
+ * The operation's checkpoint. It is needed because a node in service looks the same before its drain and after somebody
+ * has ended the drain.
+ */
 const phase = z.enum(['draining', 'called-off']);
 type Phase = z.output<typeof phase>;
 
@@ -28,7 +31,7 @@ export interface Observed {
   readonly status: Pick<StatusView, 'nodes'>;
   readonly phase: Phase | undefined;
   readonly stage: DrainView['stage'];
-  /** Only once it is drained. */
+  /** What remains on the node. Empty until the node is drained. */
   readonly holdings: readonly Holding[];
 }
 
@@ -47,7 +50,7 @@ export function nextStep(input: Retirement, observed: Observed): Next<Step> {
   if (stage === 'in-service')
     return { kind: 'step', step: 'call-off', text: `checking whether ${name} is back in service` };
   if (stage !== 'done') return { kind: 'wait', text: `the services, data and vote of ${name} to move` };
-  // The drain has confirmed the copies of stored files exactly.
+  // Stored files are ignored, because the drain has confirmed that each has been copied.
   const fault = refusalForData(
     input,
     holdings.filter((each) => mayBeOnlyCopy(each) && each.kind !== 'objects'),

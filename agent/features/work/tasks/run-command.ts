@@ -34,12 +34,14 @@ const START_MS_MAX = 30 * SECOND;
 /** A run whose options are checked. Nothing has been requested or started yet. */
 interface PreparedRun {
   readonly grant: RunGrant | undefined;
-  /** Completes "would". */
+  /** Describes the run as a phrase that can follow "would". */
   describe(): Promise<string>;
   start(): Promise<number>;
 }
 
-/** The code of images and grants loads only when it is needed, so that a plain run starts quickly. */
+/**
+ * Runs `robonet run`. The code for images and grants loads only when it is needed, so that a plain run starts quickly.
+ */
 export function runCommand(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const plan = async (): Promise<ShownPlan> => {
@@ -80,7 +82,7 @@ async function prepareRun(
   const spread = invocation.text('spread') ?? null;
   if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
-  // A terminal is not shared: commands on many nodes would all wait for typing.
+  // Input from a terminal is not forwarded to many nodes, because all their commands would wait for typing.
   const reads =
     invocation.flag('input') &&
     !invocation.flag('detach') &&
@@ -209,7 +211,10 @@ async function runOnOne(
   return watched(client, answer, task, context, invocation);
 }
 
-/** Federated meshes are tried only after this one, because an older agent refuses the field. */
+/**
+ * Submits a task in this mesh and, if no node here meets its needs, again with `federated`. That field is sent only on
+ * the second try, because an older agent refuses it.
+ */
 async function submit(
   client: AgentClient,
   request: RunRequest,
@@ -292,7 +297,7 @@ async function resultFilesOf({ id }: TaskView, invocation: Invocation): Promise<
   return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
 }
 
-/** The candidates with their scores, the best first. */
+/** Returns the output of `--why`: a table of the candidates with their scores, best first, and the deciding factor. */
 export function whyLines(
   { candidates, fitting, deciding }: PlacementView,
   dim: (text: string) => string,

@@ -21,9 +21,9 @@ interface Running {
   readonly child: Execution;
   readonly live: LiveOutput;
   readonly finished: Promise<void>;
-  /** Bytes of standard input taken so far. */
+  /** The bytes of standard input accepted so far. */
   taken: number;
-  /** Why it is being stopped; null if it is not. */
+  /** The state and reason with which the task is being stopped; null if it is not being stopped. */
   ending: { readonly state: TaskEnd; readonly reason: string } | null;
 }
 
@@ -35,7 +35,9 @@ export class Runner {
   readonly #running = new Map<string, Running>();
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
-  /** The sandbox is located on first use, and a failure goes to that caller. */
+  /**
+   * `launcher` locates the sandbox. It is called when a task starts, so a failure is reported to that task's caller.
+   */
   constructor(
     launcher: () => Promise<Launch>,
     skills: Skills = {},
@@ -198,7 +200,10 @@ export class Runner {
   }
 }
 
-/** Processor load in percent. Only a node without a free slot reports `fullPercent`; one that is busy with other work still accepts tasks. */
+/**
+ * Returns the processor load in percent. Only a node without a free slot reports `fullPercent`; a node that is busy
+ * with other work still accepts tasks.
+ */
 export function busyPercentOf(load: number, processors: number, isFull: boolean): number {
   return isFull ? LIMITS.fullPercent : Math.min(LIMITS.fullPercent - 1, Math.round((100 * load) / processors));
 }

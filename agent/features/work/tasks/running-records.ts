@@ -18,7 +18,7 @@ export class RunningRecords {
   readonly #log: Log;
   readonly #recorded = new Set<string>();
   readonly #timers = new Map<string, NodeJS.Timeout>();
-  /** Writes and removals run in order. */
+  /** The chain of pending file operations, which keeps writes and removals in order. */
   #pending: Promise<void> = Promise.resolve();
 
   constructor(folder: string, log: Log) {
@@ -26,7 +26,10 @@ export class RunningRecords {
     this.#log = log;
   }
 
-  /** Reads a record of an earlier run. A torn one is deleted. */
+  /**
+   * Reads a record that an earlier run of the agent left. A partly written record is deleted, and undefined is
+   * returned.
+   */
   load(name: string): TaskView | undefined {
     const path = join(this.#folder, name);
     const view = readTaskLine(readFileSync(path, 'utf8'));

@@ -92,7 +92,7 @@ export function start(platform: Platform): Service<'tasks'> {
   });
   drains.start();
 
-  // Queued tasks resume and interrupted ones are killed at once; old results can wait.
+  // Recovery starts at once if tasks must be resumed or killed; deleting old results can wait.
   const hasQueue = (statSync(`${folder}.queue`, { throwIfNoEntry: false })?.size ?? 0) > 0;
   const recover = (): void => {
     if (!platform.state.file({ name: 'results', path: folder }).isInUse) return;

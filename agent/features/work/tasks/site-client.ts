@@ -25,7 +25,7 @@ import {
 } from './site-messages.ts';
 
 const RETRY_MS = SECOND;
-/** The fields of a start besides its order. */
+/** The bytes reserved for the fields of a `start` call other than its order. */
 const ENVELOPE_BYTES = 1_200;
 const REFUSALS: Readonly<Record<SiteRefusal | 'not-allowed' | 'unsupported', readonly [cause: string, next: string]>> =
   {
@@ -46,7 +46,7 @@ const REASONS: Readonly<Record<TaskEnd, string | null>> = {
   unknown: 'its node in the other mesh failed: the outcome is unknown',
 };
 
-/** A mesh that has offered to run a task. */
+/** A federated mesh that has offered to run a task. */
 export interface SiteOffer extends Party {
   readonly epoch: string;
   readonly timeoutMs: number;
@@ -65,7 +65,10 @@ export class SiteClient {
     return siteNamed({ federation: this.#federation, status: () => this.#peers.status() }, typed);
   }
 
-  /** Throws if the mesh is unreachable or cannot run the task. The command is not sent. */
+  /**
+   * Asks a federated mesh whether it can run a task, without sending the command. Throws if the mesh is unreachable or
+   * cannot run it.
+   */
   async offer(site: Party, order: TaskOrder, needs: string): Promise<SiteOffer> {
     const { memoryBytes } = siteOrderOf(order);
     const { refusal, ...offer } = await this.#call(site, { kind: 'offer', needs, memoryBytes });
@@ -73,7 +76,10 @@ export class SiteClient {
     return { aid: site.aid, name: site.name, ...offer };
   }
 
-  /** The first mesh that can run the task, of all or of those with the right `offload`. */
+  /**
+   * Returns the offer of the first mesh that can run the task, or undefined if none can. Asks all federated meshes for
+   * `any`, and only those with the right `offload` otherwise.
+   */
   async choose(among: 'offload' | 'any', order: TaskOrder, needs: string): Promise<SiteOffer | undefined> {
     const sites = this.#federation.sites().filter(({ exports }) => among === 'any' || exports.includes(OFFLOAD));
     return Promise.any(sites.map((site) => this.offer(site, order, needs))).catch(() => undefined);
@@ -106,7 +112,7 @@ export class SiteClient {
     await send(null);
   }
 
-  /** If it returns false, the caller must retry. */
+  /** Writes to a remote task's standard input at `offset`; null closes it. Returns false if the caller must retry. */
   async write(task: Task, offset: number, data: Uint8Array | null): Promise<boolean> {
     if (task.view.state === 'waiting') await task.beyond(Infinity, RETRY_MS);
     const { id, state } = task.view;
@@ -119,12 +125,15 @@ export class SiteClient {
     return true;
   }
 
-  /** Returns the mesh if it has not confirmed yet. It is then told when the link returns. */
+  /**
+   * Cancels a task on a federated mesh. Returns that mesh if it has not confirmed the cancellation yet; it is then
+   * notified when the link returns.
+   */
   async cancel(task: Task, reason: string): Promise<readonly Party[]> {
     if (task.isOver) return [];
     const { id, node, state } = task.view;
     const end = (why: string): void => task.end({ state: 'cancelled', exitCode: null, reason: why, tookMs: null });
-    // This also ends the attempts to start it.
+    // Ending the task here also stops the attempts to start it.
     if (state !== 'running') end(reason);
     const told = this.#insist(task, { kind: 'cancel', id }).then(
       () => [],
@@ -211,7 +220,10 @@ function refused({ name }: Party, refusal: keyof typeof REFUSALS): Fault {
   });
 }
 
-/** The part of an order that may leave the mesh. Throws if the task needs more. */
+/**
+ * Returns the part of an order that may be sent to another mesh. Throws if the task uses anything else, or its command
+ * is too long.
+ */
 function siteOrderOf(order: TaskOrder): SiteTaskOrder {
   const { environment, timeoutMs, memoryBytes, input, files } = order;
   if (order.isSkill === true || (order.grantToken ?? order.image ?? order.fromStore ?? order.toStore) !== undefined)

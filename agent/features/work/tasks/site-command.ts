@@ -1,5 +1,6 @@
 /**
- * Encodes and runs a command requested by another mesh. The task ID derives from the request, so a new gateway can find the task and it never starts twice.
+ * Runs a command that another mesh has requested. The task ID derives from the request, so a new gateway can find the
+ * task and it never starts twice.
  */
 import { isFault } from '#core/errors/fault.ts';
 import { type SiteOutcome, OUTPUT_BYTES_MAX } from './public/site-codec.ts';
@@ -9,12 +10,12 @@ import { isOver } from './public/task.ts';
 import type { Tasks } from './tasks.ts';
 import { TranscriptReader } from './public/transcript.ts';
 
-/** The request of another mesh. */
+/** Another mesh's request to run a command. */
 export interface SiteRequest {
-  /** 16 hexadecimal digits. */
+  /** The task's ID: 16 hexadecimal digits. */
   readonly id: string;
   readonly command: readonly string[];
-  /** Looks for the existing task instead of starting one. */
+  /** True if the task may have been started already. The gateway then looks for it instead of starting it. */
   readonly mayHaveBegun: boolean;
   readonly rights?: readonly string[];
 }
@@ -62,7 +63,7 @@ export async function runForSite(
       };
     }
   } catch (error) {
-    // It may have started on a node that is now gone or unreachable.
+    // The task may have started on a node that is now gone or unreachable.
     if (isFault(error)) return 'unknown-outcome';
     throw error;
   }

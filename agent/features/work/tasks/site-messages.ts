@@ -10,7 +10,7 @@ const needs = z.string().max(1_000);
 const epoch = z.string().max(32);
 const { command, environment, timeoutMs, memoryBytes, input, files } = orderFields;
 
-/** Skills, images, the store and grants are not among these fields. */
+/** The fields of a task order that may be sent to another mesh. Skills, images, the store and grants are left out. */
 const order = z.strictObject({ command, environment, timeoutMs, memoryBytes, input, files });
 export type SiteTaskOrder = z.infer<typeof order>;
 
@@ -27,7 +27,10 @@ const refusal = z.enum(['no-node', 'private-needs', 'memory']);
 export type SiteRefusal = z.infer<typeof refusal>;
 
 export const SITE_RESPONSES = {
-  /** `epoch` names the gateway's memory of the tasks that it has started. */
+  /**
+   * `epoch` identifies the gateway's record of the tasks that it has started, and changes when that record is lost or
+   * cleared.
+   */
   offer: z.object({ refusal: refusal.nullable(), epoch, timeoutMs }),
   start: z.object({ result: z.enum(['started', 'busy', 'unknown', ...refusal.options]) }),
   read: z.object({

@@ -15,9 +15,9 @@ import type { Tasks } from './tasks.ts';
 type Start = Extract<SiteCall, { kind: 'start' }>;
 type Started = SiteResponse<'start'>['result'];
 
-/** What this gateway knows of one mesh's tasks. */
+/** This gateway's record of the tasks of one federated mesh. */
 interface Guest {
-  /** Changes whenever `starts` forgets anything. */
+  /** A random id of this record, which is replaced whenever `starts` is cleared. */
   epoch: string;
   readonly starts: Map<string, Promise<Started>>;
   readonly running: Set<string>;
@@ -120,7 +120,10 @@ export class SiteServer {
     }
   }
 
-  /** A task of an earlier gateway counts towards the limit once it has been found. */
+  /**
+   * Finds a task anywhere in this mesh, or returns undefined. An unfinished task that an earlier gateway started counts
+   * towards the other mesh's limit from then on.
+   */
   async #find({ running }: Guest, id: string): Promise<Task | undefined> {
     try {
       const task = await this.#tasks.find(id);

@@ -1,4 +1,7 @@
-/** Registered skills: the submitter names the job, and each node's owner chooses the program. Pure. */
+/**
+ * Resolves a skill to its command. The submitter of a task names the skill, and each node's owner configures its
+ * program. Pure.
+ */
 import { Fault } from '#core/errors/fault.ts';
 import type { TaskOrder } from './public/task.ts';
 

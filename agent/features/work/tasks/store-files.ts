@@ -39,7 +39,10 @@ export async function locateInputs(api: ApiCaller, order: StoreOrder): Promise<L
   };
 }
 
-/** Throws before anything has run if an input is missing or this node cannot use the store. */
+/**
+ * Prepares a task that reads from or writes to the object store. Throws, before anything has run, if an input is
+ * missing or this node cannot use the store.
+ */
 export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<StoreAttachment> {
   if (order.toStore !== undefined) await api.call('objects.list', { prefix: order.toStore, limit: 1 });
   const inputs = await Promise.all(
@@ -88,7 +91,10 @@ function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[]
   return { stdin, stdout, stderr, exited, stop: () => child.stop() };
 }
 
-/** If an input is cut short, the sandbox does not start the command. */
+/**
+ * Writes the stored inputs and then `rest` to a task's standard input. If an input is cut short, the sandbox does not
+ * start the command.
+ */
 async function feed(
   api: ApiCaller,
   inputs: readonly ObjectInfo[],
@@ -116,7 +122,7 @@ class StoreSink implements ResultSink {
   readonly #folder: string;
   readonly #say: (text: string) => void;
   readonly #fail: (error: unknown) => void;
-  /** Writes and finished uploads that the task's output waits for. */
+  /** The writes and uploads that must finish before more of the task's output is read. */
   #pending: Promise<unknown>[] = [];
 
   constructor(api: ApiCaller, folder: string, say: (text: string) => void, fail: (error: unknown) => void) {

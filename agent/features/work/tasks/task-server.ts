@@ -39,11 +39,11 @@ interface Parts {
   readonly onOrder?: ((order: TaskOrder, from: string) => void) | undefined;
   /** Calls `onEnd` if the submitter loses their rights, until the returned function is called. */
   readonly watchRights?: RightsWatcher | undefined;
-  /** What a task is granted. Throws if it claims a grant that it does not have. */
+  /** Returns the grant and secrets that a task may use. Throws if the task claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
-  /** The owner lets others run commands here. */
+  /** True if this node runs tasks for other nodes (the setting `tasks`). */
   readonly isOpen: boolean;
-  /** A draining node starts no tasks. */
+  /** Returns whether this node is draining, in which case it starts no tasks. */
   readonly isDraining: () => boolean;
 }
 
@@ -119,7 +119,10 @@ export class TaskServer {
     ); // the schema of this very method
   }
 
-  /** Yields on every change, and at least every `waitMsMax`, until the task is over and all stored output is sent. */
+  /**
+   * Yields a task's state and new output on every change, and at least every `waitMsMax`, until the task is over and
+   * all stored output is sent.
+   */
   async *follow(id: string, start: number, from: string): AsyncGenerator<ResponseOf<'task.read?'>> {
     for (let offset = start; ;) {
       const update = await this.#handlers['task.read?'](
@@ -129,7 +132,7 @@ export class TaskServer {
       offset += update.output.length;
       yield update;
       if (update.task === null || (isOver(update.task) && offset >= update.task.outputBytes)) return;
-      // Otherwise each small write of the command becomes a message.
+      // Waits briefly for more output, so that not every small write of the command becomes a message.
       if (update.output.length > 0)
         await this.#parts.results.inMemory(id)?.beyond(offset + FOLLOW_BYTES - 1, LIMITS.coalesceMs);
     }
@@ -169,7 +172,10 @@ export class TaskServer {
     return own;
   }
 
-  /** Refuses to reuse an ID, which would overwrite its result. Only the submitter may start a later attempt here. */
+  /**
+   * Stops and forgets an earlier attempt of a task, so that its submitter can start a later attempt here. Throws for
+   * any other reuse of the ID, which would overwrite a result.
+   */
   async #makeRoom({ id, attempt }: TaskOrder, by: Party): Promise<void> {
     const { runner, results } = this.#parts;
     const former = await results.get(id);
@@ -191,7 +197,10 @@ export class TaskServer {
     return { task: task.view, unreached };
   }
 
-  /** The submitter has abandoned this attempt because this node was silent for too long, so its result is discarded. */
+  /**
+   * Discards the result of an attempt that its submitter has abandoned because this node did not respond for too long.
+   * With `ends`, also stops the task.
+   */
   async #dismiss(id: string, attempt: number, ends: boolean, from: string): Promise<void> {
     const { runner, results, peers } = this.#parts;
     const task = await results.get(id);

@@ -68,11 +68,11 @@ export interface TasksOptions {
   readonly onOrder?: (order: TaskOrder, from: string) => void;
   readonly watchRights?: RightsWatcher;
   readonly revocationOf?: (operator: Submitter) => string | undefined;
-  /** What a task is granted. Throws if it claims a grant that it does not have. */
+  /** Returns the grant and secrets that a task may use. Throws if the task claims a grant that it does not have. */
   readonly accessFor?: ((order: TaskOrder, from: string) => Promise<Access>) | undefined;
-  /** The owner lets others run commands here. */
+  /** True if this node runs tasks for other nodes (the setting `tasks`). */
   readonly isOpen: boolean;
-  /** Concurrent tasks per user. */
+  /** The most tasks of one user that run at once. */
   readonly runningPerOwnerMax: number;
   /** Whether this node is draining. */
   readonly isDraining: () => boolean;
@@ -80,12 +80,12 @@ export interface TasksOptions {
   readonly log: Log;
 }
 
-/** The user's request. */
+/** A user's request to run one task. */
 export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> &
   PlacementConstraints &
   SchedulingOptions & { readonly dryRun: boolean; readonly federated?: 'offload' | 'any' | undefined };
 
-/** Where the task went, would go in a dry run, or can go once there is room. */
+/** The response to a run request: the ranked nodes, and the started or queued task. `task` is null in a dry run. */
 export interface RunAnswer {
   readonly placement: PlacementView;
   readonly task: TaskView | null;
@@ -108,10 +108,16 @@ export class Tasks {
   readonly #dispatcher: Dispatcher;
   readonly #sites: SiteClient | undefined;
   readonly #log: Log;
-  /** `isOpen` and `runningPerOwnerMax` follow the configuration, so they are read on use. */
+  /**
+   * The options are kept because `isOpen` and `runningPerOwnerMax` follow the configuration, and must be read on each
+   * use.
+   */
   readonly #options: TasksOptions;
   readonly #sweeping: NodeJS.Timeout;
-  /** Recovered tasks whose node could not be reached. They are listed as unknown until it is back. */
+  /**
+   * Tasks recovered after a restart whose node could not be reached. They are listed as unknown until that node is
+   * back.
+   */
   readonly #unconfirmed = new WeakSet<Task>();
 
   constructor(options: TasksOptions) {
@@ -187,7 +193,10 @@ export class Tasks {
     return { placement: placementView(choice), task: task.view };
   }
 
-  /** Undefined if the task stays in this mesh, whose own nodes come first. */
+  /**
+   * Returns a federated mesh's offer to run the task, or undefined if the task stays in this mesh. Unless another mesh
+   * is named, this mesh's own nodes come first.
+   */
   async #siteOffer(
     order: TaskOrder,
     wish: PlacementConstraints,
@@ -225,7 +234,7 @@ export class Tasks {
     this.#sites?.run(task, start).catch((error: unknown) => giveUp(task, messageOf(error)));
   }
 
-  /** Defined if the task runs on a federated mesh. */
+  /** Returns the client for federated meshes if the task runs on such a mesh, otherwise undefined. */
   #clientOf({ view }: Task): SiteClient | undefined {
     return this.#sites?.named(view.node.aid) && this.#sites;
   }
@@ -235,7 +244,10 @@ export class Tasks {
     return placementView(await this.#launcher.placeSet(wish));
   }
 
-  /** Runs on every node that meets `needs`. Nodes not trusted with work are included only if the request names them or sets a trust term. */
+  /**
+   * Starts a command on every node that meets `needs`. Nodes not trusted with work are included only if the request
+   * names them or sets a trust term.
+   */
   async runAll({ needs, on, among, ...order }: RunAllRequest): Promise<RunAllAnswer> {
     const site = on.find((name) => this.#sites?.named(name) !== undefined);
     if (site !== undefined) throw new Fault('RN-TASK-003', `${site} is another mesh, and --all runs only in this one`);
@@ -260,7 +272,7 @@ export class Tasks {
     return { tasks: begun.filter((one) => 'id' in one), refused: begun.filter((one) => 'why' in one) };
   }
 
-  /** Runs a task for a non-member, only on nodes that are trusted with work and accept remote commands. */
+  /** Starts a task for a federated mesh, only on nodes that are trusted with work and accept other nodes' tasks. */
   async runFor(order: TaskOrder, needs = ''): Promise<Task> {
     const { ranked } = await this.#launcher.place(
       { needs, prefers: '', on: null },
@@ -327,7 +339,7 @@ export class Tasks {
       if (task !== null) return { task, unreached };
     }
     const told = this.#cancelAt(node, id);
-    // If that node dies now, the submitter must learn of the cancellation before it restarts the task elsewhere.
+    // If the task's node fails now, the submitter must learn of the cancellation before it restarts the task elsewhere.
     await Promise.race([told, systemClock.sleep(SECOND / 2)]);
     const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
@@ -373,7 +385,10 @@ export class Tasks {
     return task;
   }
 
-  /** A task that ran here was interrupted. One that ran elsewhere is followed again. */
+  /**
+   * Recovers a task that was running when the previous agent stopped. A task that ran here is recorded as interrupted;
+   * a task that ran elsewhere is followed again.
+   */
   #recover(view: TaskView): Task {
     const task = copyOf({ ...view, reason: null }, systemClock.wall());
     if (this.#clientOf(task) !== undefined) {
@@ -410,7 +425,10 @@ export class Tasks {
       });
   }
 
-  /** The first member that reports having the task; silent ones are not awaited. Nodes not trusted with work could lie, so they are asked last. */
+  /**
+   * Returns the first member that reports having the task, without waiting for unresponsive members. Nodes not trusted
+   * with work could lie, so they are asked last. Throws if no member has it.
+   */
   async #firstWith(id: string): Promise<{ readonly aid: string; readonly task: TaskView }> {
     const refusals: string[] = [];
     const online = this.#peers.online();

@@ -84,7 +84,7 @@ export const retireNode = defineChange({
   },
   async run(node, context) {
     const { aid, name } = node;
-    // The operation accepts this only after the drain has confirmed the copies of stored files.
+    // The operation accepts this loss only after the drain has confirmed the copies of stored files.
     const acceptLosses = [`objects:store@${aid}`];
     const running = context.operate(retirement, { node: aid, name }, { acceptLosses });
     const result = await Promise.race([running, watchRetirement(node, context).then(() => running)]);
@@ -141,7 +141,10 @@ export const markRemote = defineChange({
   },
 });
 
-/** The drain moves the node's only copies first, and the retirement stops if it cannot. */
+/**
+ * Returns the consequences of retiring a node: those of its removal, without the losses that the drain prevents. The
+ * drain first moves data that has no other copy, and the retirement stops if it cannot.
+ */
 async function consequencesAfterDrain(api: ApiCaller, node: NodeView): Promise<readonly Consequence[]> {
   const [ofDrain, ofRemoval] = await Promise.all([
     consequencesOf(api, node, 'drain'),

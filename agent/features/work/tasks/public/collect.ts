@@ -18,9 +18,15 @@ export interface Collected {
 interface OutputListener {
   readonly files: ResultFiles | undefined;
   readonly onData: (stream: 'stdout' | 'stderr', data: Uint8Array) => void;
-  /** The task moved in the queue or, with `isAnew`, restarted on another node; its output then starts again. */
+  /**
+   * Called when the task's queue position changes or, with `isAnew`, when it restarts on another node; its output then
+   * starts again.
+   */
   readonly onMove: (task: TaskView, isAnew: boolean) => void;
-  /** Given by a listener that passes output on instead of keeping it in memory; only such a listener gets unlimited output. */
+  /**
+   * Resolves when the listener has passed on the output so far. Only a listener that defines this, instead of keeping
+   * output in memory, gets unlimited output.
+   */
   readonly drained?: (() => Promise<void>) | undefined;
 }
 
@@ -84,7 +90,10 @@ export async function endNow(client: AgentClient, task: TaskView): Promise<TaskV
   }
 }
 
-/** The task's own exit code, if it has one. */
+/**
+ * Returns the exit code that `robonet` uses for a task: the task's own if it exited, `unavailable` if its outcome is
+ * unknown, and otherwise `failed`.
+ */
 export function exitOf({ state, exitCode }: TaskView): number {
   if (state === 'done') return exitCode ?? EXIT.failed;
   return state === 'unknown' ? EXIT.unavailable : EXIT.failed;

@@ -1,15 +1,18 @@
-/** What a finished drain means for the owner. */
+/** Messages about a drained node and its stored data. */
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
-/** No backup and no standby has the changes that a failover left on the node. */
+/**
+ * Returns the message for a finished drain. It advises keeping the node if a failover left changes on it that no backup
+ * and no standby has.
+ */
 export function describeDrained(name: string, held: readonly Pick<Holding, 'kind'>[]): string {
   return held.some(({ kind }) => kind === 'snapshot')
     ? `${name} is drained, but keep it until you have copied or dismissed its unreplicated changes.`
     : `${name} is safe to unplug.`;
 }
 
-/** What keeps the node's stored files from being safe elsewhere. */
+/** Returns one phrase for each reason why the object store still needs a draining node. */
 export function storedWords(
   stored: { readonly bytes: number; readonly hasRecords: boolean; readonly hasKey: boolean } | undefined,
 ): readonly string[] {

@@ -1,4 +1,4 @@
-/** Follows a drain, and says what remains on the node. */
+/** Follows a drain, and reports what remains on the node. */
 import { shortId } from '#agent/features/cluster/approvals/public/approval.ts';
 import { holdingLine, holdingsOn } from '#agent/features/cluster/members/public/holdings.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
@@ -12,7 +12,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { describeDrained, storedWords } from './drained.ts';
 
 const POLL_MS = 300;
-/** A list of remaining work that has only shrunk is printed at most this often. */
+/** The shortest interval between prints of a list of remaining work that has only shrunk. */
 const REPRINT_MS = 10 * SECOND;
 /** How long a node may take to start draining. */
 const BEGIN_MS_MAX = 10 * SECOND;
@@ -36,7 +36,7 @@ export async function drainOutcome(api: ApiCaller, node: NodeView, view: DrainVi
     return { message: `${name} is draining: do not unplug it yet.`, details, result: view };
   }
   const held = view.account === null ? await holdingsOn(api, node) : (view.account.held ?? []);
-  // What would block a drain has left the node by now, and is still starting elsewhere.
+  // Workloads that would block a drain have left the node by now, and are still starting elsewhere.
   const leaving = held.filter(({ blocks }) => blocks);
   const staying = held.filter(({ blocks }) => !blocks);
   const leavesTwoVoters = node.voter && (await api.call('status', {})).mesh?.voters === 2;
@@ -54,7 +54,10 @@ export async function drainOutcome(api: ApiCaller, node: NodeView, view: DrainVi
   };
 }
 
-/** Throws if the node goes offline too early. The operation reports all other faults. */
+/**
+ * Prints the progress of a retiring node's drain, and throws if the node goes offline too early. The operation itself
+ * reports all other faults.
+ */
 export async function watchRetirement(node: NodeView, context: Follower): Promise<void> {
   let view: DrainView | undefined;
   while (view === undefined && !context.signal.aborted) {
@@ -100,7 +103,10 @@ export async function awaitDrain(node: NodeView, { api, output, signal }: Follow
   }
 }
 
-/** A node that joined by invitation may not send its account, but can be asked for its workloads. */
+/**
+ * Returns lines that describe what remains on a draining node. A node that joined by invitation may not send a drain
+ * report, so it is then asked for its workloads.
+ */
 async function remainingLines(api: ApiCaller, node: NodeView, view: DrainView): Promise<readonly string[]> {
   const blocking = view.account === null ? (await holdingsOn(api, node)).filter(({ blocks }) => blocks) : [];
   return blocking.length > 0 ? blocking.map(holdingLine) : heldLines(view);
@@ -127,7 +133,7 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
   ];
 }
 
-/** The steps that need a person. */
+/** Returns a line for each step of the drain that waits for a person. */
 function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainView): readonly string[] {
   const request = approvals.find(
     ({ operation, phase, targets }) =>

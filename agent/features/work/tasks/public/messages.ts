@@ -1,4 +1,7 @@
-/** The task messages between nodes (docs/internals/protocols/tasks.md §3). Read-only methods end with `?`, which lets newcomers call them. */
+/**
+ * The task messages between nodes (docs/internals/protocols/tasks.md §3). Read-only methods end with `?`, which lets
+ * members that are not trusted yet call them.
+ */
 import * as z from 'zod';
 import { jsonOf } from '#core/bytes/json.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
@@ -27,9 +30,9 @@ const taskSchema = z.strictObject({
 
 /** The request and response of each method. */
 export const MESSAGES = {
-  /** The node's load. */
+  /** Returns the node's load in percent. */
   'task.busy?': { request: z.strictObject({}), response: z.strictObject({ percent: count }) },
-  /** Starts a task. Null means that the node is full. */
+  /** Starts a task. A null `task` in the response means that the node is full. */
   'task.start': {
     request: z.strictObject({
       id,
@@ -45,7 +48,7 @@ export const MESSAGES = {
     request: z.strictObject({ id, offset: count, bytesMax: count, waitMs: z.int().min(0).max(LIMITS.waitMsMax) }),
     response: z.strictObject({ task: taskSchema.nullable(), output: bytes }),
   },
-  /** Standard input from `offset` on; no data closes it. */
+  /** Writes to a task's standard input at `offset`. Null `data` closes the input. */
   'task.write': {
     request: z.strictObject({ id, offset: count, data: bytes.nullable() }),
     response: z.strictObject({ taken: z.boolean() }),
@@ -58,7 +61,10 @@ export const MESSAGES = {
       unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]),
     }),
   },
-  /** The submitter has abandoned this attempt and will ignore its result. With `ends`, the task must also stop. */
+  /**
+   * Tells the node that the submitter has abandoned this attempt and will ignore its result. With `ends`, the task must
+   * also stop.
+   */
   'task.dismiss': { request: z.strictObject({ id, attempt, ends: z.boolean() }), response: z.strictObject({}) },
   /** Asks the receiver to copy the result from the sender. */
   'task.copy': { request: z.strictObject({ id }), response: z.strictObject({}) },

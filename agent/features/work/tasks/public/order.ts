@@ -16,22 +16,25 @@ export const commandWords = z
   })
   .readonly();
 
-/** An order without its ID. */
+/** The fields of a task order, apart from its ID and attempt number. */
 export const orderFields = {
   command: commandWords,
-  /** The first word names a registered skill instead of a program. */
+  /** True if the command's first word names a registered skill instead of a program. */
   isSkill: z.boolean().optional(),
-  /** The container image in which it runs. */
+  /** The container image in which the command runs. */
   image: imageReference.optional(),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
     .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'has too many variables' }),
   timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax),
-  /** Null uses the node's default. */
+  /** The memory limit in bytes; null uses the node's default. */
   memoryBytes: z.int().min(LIMITS.memoryBytesMin).nullable(),
   /** Whether a client will write to standard input; otherwise it starts closed. */
   input: z.boolean(),
-  /** Their contents are sent first on standard input; the command reads what follows. */
+  /**
+   * The files to place in the working directory. Their contents are sent first on standard input; the command reads
+   * what follows them.
+   */
   files: z
     .array(
       z.strictObject({
@@ -66,24 +69,29 @@ export const orderFields = {
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
-  /** A folder of the store, with a final slash. The outputs go there instead of back to the client. */
+  /** A folder of the store, with a final slash. The files in `outputs` go there instead of back to the client. */
   toStore: z
     .string()
     .regex(/^\P{Cc}{1,800}\/$/u, { error: 'expected a folder of the store, such as results/' })
     .optional(),
-  /** Stores less of the output than usual, for a client that stays attached and keeps the rest itself. */
+  /** A lower limit on the stored output, for a client that stays attached and keeps the rest itself. */
   storedBytesMax: z.int().min(LIMITS.storedBytesMin).max(LIMITS.outputBytesMax).optional(),
-  /** Claims a grant that was approved for this run. */
+  /** The token that claims a grant which was approved for this run. */
   grantToken: z.string().max(64).optional(),
 };
 
-/** `secrets` maps an environment variable to the name of a secret. */
+/**
+ * The privileges that can be approved for a task: a sandbox grant, and `secrets`, which maps environment variables to
+ * the names of secrets.
+ */
 export const privileges = z.strictObject({
   grant: grantSchema,
   secrets: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string().min(1).max(128)),
 });
 export type Privileges = z.infer<typeof privileges>;
 
-/** A grant holds for the command that the skill had when it was given. */
+/**
+ * The stored grant of a skill. It is valid only while the skill has the `command` that it had when the grant was given.
+ */
 export const skillGrant = z.object({ skill: z.string().max(64), command: commandWords, ...privileges.shape });
 export type SkillGrant = z.infer<typeof skillGrant>;

@@ -9,7 +9,7 @@ import { TASK_LIMITS as LIMITS } from './limits.ts';
 import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
 import type { Party } from './task.ts';
 
-/** What tasks need of the mesh. */
+/** The parts of the mesh node that tasks use. */
 export type TaskMesh = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'request' | 'record'>;
 
 export class Peers {
@@ -24,7 +24,7 @@ export class Peers {
     this.mesh = mesh;
   }
 
-  /** The current status, shared by the steps of one synchronous run. */
+  /** Returns the mesh's status. It is cached until the next microtask, so that synchronous callers share one copy. */
   status(): StatusView {
     if (this.#current === null) {
       this.#current = this.mesh.status();
@@ -73,7 +73,10 @@ export class Peers {
     throw new Fault('RN-TASK-003', `the response is not for task ${request.id}, or is longer than requested`);
   }
 
-  /** A task's state and its output from `offset` on, as they change. A call gives one response of at most `bytesMax`. */
+  /**
+   * Yields a task's state and its output from `offset` on, as they change. Without a stream, yields only one response,
+   * with at most `bytesMax` bytes of output.
+   */
   async *follow(
     aid: string,
     id: string,
@@ -87,7 +90,7 @@ export class Peers {
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 
-  /** How much a peer may send in one message, given its trust here. */
+  /** Returns how many bytes of output a peer may send in one message, which depends on how far this node trusts it. */
   pieceBytes(aid: string): number {
     const peer = this.mesh.memberView(aid);
     return peer?.trust?.may.includes('call-read-only') === true ? LIMITS.pieceBytes : LIMITS.pieceBytesNewcomer;
@@ -101,12 +104,12 @@ export function mostTrusted(nodes: readonly NodeView[]): readonly NodeView[] {
     .sort((a, b) => (b.trust?.score ?? 0) - (a.trust?.score ?? 0) || (a.aid < b.aid ? -1 : 1));
 }
 
-/** Whether it is unknown if the request arrived. */
+/** Returns whether an error leaves it unknown if the request arrived: a timeout or a missing link. */
 export function isUnanswered(error: unknown): boolean {
   return isFault(error, 'RN-MESH-021') || isFault(error, 'RN-MESH-023');
 }
 
-/** Turns a member's failure or refusal into null. */
+/** An error handler that turns a member's failure or refusal into null, and rethrows other errors. */
 export function notAnswered(error: unknown): null {
   if (isFault(error)) return null;
   throw error;

@@ -1,4 +1,7 @@
-/** Making a member a remote device: a drain hands over what it holds for others, and then it is marked. */
+/**
+ * The operation that makes a member a remote device. A drain first moves the work and data that it holds for other
+ * nodes, and then it is marked as remote.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { errors } from '#agent/features/cluster/members/public/errors.ts';
@@ -13,11 +16,14 @@ import { DAY } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Write } from '#mesh/store/types.ts';
 
-/** An offline node cannot be drained. */
+/** The operation's input. `drains` is false for an offline node, which cannot be drained. */
 const input = z.object({ node: identity, name: z.string().max(100), drains: z.boolean() });
 export type Marking = z.output<typeof input>;
 
-/** A mark that expired would lift itself. */
+/**
+ * Returns the parts of a write that must match the approved marking. They include whether it expires, because a mark
+ * that expired would make the node an ordinary member again.
+ */
 function essenceOf(write: Write<unknown>): readonly unknown[] {
   const expires = write.kind === 'put' && ((write.lease ?? 0) !== 0 || write.ttlMs !== undefined);
   return [write.kind, 'key' in write && write.key, expires];
@@ -42,11 +48,11 @@ export const marking: OperationKind<Marking> = {
 export interface MarkingPlan {
   readonly input: Marking;
   readonly acceptLosses: readonly string[];
-  /** Completes "about to". */
+  /** The plan as a phrase that can follow "about to". */
   readonly what: string;
 }
 
-/** Throws if the mesh would lose data or its last voter. */
+/** Plans how to make a member a remote device. Throws if the mesh would lose data or its last voter. */
 export async function planMarking(api: ApiCaller, { aid: node, name, liveness }: NodeView): Promise<MarkingPlan> {
   const drains = liveness === 'up';
   const { nodes } = await api.call('status', {});
@@ -55,7 +61,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
       next: 'Start or add a node at the main site first.',
     });
   await api.call('members.set-remote', { node, remote: true, dryRun: true }).catch((error: unknown) => {
-    // The operation takes its vote away first.
+    // A refusal because the node is a voter is ignored: the operation removes its vote first.
     if (!isFault(error, 'RN-MESH-027')) throw error;
   });
   const { losses } = await api.call('approvals.losses', {
@@ -73,7 +79,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
     });
   return {
     input: { node, name, drains },
-    // The drain confirms the copies of stored files exactly.
+    // This loss is accepted because the drain itself confirms that every stored file has been copied.
     acceptLosses: drains ? [`objects:store@${node}`] : [],
     what: drains
       ? `move the vote of ${name}, and all but its own apps and data, to other nodes, and make it a remote device`

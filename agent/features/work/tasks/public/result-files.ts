@@ -1,6 +1,7 @@
 /**
- * `--output`. The sandbox appends the files to standard output: a marker, then "SIZE MODE PATH\0" and the bytes of each file, then "\0".
- * So they are read with the task's own rights, and share its flow control and storage.
+ * Returns a task's result files (`--output`). The sandbox appends the files to standard output: a marker, then "SIZE
+ * MODE PATH\0" and the bytes of each file, then "\0". The files are therefore read with the task's own rights, and
+ * share its flow control and storage.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,10 @@ import { fileTrouble } from '#core/node/read-text-file.ts';
 import type { TaskOrder } from './task.ts';
 
 const HEADER_BYTES_MAX = 8_192;
-/** `head` writes 8 KiB at a time, and each write costs the agent a read. */
+/**
+ * The shell script that runs a command and then appends its result files. It uses `dd` for large files, because `head`
+ * writes 8 KiB at a time and each write costs the agent a read.
+ */
 const SEND_FILES = String.raw`marker=$1; paths=$2; shift 2; "$@"; code=$?
 printf '\377%s' "$marker"; set -f; IFS='
 '
@@ -40,13 +44,13 @@ export function withOutputs(
 
 export interface ResultFile {
   write(bytes: Uint8Array): void;
-  /** Returns where it is. */
+  /** Completes the file, and returns its path. */
   finish(): string;
   abort(): void;
 }
 
 export interface ResultSink {
-  /** `path` is in the form of `encodePath`. */
+  /** Opens a result file for writing. `path` is encoded with `encodePath`. */
   open(path: string, mode: number): ResultFile;
 }
 
@@ -80,14 +84,17 @@ export class ResultFiles {
   #left = 0;
   #file: ResultFile | undefined;
 
-  /** `target` is a local folder, or a sink. */
+  /**
+   * `wanted` lists the paths from `--output`. `target` is the local folder to save the files in, or a sink that
+   * receives them.
+   */
   constructor(id: string, wanted: readonly string[], target: string | ResultSink) {
     this.#marker = Buffer.from(`\u00FF${markerOf(id)}`, 'latin1');
     this.#wanted = wanted.map((path) => posix.join('/', encodePath(path), '/'));
     this.#target = target;
   }
 
-  /** Returns the part that is ordinary output. */
+  /** Consumes a chunk of standard output, saves any file data in it, and returns the part that is ordinary output. */
   push(data: Uint8Array): Uint8Array {
     // Within a file nothing is held back, so its bytes need no copy.
     this.#pending =
@@ -108,7 +115,10 @@ export class ResultFiles {
     return this.#phase === 'done' ? Buffer.concat([output, this.#take(Infinity)]) : output;
   }
 
-  /** Removes an incomplete file and gets ready for another attempt. */
+  /**
+   * Ends the current attempt: removes an incomplete file, and resets the parser. Returns the ordinary output that was
+   * held back, and whether all files arrived.
+   */
   end(): { readonly rest: Uint8Array; readonly isComplete: boolean } {
     const rest = this.#take(Infinity);
     const result = {
@@ -132,7 +142,7 @@ export class ResultFiles {
     return this.#take(last !== -1 && this.#marker.includes(this.#pending.subarray(last)) ? last : Infinity);
   }
 
-  /** Returns whether a file was completed. */
+  /** Consumes buffered bytes of the current or next file. Returns whether that completed the file. */
   #takeFile(): boolean {
     if (this.#left === 0) {
       const end = this.#pending.indexOf(0);

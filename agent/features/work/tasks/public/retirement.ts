@@ -12,7 +12,7 @@ import { DAY } from '#core/time/time.ts';
 const input = z.object({ node: identity, name: z.string().max(100) });
 export type Retirement = z.output<typeof input>;
 
-/** False if the node was returned to service meanwhile. */
+/** The result of a retirement. `isRetired` is false if the node was returned to service meanwhile. */
 export const retirementResult = z.object({ isRetired: z.boolean() });
 
 export const retirement: OperationKind<Retirement> = {
@@ -31,7 +31,10 @@ export const retirement: OperationKind<Retirement> = {
       : permitsRemoval(signed, call),
 };
 
-/** Undefined if nothing would stay on the node. Its code and exit status are released, so only `losses` is as in `node forget`. */
+/**
+ * Returns the error that refuses a retirement because data would stay on the node, or undefined if none would. Its code
+ * and exit status must stay as released, so only `losses` matches the error of `node forget`.
+ */
 export function refusalForData({ node, name }: Retirement, staying: readonly Holding[]): Fault | undefined {
   if (staying.length === 0) return undefined;
   const step = staying.every(({ kind }) => kind === 'snapshot')

@@ -1,10 +1,10 @@
 import type { Party, TaskOrder, TaskView } from './task.ts';
 
-/** Runs one command on all selected nodes. */
+/** A request to run one command on all selected nodes. */
 export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
   readonly needs: string;
   readonly on: readonly string[];
-  /** Restricts the selection to one wave's AIDs; null for all. */
+  /** The AIDs of one batch, to which the selection is restricted; null selects all. */
   readonly among: readonly string[] | null;
 };
 

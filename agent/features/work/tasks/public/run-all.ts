@@ -25,9 +25,9 @@ const START_MS_MAX = 60 * SECOND;
 interface RunAllOptions {
   readonly care: Care;
   readonly files: readonly LocalFile[];
-  /** Every node gets all of it, after the files. */
+  /** Standard input for the command. Every node gets all of it, after the files. */
   readonly stdin?: Readable | undefined;
-  /** Result files go into a subfolder for each node. */
+  /** The local folder for result files, which go into a subfolder for each node. */
   readonly outputFolder?: string | undefined;
   /** Prints each result as it arrives instead of grouping them at the end. */
   readonly live: boolean;
@@ -45,7 +45,7 @@ interface Progress {
   readonly held: readonly Party[];
 }
 
-/** `--canary`, `--batch` and `--max-failed`. */
+/** Reads the rollout options `--canary`, `--batch` and `--max-failed`. */
 export function careOf(invocation: Invocation): Care {
   const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
   const care = { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
@@ -54,7 +54,10 @@ export function careOf(invocation: Invocation): Care {
   return care;
 }
 
-/** Waits for all nodes, up to the command's timeout. Ctrl-C cancels it everywhere. */
+/**
+ * Runs a command on the selected nodes, prints the results, and returns the exit code. Waits for all nodes, up to the
+ * command's timeout. Ctrl-C cancels the command everywhere.
+ */
 export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
@@ -78,7 +81,7 @@ export async function runEverywhere(
   return report(progress, context, live);
 }
 
-/** Describes what `runEverywhere` would do. The text completes "would". */
+/** Describes what `runEverywhere` would do, as a phrase that can follow "would". */
 export async function stepEverywhere(
   client: AgentClient,
   request: RunAllRequest,
@@ -131,7 +134,7 @@ async function runWaves(
         `batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`,
       ),
     );
-    // A silent canary counts as failed.
+    // A canary that did not respond counts as failed.
     const missed =
       care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
     if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
@@ -153,7 +156,8 @@ async function runWave(
   const outputOf = shareOutput(client, ids, signal);
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;
-    // A task that has stopped reading must not hold up the input of the others.
+    // The copy is destroyed afterwards, so that a task which has stopped reading does not block the input of the other
+    // tasks.
     if (request.input)
       void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
     const resultFiles =

@@ -3,12 +3,15 @@ import { SHOWN_CHARACTERS } from '#mesh/approvals/order-text.ts';
 import type { TaskOrder } from './task.ts';
 
 export interface RunIdentity {
-  /** Shown to approvers and in the audit. */
+  /** The command and its variables, shortened, as shown to approvers and in the audit log. */
   readonly command: string;
   readonly digest: string;
 }
 
-/** The digest covers a random token that is not in the log, so only the requester can use the approval. */
+/**
+ * Returns the text and the digest that identify a run in its approval. The digest covers a random token that is not in
+ * the log, so only the requester can use the approval.
+ */
 export function identifyRun({
   grantToken,
   command,

@@ -1,19 +1,23 @@
 import { Transform } from 'node:stream';
 import { formsOf, isCommonLine } from '#agent/platform/config/redactor.ts';
 
-/** The last line of a task's standard error if masking changed data that someone may keep. */
+/** The warnings that end a task's standard error if masking has changed its standard output or a result file. */
 export const MASKED = {
   output: 'robonet: a secret in standard output was replaced by asterisks',
   files: 'robonet: a secret in a result file was replaced by asterisks',
 } as const;
 
-/** Replaces secrets in a task's output, also where one spans two chunks. `onMasked` learns whether it was after `filesMarker`. */
+/**
+ * Returns a stream that replaces secrets in a task's output with asterisks, also where a secret spans two chunks.
+ * `onMasked` is called with `files` for a secret after `filesMarker`, and with `output` otherwise.
+ */
 export function secretMask(
   secrets: readonly string[],
   onMasked?: (where: keyof typeof MASKED) => void,
   filesMarker?: string,
 ): Transform {
-  // Unlike a log, output may be data, which masking a common line would damage.
+  // Common lines of a multi-line secret are not masked alone. Unlike a log, a task's output may be data, which that
+  // would damage.
   const forms = secrets.flatMap((secret) =>
     formsOf(secret).filter((form) => form === secret.trim() || form === secret || !isCommonLine(form)),
   );
@@ -48,7 +52,7 @@ export function secretMask(
   });
 }
 
-/** Where `text` ends with an incomplete `needle`; its length if it does not. */
+/** Returns the index at which `text` ends with an incomplete `needle`, or the length of `text` if it does not. */
 function partialMatchAt(text: string, needle: string): number {
   const first = needle.charAt(0);
   let at = text.indexOf(first, text.length - needle.length + 1);

@@ -9,7 +9,10 @@ export type SharedInput = () => Readable;
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** For tasks that start together: open all copies in one turn. The slowest reader sets the pace, and nothing is stored. */
+/**
+ * Shares input among tasks that start together. All copies must be opened in the same turn of the event loop. The
+ * slowest reader sets the pace, and nothing is stored.
+ */
 export function teeInput(source: Readable): SharedInput {
   source.setMaxListeners(0);
   return () => {
@@ -19,7 +22,10 @@ export function teeInput(source: Readable): SharedInput {
   };
 }
 
-/** For tasks that start in batches: what has been read is kept in an unlinked temporary file until the program exits. */
+/**
+ * Shares input among tasks that start in batches. What has been read is kept in an unlinked temporary file until the
+ * program exits.
+ */
 export function spoolInput(source: AsyncIterable<Uint8Array>): SharedInput {
   const chunks = source[Symbol.asyncIterator]();
   let file: number | undefined;

@@ -5,7 +5,10 @@ import { Fault } from '#core/errors/fault.ts';
 import type { TaskOutput } from './task-output.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** Returns the stored output of each task, as it grows. Nothing slows the source, so start reading all of them at once. */
+/**
+ * Returns a function that gives each task's stored output as it grows. There is no backpressure, so start reading all
+ * tasks at once.
+ */
 export function shareOutput(
   client: AgentClient,
   ids: readonly string[],

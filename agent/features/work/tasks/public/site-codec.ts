@@ -3,7 +3,7 @@ import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { encodeFields, readFields } from '#mesh/hcth/fields.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
-/** The result that is sent to the other mesh. It contains no machine names. */
+/** The result of a command that ran for another mesh, as it is sent back. It contains no machine names. */
 export interface SiteOutcome {
   readonly exitCode: number;
   readonly stdout: Uint8Array;

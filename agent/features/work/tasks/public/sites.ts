@@ -1,18 +1,21 @@
-/** A federated mesh as a place for tasks: its name, and the limits among its approved rights. Pure. */
+/** Finds a federated mesh by name, and reads the limits for its tasks from its approved rights. Pure. */
 import { MINUTE } from '#core/time/time.ts';
 import type { SiteView } from '#mesh/driver/federation.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 
-/** The mesh may receive tasks that no node of this one can run. */
+/** The right that lets a federated mesh receive tasks which no node of this mesh can run. */
 export const OFFLOAD = 'offload';
-/** Typed as `tasks=4`, and stored among the rights as `tasks-4`, which every release accepts in the log. */
+/**
+ * Matches a limit among a federated mesh's rights. It is typed as `tasks=4` and stored as `tasks-4`, a form that every
+ * release accepts in the log.
+ */
 export const SITE_LIMIT = /^(tasks|minutes|megabytes)[=-]([1-9]\d{0,5})$/;
 
 export interface SiteLimits {
   readonly tasks: number;
   readonly timeoutMs: number;
-  /** Null uses each node's default. */
+  /** The memory limit of each task; null uses each node's default. */
   readonly memoryBytes: number | null;
 }
 
@@ -34,7 +37,10 @@ interface Mesh {
   status(): { readonly nodes: readonly Pick<NodeView, 'name'>[] };
 }
 
-/** The federated mesh with this name, fingerprint or identity. A member of the same name comes first. */
+/**
+ * Returns the federated mesh with this name, fingerprint or identity. Returns undefined if there is none, or if a
+ * member has the same name, because the member takes precedence.
+ */
 export function siteNamed(mesh: Mesh, typed: string): SiteView | undefined {
   const isTyped = (text: string): boolean => text.toLowerCase() === typed.toLowerCase();
   const site = mesh.federation.sites().find(({ aid, name, fingerprint }) => [aid, name, fingerprint].some(isTyped));

@@ -14,7 +14,10 @@ export interface LocalFile extends GivenFile {
   readonly path: string;
 }
 
-/** `--file`: checks that the files exist, have distinct names and fit the size limit. */
+/**
+ * Returns the local files named with `--file`, after checking that they exist, have distinct names and fit the size
+ * limit.
+ */
 export async function filesAt(paths: readonly string[]): Promise<readonly LocalFile[]> {
   const files = await Promise.all(paths.map(fileAt));
   const twice = files.find(({ name }, at) => files.findIndex((other) => other.name === name) !== at);
@@ -56,7 +59,7 @@ function firstBytesOf(path: string): Buffer {
 /** The command that runs a script: the interpreter from its first line, then its name. The task's folder may forbid direct execution. */
 export function interpreterOf(path: string): readonly string[] {
   const [, line] = /^#!\s*(\S.*)/.exec(firstBytesOf(path).toString()) ?? [];
-  // As the kernel reads it: the program, and the rest as one word.
+  // The line is split as the kernel splits it: the program, and the rest as one argument.
   const [, program = 'sh', word] = /^(\S+)\s*(.*?)\s*$/.exec(line ?? 'sh') ?? [];
   return [program, ...(word === undefined || word === '' ? [] : [word]), `./${basename(path)}`];
 }
@@ -68,7 +71,10 @@ export function given(files: readonly LocalFile[]): { readonly files?: readonly 
     : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
 }
 
-/** As under cron or systemd. Such input need not be forwarded, because a task without input reads the same. */
+/**
+ * Returns whether a stream is /dev/null, as standard input is under cron or systemd. Such input need not be forwarded,
+ * because a task without input reads the same.
+ */
 export function isNullDevice({ fd }: { readonly fd?: number }): boolean {
   const stats = fd === undefined || process.platform === 'win32' ? undefined : fstatSync(fd);
   return stats?.isCharacterDevice() === true && stats.rdev === statSync('/dev/null').rdev;
@@ -85,14 +91,18 @@ export async function sendInput(
   try {
     await client.call('tasks.input', { task }, { body: inputOf(files, rest) });
   } catch (error) {
-    // A lost node or agent shows in the task's outcome. After a local failure the command would wait for input until its timeout.
+    // A lost node or agent is reported in the task's outcome. After a local read error the task is cancelled, because
+    // it would wait for input until its timeout.
     if (!isFault(error, 'RN-TASK-003')) return;
     complain(error.message);
     await client.call('task-cancel', { task }).catch(() => undefined);
   }
 }
 
-/** Exactly the announced bytes of each file. If a file is gone or shorter, the input ends there and the command does not start. */
+/**
+ * Yields exactly the announced bytes of each file, and then `rest`. If a file is missing or shorter, the input ends
+ * there and the command does not start.
+ */
 async function* inputOf(
   files: readonly LocalFile[],
   rest: AsyncIterable<Uint8Array> | null,

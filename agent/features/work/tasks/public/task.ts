@@ -9,21 +9,26 @@ import { type Stream, Transcript } from './transcript.ts';
 /** A file that is placed in the working directory before the command starts. */
 export type GivenFile = NonNullable<TaskOrder['files']>[number];
 
-/** What is to be run. */
+/** The specification of a task, as it is sent to the node that runs it. */
 export interface TaskOrder extends Readonly<z.infer<z.ZodObject<typeof orderFields>>> {
-  /** 16 random hexadecimal digits. Anyone who knows them may read the result. */
+  /** The task's ID: 16 random hexadecimal digits. Anyone who knows it may read the result. */
   readonly id: string;
-  /** It runs for a federated mesh, which must not learn the machine's name. */
+  /** True if the task runs for a federated mesh, which must not learn the machine's name. */
   readonly isGuest?: boolean | undefined;
-  /** Shows the node that runs it which operator asked for it. It is not written to the queue file. */
+  /**
+   * A signature that proves to the executing node which operator submitted the task. It is not written to the queue
+   * file.
+   */
   readonly proof?: string | undefined;
-  /** Starts at 1, and increases each time a node is lost. */
+  /** The attempt number. It starts at 1, and increases each time the task's node is lost. */
   readonly attempt: number;
 }
 
 const ENDS = ['done', 'cancelled', 'timeout', 'overflow', 'unknown'] as const;
 
-/** `unknown`: the node that ran it went silent. That alone never allows a rerun. */
+/**
+ * The states of a task. `unknown` means that the node that ran it stopped responding, which alone never allows a rerun.
+ */
 export const TASK_STATES = ['waiting', 'running', ...ENDS] as const;
 export type TaskState = (typeof TASK_STATES)[number];
 export type TaskEnd = (typeof ENDS)[number];
@@ -35,7 +40,10 @@ export function isOver({ state }: { readonly state: TaskState }): boolean {
 
 const INTERRUPTED = 'interrupted: ';
 
-/** The reason of a task that was cut off by a restart or a power loss. Its state is `unknown`, which every release can read. */
+/**
+ * Returns the `reason` for a task that was cut off by a restart or a power loss. Such a task has the state `unknown`,
+ * which every release can read.
+ */
 export function interrupted(cause: string): string {
   return INTERRUPTED + cause;
 }
@@ -53,7 +61,7 @@ export interface Party {
 /** The result of cancelling a task. */
 export interface Cancelled<View = TaskView> {
   readonly task: View;
-  /** Unreachable nodes that may still run it. They stop it when they return, and their results are refused. */
+  /** Unreachable nodes that may still run the task. They stop it when they return, and their results are refused. */
   readonly unreached: readonly Party[];
 }
 
@@ -62,25 +70,28 @@ export interface TaskView {
   readonly id: string;
   readonly command: readonly string[];
   readonly state: TaskState;
-  /** The node that runs it or, while it waits, the node that queues it. */
+  /** The node that runs the task or, while the task waits, the node that queues it. */
   readonly node: Party;
   /** The submitting node. */
   readonly by: Party;
-  /** The exit code, or 128 plus the signal number. Null while it runs or if unknown. */
+  /** The exit code, or 128 plus the signal number. Null while the task runs or if the code is unknown. */
   readonly exitCode: number | null;
-  /** Why it ended, where it did not end by itself. */
+  /** Why the task was stopped or lost; null if it is unfinished or exited by itself. */
   readonly reason: string | null;
-  /** By the clock of the node that runs it; the submission time while it waits. */
+  /** When the task started, in Unix milliseconds; its submission time while it waits. */
   readonly startedAt: Millis;
   readonly tookMs: Millis | null;
   readonly outputBytes: number;
-  /** Starts at 1. The output is that of the latest attempt. */
+  /** The attempt number, starting at 1. The task's output is that of its latest attempt. */
   readonly attempt: number;
   /** The queue position, from 1; null if it is not queued. */
   readonly position: number | null;
 }
 
-/** An empty local copy of a remote task. Implausible values from that node, such as a future start time, are clamped. */
+/**
+ * Returns a local copy of a remote task, without output yet. Implausible values from the remote node, such as a future
+ * start time, are clamped.
+ */
 export function copyOf(view: TaskView, now: Millis): Task {
   return new Task({
     ...view,
@@ -91,9 +102,12 @@ export function copyOf(view: TaskView, now: Millis): Task {
 
 /** A task's state and transcript. Callers can wait for more output or for its end. */
 export class Task {
-  /** Settles when it is over. */
+  /** Resolves when the task has ended. */
   readonly over: Promise<void>;
-  /** Output beyond this is live. Only the nodes that submit and run the task know of a lower limit. */
+  /**
+   * The most output that is stored; further output is only streamed live. Only the nodes that submit and run the task
+   * know of a limit below the default.
+   */
   storedBytesMax: number = TASK_LIMITS.outputBytesMax;
   #transcript: Transcript;
   #view: Omit<TaskView, 'outputBytes'>;
@@ -179,7 +193,7 @@ export class Task {
   }
 }
 
-/** A task that has not started. */
+/** Returns a new task in the state `waiting`, submitted by the node `by`. */
 export function newTask(
   { id, command, attempt, storedBytesMax = TASK_LIMITS.outputBytesMax }: TaskOrder,
   by: Party,

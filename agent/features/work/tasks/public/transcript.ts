@@ -7,10 +7,13 @@ import { TASK_LIMITS } from './limits.ts';
 /** 1 is standard output, 2 standard error. */
 export type Stream = 1 | 2;
 
-/** The header of each record. */
+/** The size of a record's header in bytes. */
 export const HEAD_BYTES = 5;
 const BYTES_FIRST = 1_024;
-/** A larger transcript gets its full size at once, which saves copying it. Pages that are not written take no memory. */
+/**
+ * The size up to which a transcript's buffer grows by doubling. A larger transcript gets its full size at once, which
+ * saves copying it; pages that are not written take no memory.
+ */
 const BYTES_DOUBLED_MAX = 512 * 1_024;
 const BYTES_FULL = TASK_LIMITS.outputBytesMax + HEAD_BYTES;
 
@@ -54,7 +57,10 @@ export class Transcript {
   }
 }
 
-/** Parses a transcript that arrives in arbitrary chunks. Malformed input safely becomes one long record. */
+/**
+ * Parses a transcript that arrives in arbitrary chunks. Malformed input never throws; at worst it is read as one long
+ * record.
+ */
 export class TranscriptReader {
   readonly #onData: (stream: Stream, data: Uint8Array) => void;
   #head = Buffer.alloc(0);

@@ -19,7 +19,7 @@ export interface Care {
 
 const SHARE = /^(\d{1,6})(%?)$/;
 
-/** "3" or "25%". */
+/** Parses a number of nodes such as "3", or a percentage such as "25%". */
 export function parseShare(text: string): Parsed<Share> {
   const [, digits = '', percent] = SHARE.exec(text) ?? [];
   const count = Number(digits);
@@ -28,7 +28,7 @@ export function parseShare(text: string): Parsed<Share> {
   return parsed({ count, isPercent: percent === '%' });
 }
 
-/** The waves in order; a single wave if no option is set. */
+/** Splits the nodes into waves, in order: the canaries, then batches. Returns a single wave if no option is set. */
 export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: Care): readonly (readonly Node[])[] {
   const first = canary === null ? 0 : atLeastOne(canary, nodes.length);
   const size = batch === null ? nodes.length : atLeastOne(batch, nodes.length);
@@ -47,7 +47,7 @@ function nodesOf({ count, isPercent }: Share, total: number): number {
   return isPercent ? (count * total) / 100 : count;
 }
 
-/** The share as a number of nodes. */
+/** Converts a share of `total` into a number of nodes, rounded up and at least 1. */
 export function atLeastOne(share: Share, total: number): number {
   return Math.max(1, Math.ceil(nodesOf(share, total)));
 }
