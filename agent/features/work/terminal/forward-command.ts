@@ -22,7 +22,7 @@ interface Forwarding {
   /** The local port, or 0 for any free one. */
   readonly wanted: number;
   readonly port: number;
-  /** The node that gets the next connection. */
+  /** Returns the AID of the node that gets the next connection. */
   readonly nodeNow: () => Promise<string>;
 }
 
@@ -62,14 +62,15 @@ async function listen(
       signal: closed.signal,
       body: socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
     };
-    // After an orderly close, the client would take a partial response for a complete one.
+    // A failed connection is reset, because after an orderly close the client would take a partial response for a
+    // complete one.
     const reset = (): void => void (socket.destroyed || socket.resetAndDestroy());
     const response = async function* (): AsyncGenerator<Uint8Array> {
       try {
         yield* client.stream('terminal.forward', { node: await nodeNow(), port }, options);
       } catch (error) {
         reset();
-        // Any other error is the local client's hang-up.
+        // Any other error means that the local client has disconnected.
         if (isFault(error) && error.code !== 'RN-CLI-003') output.complain(printable(error.message));
         throw error;
       }

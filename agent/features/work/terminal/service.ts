@@ -16,13 +16,16 @@ const CONNECTIONS_MAX = 256;
 const SHELL_MS_MAX = 7 * DAY;
 const PROBE_MS = 3 * SECOND;
 
-/** A system account's login shell may be nologin or missing. */
+/**
+ * A shell script that runs the given command, or else the user's login shell. It falls back to bash or sh, because a
+ * system account's login shell may be nologin or missing.
+ */
 const LOGIN = `SHELL=$(getent passwd "$USER" | cut -d: -f7)
 case $USER:$SHELL in robonet-task:* | *: | */nologin | */false) SHELL=$(command -v bash || echo /bin/sh);; esac
 export SHELL; cd 2>/dev/null
 [ $# -gt 0 ] && exec "$@"; exec "$SHELL" -l`;
 
-/** A program that listens on `localhost` may have only the IPv6 address. */
+/** Both loopback addresses, because a program that listens on `localhost` may have only the IPv6 address. */
 const LOOPBACK = [
   { address: '127.0.0.1', family: 4 },
   { address: '::1', family: 6 },
@@ -39,7 +42,7 @@ function connectLocally(port: number, signal: AbortSignal): Socket {
 
 export function start(platform: Platform): Service<'terminal'> {
   const { workloads, authority, clock } = platform;
-  /** By the digest of a token that only the requester has. */
+  /** The approved and unused shells, keyed by the digest of a token that only the requester has. */
   const grants = new Map<string, { readonly user: string; readonly from: string; readonly until: number }>();
   const recordedAt = new Map<string, number>();
   const open = { shells: 0, connections: 0 };
