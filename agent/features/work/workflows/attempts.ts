@@ -1,4 +1,7 @@
-/** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
+/**
+ * Runs the attempts of workflow steps on this node. Each attempt is recorded on disk before it starts, so a repeated
+ * request never starts it twice.
+ */
 import type { DatabaseSync } from 'node:sqlite';
 import type { Listing } from '#agent/features/storage/objects/contract.ts';
 import { isFolderMarker } from '#agent/features/storage/objects/public/file-attributes.ts';
@@ -20,7 +23,10 @@ import { followRequest, requestApproval } from './run-request.ts';
 import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
 import { outcomeOf } from './stored-values.ts';
 
-/** Kept even if their runs seem to have ended, because this node's copy of the store can lag. */
+/**
+ * The number of newest attempts whose records are kept even if their runs seem to have ended, because this node's copy
+ * of the store can lag.
+ */
 const NEWEST_KEPT = 256;
 const STOP_MS_MAX = 4_000;
 
@@ -88,7 +94,7 @@ export class Attempts {
   async #supervise(request: AttemptRequest, stop: AbortController, work: () => Promise<Outcome>): Promise<void> {
     const { run, key, number } = request;
     const { signal, log } = this.#platform;
-    // The coordinator may have given this attempt up while this node was unreachable.
+    // The coordinator may have abandoned this attempt while this node was unreachable.
     const subscriptions = this.#repositories.map(({ steps }) =>
       steps.onChange(`${run}/${key}`, () => {
         if (steps.get(`${run}/${key}`)?.attempts[number - 1]?.endedAt != null) stop.abort();
@@ -146,7 +152,7 @@ export class Attempts {
     });
   }
 
-  /** The output of a streaming method is its last item. */
+  /** Runs a `call` step, which calls an API method. The output of a streaming method is its last item. */
   async #call({ activity, isOutputUsed }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
     const { call = '', with: input = {} } = activity;
     const api = this.#platform.as(principal).api as UntypedApi;
@@ -162,7 +168,8 @@ export class Attempts {
       for await (const item of api.stream(call, input, options)) output = item;
       stop.throwIfAborted();
     }
-    // Such a change, as that of a service with a grant, is made only once it is approved.
+    // A change to a service may return a high-risk request, as for a service with a grant. The change is made only once
+    // that request is approved.
     const request = call.startsWith('services.')
       ? (output as { readonly request?: unknown } | null | undefined)?.request
       : undefined;
@@ -217,7 +224,10 @@ export class Attempts {
   }
 }
 
-/** A step cannot loop over pages, and one page would silently leave files out. The markers of empty folders are not files. */
+/**
+ * Calls `objects.list` for every page and joins the results, because a step cannot loop over pages and one page would
+ * silently leave files out. Drops the markers of empty folders, which are not files.
+ */
 async function listAll(api: UntypedApi, input: object, options: CallOptions): Promise<Listing> {
   const all = (await api.call('objects.list', input, options)) as Listing;
   while (all.next !== null) {

@@ -1,6 +1,6 @@
 /**
- * What an admin allowed on this node: a saved workflow's triggers, or one run. Any member that may start work can write to the store, so
- * a step gets an admin's rights only on the node that holds such a private record.
+ * This node's private records of what an admin has allowed: a saved workflow's triggers, or one run. Any member that
+ * may start work can write to the store, so a step gets an admin's rights only on the node that holds such a record.
  */
 import type { DatabaseSync } from 'node:sqlite';
 import { isDeepStrictEqual } from 'node:util';
@@ -18,17 +18,23 @@ import { renderActivity, withoutScript } from './public/render.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
 import { toText } from './public/values.ts';
 
-/** Kept even when unused, because the store may not show a new definition or run yet. */
+/**
+ * The number of newest permits that are kept even when unused, because the store may not show a new definition or run
+ * yet.
+ */
 const NEWEST_KEPT = 20;
 
 export interface Permit {
   readonly workflow: Workflow;
-  /** Needed if the workflow was read from the store, which can reorder its keys and so change its digest. */
+  /**
+   * The workflow's version. Needed if the workflow was read from the store, which can reorder its keys and so change
+   * its digest.
+   */
   readonly version?: string;
   readonly inputs: Readonly<Record<string, string>>;
-  /** Absent if an older agent recorded it. */
+  /** The admin who allowed the workflow. Absent if an older agent recorded the permit. */
   readonly author?: Author | undefined;
-  /** The approval steps that the run reuses from the one that it retries. */
+  /** The approval steps whose results this run reuses from the run that it retries. */
   readonly approved?: readonly string[] | undefined;
 }
 
@@ -59,7 +65,10 @@ export class Authorizations {
     this.#put(`run ${run}`, permit);
   }
 
-  /** A triggered run keeps its permit when its workflow is edited or removed. */
+  /**
+   * Gives each active triggered run that originated on this node its own copy of its workflow's permit, so that the run
+   * keeps it when the workflow is edited or removed.
+   */
   noteTriggeredRuns(): void {
     for (const { active, runs, saved } of this.#repositories)
       for (const id of active.keys()) {
@@ -77,7 +86,10 @@ export class Authorizations {
       }
   }
 
-  /** The admin for whom the step acts, if the request is that step as they allowed it. Throws if they have lost the role, or an approval is missing. */
+  /**
+   * Returns the admin for whom a step acts, or undefined unless the request matches the step as that admin allowed it.
+   * Throws if the admin has lost the role, or an approval is missing.
+   */
   async adminOf({ run, version, step, role, activity }: AttemptRequest): Promise<Principal | undefined> {
     if (this.#get(`run ${run}`) === undefined) this.noteTriggeredRuns();
     const permit = this.#get(`run ${run}`);
@@ -92,13 +104,17 @@ export class Authorizations {
       throw new Fault('RN-MESH-131', `this step needs the role admin, which ${author.name} no longer has`);
     const isApproved = (): boolean =>
       canStart(workflow, step, role === 'compensate', (gate) => this.#isApproved(run, gate, permit));
-    // This node's copy of the store may not have the answer yet.
+    // This node's copy of the store may not have the decision yet.
     if (!isApproved() && !(await this.#platform.store.get('trusted/decisions').then(isApproved)))
       throw new Fault('RN-MESH-131', 'this step needs the role admin, and no admin has signed the approval before it');
     return { ...principal, role: 'admin' };
   }
 
-  /** Any member can write an answer or ask for a step, so only an admin's signature counts. One from before the permit could use an old session. */
+  /**
+   * Returns whether an admin has approved the approval step `gate`. Only a verified signature counts, because any
+   * member can write a decision or request a step. A signature from well before the permit is refused, because it could
+   * use an old session.
+   */
   #isApproved(run: string, gate: string, { approved = [], author: permitted }: Permit): boolean {
     if (permitted === undefined || approved.includes(gate)) return true;
     const { authority, members } = this.#platform;
@@ -140,12 +156,15 @@ export class Authorizations {
   }
 }
 
-/** Only a value that the file takes from a step, an item or the trigger may differ from what this node renders itself. */
+/**
+ * Returns whether `actual` is the activity `written` as this node would render it. Only values that the file takes from
+ * a step, an item or the trigger may differ.
+ */
 export function isAsWritten(written: Activity, actual: Activity, scope: Scope): boolean {
   try {
     return hasSameKeys(written, actual, scope);
   } catch {
-    // The coordinator could not have rendered it this way either.
+    // If rendering fails here, the coordinator could not have rendered it this way either.
     return false;
   }
 }
@@ -180,7 +199,7 @@ function hasClosedParts(
   );
 }
 
-/** Whether it takes a value from a step, an item or the trigger. */
+/** Returns whether a value has a template that refers to anything but the inputs: a step, an item or the trigger. */
 export function isOpen(value: unknown): boolean {
   if (typeof value === 'object' && value !== null) return Object.values(value).some(isOpen);
   if (typeof value !== 'string') return false;

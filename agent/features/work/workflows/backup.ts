@@ -10,7 +10,7 @@ import { Repository } from './repository.ts';
 
 const savedSchedule = scheduleRecord.pick({ sentence: true, steps: true });
 
-/** Whoever restores a workflow becomes its author. */
+/** The right that a restore's plan lists for each workflow, because whoever restores a workflow becomes its author. */
 const AUTHORSHIP = 'your rights as its author';
 
 const workflows: StateKind<Workflow> = {

@@ -1,4 +1,7 @@
-/** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
+/**
+ * Finds the needs of a workflow that this mesh cannot meet. A node that is only offline is not reported, because steps
+ * wait for it.
+ */
 import { graphFault } from './public/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
@@ -80,7 +83,7 @@ export async function checkAgainstMesh(
   return problems;
 }
 
-/** Fills in the keys that depend on nothing but known inputs. */
+/** Returns the activity with the templates rendered in those keys that depend only on known inputs. */
 function withInputs(activity: Activity, inputs: Inputs): Activity {
   const known = (['on', 'needs', 'skill', 'pool', 'with'] as const).map((key): Activity => {
     if (!hasTemplate(activity[key])) return {};

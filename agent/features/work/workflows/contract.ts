@@ -87,7 +87,10 @@ export type ApprovalView = z.output<typeof approvalView>;
 export type LogView = z.output<typeof logView>;
 export type AttemptId = z.output<typeof attemptId>;
 export type AttemptRequest = z.output<typeof attemptRequest>;
-/** `handle` is the id of the task or the high-risk request. */
+/**
+ * The state of an attempt on its node. `handle` is the id of its task or high-risk request; `outcome` is null until it
+ * ends.
+ */
 export type AttemptReport = z.output<typeof attemptReport>;
 
 const scheduleNumber = z

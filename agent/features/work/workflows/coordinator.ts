@@ -1,4 +1,7 @@
-/** The node that holds the lease runs every unfinished run, fires the triggers and prunes the history. */
+/**
+ * The workflow coordinator. The node that holds the lease runs every unfinished run, fires the triggers and prunes the
+ * history.
+ */
 import { setMaxListeners } from 'node:events';
 import { isStoreInUse } from '#agent/features/storage/objects/public/usage.ts';
 import type { Gathered } from './public/plans/findings.ts';
@@ -26,12 +29,12 @@ const PRUNE_MS_MIN = 1_000;
 const PRUNE_MS_MAX = 600_000;
 const SWEEP_MS = 3_600_000;
 const RESTART_MS = 5_000;
-/** A record's key and its overhead in the store. */
+/** The bytes counted for each record's key and overhead in the store. */
 const KEY_BYTES = 80;
 
 export class Coordinator {
   readonly answers = new Map<string, Gathered>();
-  /** Why this coordinator cannot write, if so. */
+  /** Why this coordinator cannot write to the store; null while it can. */
   stalled: string | null = null;
   readonly #platform: Platform;
   readonly #repository: Repository;
@@ -44,7 +47,7 @@ export class Coordinator {
     this.#settledAt = platform.clock.now().mono + LIMITS.settleMs;
   }
 
-  /** Until `signal` aborts. */
+  /** Acts as coordinator until `signal` aborts. Every write is conditional on the checks in `fence`. */
   async lead(signal: AbortSignal, fence: readonly Check[]): Promise<void> {
     const platform = this.#platform;
     const repository = this.#repository;
@@ -96,7 +99,10 @@ export class Coordinator {
     }
   }
 
-  /** Only the coordinator of the replicated store, which has a fence, knows all records. */
+  /**
+   * Deletes the stored values that no step refers to, at most once an hour. Only the coordinator of the replicated
+   * store, which has a `fence`, does this, because only it has all records.
+   */
   async #sweep({ fence }: Term): Promise<void> {
     const { api, clock, node, state } = this.#platform;
     if (fence.length === 0 || !isStoreInUse(node) || clock.now().mono - this.#sweptAt < SWEEP_MS) return;
@@ -159,7 +165,10 @@ export class Coordinator {
     if (!isManual && this.#isNewFailure(run, records)) await notifyOwner(this.#platform, run.workflow, text, run.id);
   }
 
-  /** The owner hears of the first failure in a row, unless the workflow has told them itself. */
+  /**
+   * Returns whether to notify the owner of a failed run: only for the first failure in a row, and not if one of the
+   * workflow's steps has sent a notification itself.
+   */
   #isNewFailure({ workflow, version }: RunRecord, records: ReadonlyMap<string, StepRecord>): boolean {
     const { saved, status, definitions } = this.#repository;
     const steps = Object.entries(definitions.get(version)?.steps ?? {});

@@ -13,16 +13,19 @@ import { selectorOf, siteOf } from './public/selection.ts';
 import { storeText } from './stored-values.ts';
 
 const PAUSE_MS = 400;
-/** The first call returns early, so that `workflow logs` soon knows the task. */
+/**
+ * How long the first call for an attempt waits for its outcome. It is short, so that `workflow logs` soon has the
+ * task's id.
+ */
 const FIRST_WAIT_MS = 500;
 const WAIT_MS = 2_000;
 const CALL_MS_MAX = 6_000;
-/** A repeatable step starts elsewhere after its node has been offline for this long. */
+/** How long a repeatable step's node may be offline before the step starts elsewhere. */
 const LOST_MS = 2_000;
 
 export class Dispatcher {
   readonly #platform: Platform;
-  /** Attempts in flight by node id. */
+  /** The number of attempts in flight, by node id. */
   readonly #load = new Map<string, number>();
 
   constructor(platform: Platform) {
@@ -91,7 +94,10 @@ export class Dispatcher {
     }
   }
 
-  /** Waits until a node can take it, and counts the attempt towards that node's load. */
+  /**
+   * Waits until a node can take the step, and returns the id of the least loaded such node. Counts the attempt towards
+   * that node's load.
+   */
   async #place(run: RunRecord, { activity, update, signal }: Work): Promise<string> {
     for (let told = ''; ;) {
       const found = await this.#candidates(run, activity);
@@ -109,7 +115,9 @@ export class Dispatcher {
     }
   }
 
-  /** Node ids, the best first, or what the step waits for. */
+  /**
+   * Returns the ids of the nodes that can take a step, best first, or else a text that states what the step waits for.
+   */
   async #candidates({ origin }: RunRecord, activity: Activity): Promise<readonly string[] | string> {
     const { api, members, features, node } = this.#platform;
     if (await needsAdmin(features, activity)) {
@@ -144,7 +152,7 @@ export class Dispatcher {
         on,
         dryRun: true,
       });
-      // This node submits the task, and follows it.
+      // For a federated mesh, this node submits the task and follows it.
       if (isFederated) return [members.self().aid];
       const usesFiles = (activity.download ?? activity.upload) !== undefined;
       return placement.candidates

@@ -1,4 +1,4 @@
-/** The preview of a schedule, from what this node knows now. It throws for one that could never run. */
+/** Previews a schedule from this node's current view of the mesh. Throws for a schedule that could never run. */
 import { wordsFault } from '#agent/features/work/actions/public/orderable.ts';
 import { actionOf } from '#agent/features/work/actions/public/registry.ts';
 import { selectNodes } from './public/plans/select.ts';

@@ -6,16 +6,19 @@ import type { Trigger } from './public/definition.ts';
 import type { RunRecord } from './public/records.ts';
 
 export interface TriggerEvent {
-  /** The same on every node, as is `at`. */
+  /** Identifies the event. The id and the time `at` are the same on every node. */
   readonly id: string;
   readonly at: Millis;
-  /** Becomes `trigger` in expressions. */
+  /** The event's details, which expressions can read as `trigger`. */
   readonly details: RunRecord['trigger'];
 }
 
 const MEMBERS_POLL_MS = 1_000;
 
-/** May yield an event more than once, and events before `since`. */
+/**
+ * Yields the events that a trigger reacts to, from `since` on. May yield an event more than once, and earlier events
+ * too.
+ */
 export async function* eventsOf(
   { api, members }: Platform,
   trigger: Trigger,

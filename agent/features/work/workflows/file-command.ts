@@ -141,9 +141,9 @@ function optionsOfRun(invocation: Invocation): TerminalOptions<RunView, RunView>
   };
 }
 
-/** "Fri 2026-12-25 03:00 Europe/Berlin". */
+/** Formats a time in a time zone, as in "Fri 2026-12-25 03:00 Europe/Berlin". */
 function timeIn(timeZone: string, at: number): string {
-  // The executable has no locale data but English.
+  // The text is built without a locale, because the executable has locale data only for English.
   const local = new Date(at + zoneOffset(timeZone, at));
   return `${local.toUTCString().slice(0, 3)} ${local.toISOString().slice(0, 16).replace('T', ' ')} ${timeZone}`;
 }

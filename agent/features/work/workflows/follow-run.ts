@@ -28,7 +28,10 @@ export function exitCodeOfRun({ state }: RunView): ExitCode {
   return state === 'failed' || state === 'cancelled' ? EXIT.failed : EXIT.ok;
 }
 
-/** Unlike a button, a command follows the run to its end, unless it has `--detach`. The command prints the run itself. */
+/**
+ * Wraps a change that returns a run, so that it also follows the run to its end unless `--detach` is given. The outcome
+ * has no message, because the command prints the run itself.
+ */
 export function following<Input>(
   change: Change<Input, Input, RunView, RunView>,
   invocation: Invocation,
@@ -65,7 +68,7 @@ export async function followRun(client: AgentClient, id: string, { output, signa
   }
 }
 
-/** Draws the graph in place; null erases it. */
+/** Returns a function that draws a run's graph over the previous one; passing null erases the graph. */
 function redraw(output: Output): (run: RunView | null) => void {
   let height = 0;
   return (run) => {
@@ -84,7 +87,10 @@ function redraw(output: Output): (run: RunView | null) => void {
   };
 }
 
-/** The steps that fit on the screen: finished items go first, then the steps before the first unfinished one. */
+/**
+ * Returns the steps that fit on the screen. Finished items are dropped first, then the steps before the first
+ * unfinished step.
+ */
 function fitting({ steps }: RunView): RunView['steps'] {
   const room = Math.max(3, (process.stderr.rows || 24) - 4);
   const shown =
@@ -101,7 +107,7 @@ function hints({ id, steps }: RunView): readonly string[] {
     .map(({ name }) => `answer with: robonet workflow approve ${id} '${name}' (or reject)`);
 }
 
-/** For logs and pipes: one line for each change. */
+/** Returns a function that prints one line for each change of a run, for logs and pipes. */
 function listChanges(output: Output): (run: RunView | null) => void {
   const shown = new Map<string, string>();
   const note = (key: string, line: string): void => {

@@ -1,18 +1,24 @@
-/** Which steps the approval steps of a workflow hold back. Pure; it mirrors the executor's rules for skipping. */
+/**
+ * Determines which steps of a workflow depend on its approval steps. Pure; it mirrors the executor's rules for
+ * skipping.
+ */
 import type { Workflow } from './public/definition.ts';
 import { graphOf } from './public/graph.ts';
 
-/** What an admin signs when they approve a step. */
+/** Returns the subject text that an admin signs to approve a step. */
 export const approvalSubject = (run: string, step: string): string => `approval of step ${step} of run ${run}`;
 
 interface Possible {
   readonly starts: boolean;
   readonly succeeds: boolean;
-  /** It can be skipped without blocking the steps after it. */
+  /** True if the step can be skipped without blocking the steps after it. */
   readonly skips: boolean;
 }
 
-/** Whether the step, or its compensation, could start in any run in which only the accepted approval steps were approved. */
+/**
+ * Returns whether a step, or its compensation, could start in any run in which only the approval steps accepted by
+ * `isApproved` were approved.
+ */
 export function canStart(
   workflow: Workflow,
   name: string,

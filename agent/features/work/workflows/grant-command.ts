@@ -22,7 +22,9 @@ interface GrantedChange<Input, Resolved, Result> {
   readonly options: NoInfer<TerminalOptions<Resolved, Result>>;
 }
 
-/** Undefined if no step needs a grant. */
+/**
+ * Returns the operation that approves the grants and secrets of a workflow's steps, or undefined if no step needs any.
+ */
 export async function grantFor(
   wanted: Wanted,
   invocation: Invocation,

@@ -49,13 +49,15 @@ export class History {
     observe();
   }
 
-  /** The newest version that differs from the saved one. */
+  /**
+   * Returns the newest earlier version of a workflow that differs from the saved one, or undefined if there is none.
+   */
   previous(name: string): Saved | undefined {
     const current = this.#repository.saved.get(name)?.version;
     return this.#history.find(name, ({ record }) => record.version !== current);
   }
 
-  /** The writes that remove a workflow and say who did. */
+  /** Returns the writes that remove a workflow and record who removed it. */
   removal(name: string, principal: Principal): readonly Change[] {
     const { removed } = this.#repository;
     const surplus = removed
@@ -70,7 +72,10 @@ export class History {
     ];
   }
 
-  /** A restored workflow has its earlier author again. */
+  /**
+   * Reverts the changes that a node made to saved workflows after `since`. A restored workflow has its earlier author
+   * again.
+   */
   async revert(
     request: { readonly node: string; readonly since: number; readonly dryRun: boolean },
     principal: Principal,
@@ -112,7 +117,8 @@ export class History {
       const before = this.#history.observe({ name, revision, value, author, subject })?.record.version;
       const isKept =
         value !== null && before === value.record.version && value.record.origin === this.#platform.members.self().aid;
-      // What another member replaced stays allowed, so that `sentinel undo` can bring it back.
+      // Only an admin's change withdraws the replaced version's permit. After another member's change the permit stays,
+      // so that `sentinel undo` can restore that version.
       if (before !== undefined && !isKept && this.#platform.authority.rightsOf(author, subject).role === 'admin') {
         this.#authorizations.noteTriggeredRuns();
         this.#authorizations.withdrawTriggers(before);

@@ -1,4 +1,4 @@
-/** Writes the step records of one run to the store. Saves that come together share a transaction. */
+/** Writes the step records of one run to the store. Records that are saved at the same time share a transaction. */
 import { setImmediate } from 'node:timers/promises';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -6,13 +6,13 @@ import type { Check } from '#mesh/store/types.ts';
 import type { StepRecord } from './public/records.ts';
 import type { Change, Repository } from './repository.ts';
 
-/** One period as the coordinator. */
+/** One period during which this node is the coordinator. */
 export interface Term {
   readonly repository: Repository;
   readonly signal: AbortSignal;
-  /** Makes a transaction fail once the term has ended. */
+  /** The checks that make a transaction fail once the term has ended. */
   readonly fence: readonly Check[];
-  /** Told why writes fail, and null when they work again. */
+  /** Called with the reason when a write fails, and with null when one succeeds. */
   readonly onStalled: (reason: string | null) => void;
 }
 
@@ -56,10 +56,13 @@ export class Journal {
     return this.#schedule();
   }
 
-  /** A quick step ends before this is written, and so costs one write instead of two. */
+  /**
+   * Saves a record with the next save, or after `LATER_MS`. A quick step ends before then, and so costs one write
+   * instead of two.
+   */
   saveLater(key: string, record: StepRecord): void {
     this.#unsaved.set(key, record);
-    // A failure shows again at the next save.
+    // The error is ignored here, because the next save reports it.
     this.#timer ??= systemClock.after(LATER_MS, () => void this.#schedule().catch(() => undefined)).unref();
   }
 

@@ -9,7 +9,7 @@ import type { RunEnd } from './schedule.ts';
 
 /** The output of a `query` step. */
 export interface QueryOutput {
-  /** The nodes that answered and match. */
+  /** The names of the nodes that answered and match the query's conditions. */
   readonly nodes: readonly string[];
   readonly unreachable: readonly { readonly name: string; readonly why: string }[];
   readonly summary: string;
@@ -24,7 +24,7 @@ export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEn
   const absent = [...failed, ...silent];
   const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
   if (tell?.if === 'failed' && absent.length > 0) return ended('told', absentWords(absent), absent);
-  // Nobody knows whether there is anything to tell.
+  // Without any answer, it is unknown whether the alert condition is met.
   if (count === 0) return ended('failed', `no node responded: ${absentWords(absent)}`, absent);
   const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
   if (anomalies !== null && lacksPeers(stepOf(steps, 'scatter')?.questions ?? [], count))
@@ -56,7 +56,10 @@ export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEn
   );
 }
 
-/** What is to be told about holds of the nodes that are left, and of nobody else. */
+/**
+ * Returns the plan with the `tell` step's conditions added to its filter, so that they apply only to the nodes that
+ * pass the filter.
+ */
 function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
   if (conditions.length === 0) return steps;
   const filter: Step = {
@@ -76,12 +79,12 @@ function foundWords(found: readonly Found[], verbs: Verbs): string {
     .join(', ');
 }
 
-/** "shed (offline), attic (no answer within 5 s)". */
+/** Lists the nodes that did not answer, as in "shed (offline), attic (no answer within 5 s)". */
 export function absentWords(absent: readonly { readonly name: string; readonly why: string }[]): string {
   return absent.map(({ name, why }) => `${name} (${why})`).join(', ');
 }
 
-/** An end whose words are not longer than what is kept. */
+/** Returns the result of a run, with its text truncated to the stored limit. */
 export function ended(state: RunEnd['state'], text: string, about: readonly { readonly name: string }[] = []): RunEnd {
   const nodes = [...new Set(about.map(({ name }) => name))].sort();
   return {

@@ -1,6 +1,6 @@
 /**
- * Schedules that only this node holds: those of release 0.1, and those added without a mesh or a quorum. They run from the local
- * store, and move to the replicated one as soon as it takes them.
+ * Schedules that only this node holds: those of release 0.1, and those added without a mesh or a quorum. They run from
+ * the local store, and move to the replicated store as soon as it accepts them.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -16,7 +16,10 @@ import { type FileEntry, ScheduleFile } from './schedule-file.ts';
 import { scheduleName, timingOf } from './schedule.ts';
 import { nextAfter } from './public/timing.ts';
 
-/** A schedule that is due sooner runs here first, so that it cannot start in both stores. */
+/**
+ * A schedule that is due within this time is not moved to the replicated store until it has run, so that it cannot
+ * start in both stores.
+ */
 const DUE_SOON_MS = 10 * SECOND;
 
 export class LocalSchedules {
@@ -36,7 +39,7 @@ export class LocalSchedules {
     );
   }
 
-  /** Takes over what the file has in addition, as after an upgrade or a rollback. */
+  /** Updates the local store from the schedule file, which may be newer after an upgrade or a rollback. */
   async restore(): Promise<void> {
     const { entries, damage, isComplete } = this.#file;
     const known = new Map(this.#entries().map((entry) => [entry.id, entry]));
@@ -51,13 +54,16 @@ export class LocalSchedules {
     if (damage.length > 0) this.#platform.node.record({ code: 'SCHEDULES_DAMAGED', severity: 'warning', text });
   }
 
-  /** Durable when it resolves. */
+  /** Adds a schedule to the file and the local store. Resolves when it is durable. */
   async add(entry: FileEntry, caller: Principal): Promise<void> {
     this.#file.put(entry);
     await this.#local.commit(this.#writes(this.#local, entry, caller));
   }
 
-  /** Throws if the replicated store is unavailable; the schedules then stay here. */
+  /**
+   * Moves this node's local schedules to the replicated store. Throws if that store is unavailable; the schedules then
+   * stay here.
+   */
   async migrate(): Promise<void> {
     const { node, clock } = this.#platform;
     const { mesh, self, nodes } = node.status();
@@ -146,7 +152,10 @@ export class LocalSchedules {
   }
 }
 
-/** An action that was under way during the upgrade is reported, and never repeated. */
+/**
+ * Returns the entry with an action that was under way during an upgrade recorded as failed, so that it is reported and
+ * never repeated.
+ */
 function withoutOrder(entry: FileEntry): FileEntry {
   if (entry.ordering === null) return entry;
   const { at, request } = entry.ordering;

@@ -1,4 +1,7 @@
-/** Stands in for the replicated store on a node that has none, so that its schedules run on the same code. */
+/**
+ * A SQLite substitute for the replicated store on a node that has none, so that the node's schedules run on the same
+ * code.
+ */
 import type { DatabaseSync } from 'node:sqlite';
 import type { Committed, Entry, Transaction } from '#mesh/store/types.ts';
 import type { Backend } from './repository.ts';
@@ -24,7 +27,7 @@ export class LocalStore implements Backend {
       this.#set(String(key), JSON.parse(String(value)));
   }
 
-  /** Supports revision checks, puts and deletions. */
+  /** Applies the writes atomically if all checks pass. Supports only revision checks, puts and deletions. */
   transact({ checks = [], writes }: Transaction<unknown>): Promise<Committed> {
     const succeeded = checks.every(
       (check) => check.kind === 'revision' && (this.#entries.get(check.key)?.revision ?? 0) === check.equals,

@@ -1,4 +1,7 @@
-/** What the steps of a run printed. Task results hold it for a day; after that, the stored output is left. */
+/**
+ * Reads what the steps of a run printed. Task results hold the full log for a day; after that, only each step's stored
+ * output remains.
+ */
 import { StringDecoder } from 'node:string_decoder';
 import { ResultFiles } from '#agent/features/work/tasks/public/result-files.ts';
 import { isOver } from '#agent/features/work/tasks/public/task.ts';

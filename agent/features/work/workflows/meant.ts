@@ -1,17 +1,22 @@
-/** Names can pass to other machines. A schedule runs only on the machines that had its names when it was added, or on their approved replacements. Pure. */
+/**
+ * Binds a schedule to the machines that it names, because a name can pass to another machine. A schedule runs only on
+ * the machines that had its names when it was added, or on their approved replacements. Pure.
+ */
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { type Graph, stepOf } from './public/plans/graph.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 
 type Surroundings = Pick<StatusView, 'mesh' | 'nodes' | 'self' | 'closed'>;
 
-/** The mesh, and the machines that the steps name. */
+/** The mesh's id and the identities of the named nodes, as they were when a schedule was added. */
 export interface Meant {
   readonly mesh: string | null;
   readonly nodes: readonly { readonly name: string; readonly aid: string }[];
 }
 
-/** Throws the fault of a name that nobody has. */
+/**
+ * Resolves the node names in a schedule's steps to their current identities. Throws if no node has one of the names.
+ */
 export function meantBy(steps: Graph, status: Surroundings): Meant {
   const act = stepOf(steps, 'act');
   const from = act?.action === 'copy-folder' ? act.words.slice(1) : [];
@@ -28,7 +33,10 @@ export function meantBy(steps: Graph, status: Surroundings): Meant {
   };
 }
 
-/** Why the steps do not mean the same any more; `undefined` where they do. */
+/**
+ * Returns why a schedule's names no longer refer to the mesh and machines that it was added for, or undefined if they
+ * still do.
+ */
 export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
   if (mesh !== null && status.mesh?.id !== mesh)
     return 'this schedule was added in another mesh; add it again, or remove it';
@@ -38,7 +46,9 @@ export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): strin
     : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
 }
 
-/** Who has taken the place of an identity that was closed, as often as that has happened. */
+/**
+ * Returns the identity that has replaced `aid`, following a chain of replacements; `aid` itself if it was not replaced.
+ */
 function heirOf(aid: string, { closed }: Surroundings): string {
   let heir = aid;
   for (let steps = 0; steps <= closed.length; steps += 1)

@@ -7,7 +7,9 @@ import { type Activity, isGranted } from './public/definition.ts';
 type Section = 'api' | 'operations';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
 
-/** Throws with a suggestion if there is none. */
+/**
+ * Returns the declaration of an API method or operation. Throws, with a suggestion, if no feature declares that name.
+ */
 export async function declared<Name extends Section>(
   features: readonly Feature[],
   section: Name,
@@ -23,7 +25,7 @@ export async function declared<Name extends Section>(
   throw new Error(`there is no ${section === 'api' ? 'method' : 'operation'} '${name}'${suggest(name, known)}`);
 }
 
-/** Throws if a step cannot call it. */
+/** Returns the declaration of an API method. Throws if a workflow step may not call that method. */
 export async function callable(features: readonly Feature[], method: string): Promise<ApiMethodSpec> {
   const spec = await declared(features, 'api', method);
   if (spec.risk === 'high')

@@ -7,10 +7,16 @@ import { MINUTE } from '#core/time/time.ts';
 import { isTimed, nextAfter } from './public/timing.ts';
 import { cursorKey, type Repository, subjectOf } from './repository.ts';
 
-/** A coordinator waits for the clocks after a boot. */
+/**
+ * How long a due run may fail to start before that is reported. It is long because a coordinator waits for the clocks
+ * after a boot.
+ */
 const START_MS_MAX = 15 * MINUTE;
 
-/** The coordinator moves a trigger's cursor when it starts the run, or records that the run was missed. */
+/**
+ * Returns, for each workflow with a timed trigger, the obligation that its runs start on time. The evidence is the
+ * trigger's cursor, which the coordinator moves when it starts a run or records a missed one.
+ */
 export function scheduleObligations(repository: Repository, now: number): readonly Obligation[] {
   return repository.saved.list().flatMap(({ key: name, value: { version, zone } }): Obligation[] => {
     const timed = (repository.definition(version).triggers ?? []).filter(isTimed);
@@ -116,7 +122,7 @@ export function stalledProblem(reason: string): Problem {
   };
 }
 
-/** Adds each new result to this node's event log. Returns the function that stops it. */
+/** Adds each new result of a saved workflow to this node's event log. Returns the function that stops the recording. */
 export function recordEvents({ node, clock }: Platform, { status, saved }: Repository): () => void {
   const current = (): Map<string, string | undefined> =>
     new Map(status.list().map(({ key, value }) => [key, value.event?.id]));
@@ -126,7 +132,8 @@ export function recordEvents({ node, clock }: Platform, { status, saved }: Repos
     for (const { key: name, value } of status.list()) {
       if (value.event === null || value.event.id === known.get(name)) continue;
       const { code, text, at = Infinity } = value.event;
-      // After a restart the log is applied again. The second test is for a clock that was set back.
+      // Events from before the agent started are skipped, because a restart applies the log again. The second
+      // comparison handles a clock that was set back.
       if (at < startedAt && startedAt <= clock.now().wall) continue;
       const schedule = saved.get(name)?.schedule?.id;
       node.record({

@@ -3,12 +3,15 @@ import { momentWords } from '#agent/platform/contract/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { isScheduleName } from './public/schedule-draft.ts';
 
-/** Whether a sentence with a time and calls was saved under this name. */
+/** Returns whether `name` belongs to a workflow that `robonet do` saved for a sentence with a time and API calls. */
 export function isScheduledSentence(name: string): boolean {
   return /^scheduled-[0-9a-f]{8}$/.test(name);
 }
 
-/** Blocked workflows come first, because a long list is cut. */
+/**
+ * Describes each workflow that has a trigger, with its next run time. Blocked workflows come first, because a long list
+ * is truncated.
+ */
 export function nextRuns(workflows: OutputOf<Api['workflows.list']>['workflows']): readonly string[] {
   return workflows
     .filter(

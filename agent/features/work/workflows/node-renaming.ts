@@ -8,7 +8,7 @@ interface Selection {
 }
 
 export class NodeRenaming {
-  /** One for each name that was replaced. */
+  /** A note for the user, "NEW instead of OLD", for each name that was replaced. */
   readonly notes: Set<string> = new Set();
   readonly #names: ReadonlyMap<string, string>;
 

@@ -1,4 +1,4 @@
-/** Accepts definitions, and manages the saved workflows. */
+/** Validates workflow definitions, and manages the saved workflows. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
@@ -39,7 +39,10 @@ export class Registry {
       : checkAgainstMesh(this.#platform, workflow, inputs === undefined ? {} : { ...defaultsOf(workflow), ...inputs });
   }
 
-  /** Throws unless the caller may start it and it can run. Without `inputs`, missing ones are allowed. */
+  /**
+   * Throws unless the workflow can run in this mesh and the caller may start it. If `inputs` is omitted, missing inputs
+   * are not an error.
+   */
   async verify(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
     const problems = [
       ...(await this.check(workflow, inputs ?? {})),
@@ -50,7 +53,10 @@ export class Registry {
     await this.requireRole(workflow, caller);
   }
 
-  /** As `verify`, for a definition that the caller supplies. */
+  /**
+   * Checks a definition that the caller supplies, as `verify` does, and also refuses a name that is reserved for
+   * schedules.
+   */
   async accept(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
     if (isScheduleName(workflow.name))
       throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
@@ -66,8 +72,8 @@ export class Registry {
   }
 
   /**
-   * Throws unless the caller may steer a run whose steps use an admin's rights on `origin`. The user of another node's socket is no admin there.
-   * With `role`, only those steps count.
+   * Throws unless the caller may control a run whose steps use an admin's rights on the node `origin`. The user of
+   * another node's local socket is not an admin there. With `role`, only the compensations are considered.
    */
   async requireAdminOf(
     { workflow: name, version, origin }: RunRecord,
@@ -91,8 +97,8 @@ export class Registry {
   }
 
   /**
-   * Makes the caller the author of a run that they start, so that it has their rights and no more. Its privileged steps go to this node, or,
-   * for an admin, to the node that the workflow was saved on.
+   * Returns the run with the caller as its author, so that it has the caller's rights and no more. Its privileged steps
+   * are permitted on this node or, for an admin, on the node that the workflow was saved on.
    */
   async authorize(run: RunRecord, workflow: Workflow, caller: Principal, dryRun: boolean): Promise<RunRecord> {
     const { authority, members } = this.#platform;
@@ -114,14 +120,15 @@ export class Registry {
         await this.#platform.as(caller).rpc.call(run.origin, 'workflows.permit', { run: run.id, ...permit });
         return { ...own, origin: run.origin };
       } catch (error) {
-        // That node is down, older, or has no proof of the admin.
+        // That node is offline, runs an older release, or has no proof of the admin. The run is then permitted on this
+        // node.
         if (!isFault(error)) throw error;
       }
     this.#authorizations.allowRun(run.id, { ...permit, author: own.author });
     return own;
   }
 
-  /** The other end of `authorize`. */
+  /** Records the permit for one run that `authorize` on another node has sent to this node. */
   permit(run: string, permit: Permit & { readonly version: string }, caller: Principal): void {
     const { authority } = this.#platform;
     this.#authorizations.allowRun(run, { ...permit, author: authority.sign(caller, subjectOf(permit.version)) });
@@ -183,7 +190,10 @@ export class Registry {
     return this.#view(workflow, saved);
   }
 
-  /** A schedule of unattended updates uses a standing approval, so only an admin or its author may change it. */
+  /**
+   * Throws unless the caller may change the workflow, if it is a schedule of unattended updates. Such a schedule uses a
+   * standing approval, so only an admin or its author may change it.
+   */
   #checkUpdateSchedule(name: string, caller: Principal): void {
     const { authority, policy } = this.#platform;
     const saved = name.startsWith(AUTO_UPDATE_PREFIX) ? this.#repository.saved.get(name) : undefined;
@@ -215,7 +225,7 @@ export class Registry {
     );
   }
 
-  /** Of the saved workflows. */
+  /** Returns the versions of the saved workflows that have steps which need an admin. */
   async privilegedVersions(): Promise<ReadonlySet<string>> {
     const { saved, definitions } = this.#repository;
     const versions = new Set<string>();
@@ -225,7 +235,7 @@ export class Registry {
   }
 
   async #isPrivileged(workflow: Workflow): Promise<boolean> {
-    // A method that no longer exists cannot be called.
+    // A method that no longer exists cannot be called, so it needs no admin.
     const verdicts = activitiesOf(workflow).map(([, activity]) =>
       needsAdmin(this.#platform.features, activity).catch(() => false),
     );

@@ -44,7 +44,7 @@ class Table<Value> {
     return entry === undefined ? undefined : this.#schema.safeParse(entry.value).data;
   }
 
-  /** Skips records that this version cannot read. Keys are relative to `prefix`. */
+  /** Lists the records under `prefix`, with keys relative to it. Skips records that this release cannot read. */
   list(prefix = ''): readonly Entry<Value>[] {
     return this.#backend.local.list(this.#prefix + prefix).entries.flatMap((entry) => {
       const { data } = this.#schema.safeParse(entry.value);
@@ -78,7 +78,7 @@ class Table<Value> {
     return { kind: 'delete-prefix', prefix: `${this.#prefix}${parent}/` };
   }
 
-  /** Holds if the key is still as this node sees it now. */
+  /** Returns a transaction check that passes only if the key still has the revision that this node sees now. */
   unchanged(key: string): Check {
     return {
       kind: 'revision',
@@ -92,12 +92,15 @@ export function versionOf(value: Workflow | Trigger): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 }
 
-/** What an author signs. */
+/** Returns the subject text that is signed to record the author of a workflow's version. */
 export function subjectOf(version: string): string {
   return `workflow ${version}`;
 }
 
-/** Named by its content, so that an unchanged trigger keeps its place when the workflow is edited. */
+/**
+ * Returns the key of a trigger's cursor. It includes a hash of the trigger, so that an unchanged trigger keeps its
+ * cursor when the workflow is edited.
+ */
 export function cursorKey(name: string, trigger: Trigger): string {
   return `${name}/${versionOf(trigger)}`;
 }
@@ -122,17 +125,17 @@ export function newRun(
 }
 
 export class Repository {
-  /** By version. */
+  /** The workflow definitions, by version. */
   readonly definitions: Table<Workflow>;
-  /** These four are by workflow name. `removed` says who removed one. */
+  /** Who removed each workflow, by workflow name. `saved`, `status` and `cursors` are keyed by workflow name too. */
   readonly removed: Table<Author>;
   readonly saved: Table<SavedRecord>;
   readonly status: Table<z.output<typeof statusRecord>>;
   readonly cursors: Table<z.output<typeof cursorRecord>>;
-  /** These two are by run. */
+  /** Every run's record, by run id. `active` lists the unfinished runs, also by id. */
   readonly runs: Table<RunRecord>;
   readonly active: Table<z.output<typeof activeRecord>>;
-  /** These two are by RUN/STEP. */
+  /** The records of steps, by `RUN/STEP`. `decisions` holds the decisions on approval steps under the same keys. */
   readonly steps: Table<StepRecord>;
   readonly decisions: Table<z.output<typeof decisionRecord>>;
   readonly #backend: Backend;
@@ -151,7 +154,7 @@ export class Repository {
     this.decisions = new Table(backend, 'decisions', decisionRecord);
   }
 
-  /** False if a check failed. */
+  /** Commits the writes as one transaction. Returns false if a check failed. */
   async commit(writes: readonly Change[], checks: readonly Check[] = [], by?: Principal): Promise<boolean> {
     const backend = (by && this.#backend.as?.(by)) ?? this.#backend;
     return (await backend.transact({ checks, writes })).succeeded;
@@ -180,7 +183,7 @@ export class Repository {
     return [this.runs.put(run.id, run), this.active.put(run.id, { workflow: run.workflow, cancelledBy: null })];
   }
 
-  /** A new trigger counts from `since`. */
+  /** Returns the writes that save a workflow. A new trigger handles the times and events from `since` on. */
   save(workflow: Workflow, record: SavedRecord, since: Millis): readonly Change[] {
     const { name, triggers = [] } = workflow;
     const wanted = triggers.map((trigger) => cursorKey(name, trigger));

@@ -1,16 +1,17 @@
-/** Keeps the history within its limits. */
+/** Deletes finished runs, so that the history stays within its limits. */
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import type { Term } from './journal.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
 import type { RunRecord } from './public/records.ts';
 
-/** Within this time the limit for each workflow does not apply, so that a burst of runs can be read. */
+/** How long a finished run is exempt from `historyPerWorkflowMax`, so that a burst of runs can be read. */
 const RECENT_MS = MINUTE;
 const DELETIONS_MAX = 300;
 
 /**
- * The finished runs to delete. A frequent workflow gives way first: each workflow's newest run outranks every second-newest. The store's
- * revision says which is newer, because a run may have ended under a wrong clock.
+ * Returns the ids of the finished runs to delete. A frequent workflow loses its runs first: every workflow's newest run
+ * is kept before any second-newest. Runs are ordered by the store's revision, because a run may have ended under a
+ * wrong clock.
  */
 export function expiredRuns(
   runs: readonly (RunRecord & { readonly revision?: number })[],

@@ -1,4 +1,4 @@
-/** The commands that read or steer runs and saved workflows. */
+/** The commands that read or control runs and saved workflows. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { approveOperation } from '#agent/features/cluster/changes/public/operation.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -111,7 +111,10 @@ export function cancel(invocation: Invocation, context: VerbContext): Promise<Ex
   });
 }
 
-/** The grant is for the saved version, so it is requested after the change. */
+/**
+ * Runs `workflow adopt` or `workflow restore`. A grant for the workflow's steps is requested after the change, because
+ * it is for the saved version.
+ */
 export function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const change = how === 'adopt' ? adoptWorkflow : restoreWorkflow;
   const run: typeof change.run = async (resolved, runContext) => {

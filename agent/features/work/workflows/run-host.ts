@@ -84,7 +84,7 @@ export class RunHost implements Host {
     if (kind === 'approval') return this.#awaitDecision(work);
     if (kind === 'notify') return this.#notify(work, schedule);
     if (kind === 'sleep') {
-      // The executor ends it at its deadline.
+      // The executor ends a `sleep` step at its deadline.
       await once(work.signal, 'abort');
       throw new Error('interrupted');
     }
@@ -117,7 +117,10 @@ export class RunHost implements Host {
     }
   }
 
-  /** A schedule starts nothing once it is removed, or once its node names refer to other machines. */
+  /**
+   * Returns the schedule that this run belongs to, or undefined for an ordinary workflow. Before an attempt has
+   * started, throws if the schedule was removed or its node names now refer to other machines.
+   */
   #schedule({ attempts, activity }: Work): ScheduleRecord | undefined {
     if (!isScheduleName(this.#run.workflow)) return undefined;
     const schedule = this.#context.term.repository.saved.get(this.#run.workflow)?.schedule;
@@ -129,7 +132,7 @@ export class RunHost implements Host {
     return schedule;
   }
 
-  /** The pool runs one job for each id, so a new coordinator finds the same job. */
+  /** Runs a `pool` step as a job. The pool runs one job for each id, so a new coordinator finds the same job. */
   async #runJob(work: Work): Promise<Result> {
     const { activity, signal, timeoutMs, annotate } = work;
     const pools = await this.#context.platform.use('pools');
@@ -158,7 +161,7 @@ export class RunHost implements Host {
     const { decisions } = this.#context.term.repository;
     const id = `${this.#run.id}/${key}`;
     const question = activity.approval?.slice(0, NOTIFICATION_CHARACTERS_MAX) ?? '';
-    // An answer that came while there was no coordinator counts, even if the timeout has passed since.
+    // A decision that was made while there was no coordinator counts, even if the timeout has passed since.
     if (decisions.get(id) === undefined) {
       await update({ state: 'waiting', note: 'needs approval', question });
       void this.#send(`${question} Answer with: robonet workflow approve ${this.#run.id} '${key}'`, id);
@@ -178,7 +181,7 @@ export class RunHost implements Host {
     }
   }
 
-  /** A schedule does not repeat its message while the last one is still shown. */
+  /** Runs a `notify` step. A schedule sends no new message while its last one is still shown. */
   async #notify({ activity, key }: Work, schedule: ScheduleRecord | undefined): Promise<Result> {
     const { notify = '' } = activity;
     if (schedule !== undefined && this.#context.term.repository.status.get(this.#run.workflow)?.told != null)
@@ -195,7 +198,10 @@ export class RunHost implements Host {
   }
 }
 
-/** Sends once for each key. Resolves with the reason if it fails. */
+/**
+ * Sends the owner a notification, at most once for each `key`. Resolves with the reason if that fails, otherwise with
+ * undefined.
+ */
 export function notifyOwner({ api }: Platform, source: string, text: string, key: string): Promise<string | undefined> {
   return api
     .call('alerts.notify', { source, summary: text.slice(0, NOTIFICATION_CHARACTERS_MAX), severity: 'warning', key })

@@ -13,14 +13,14 @@ import { planOfQuery } from './public/from-plan.ts';
 import { judge, type QueryOutput } from './judge.ts';
 import { selectedBy, selectorOf } from './public/selection.ts';
 
-/** With the queries of plugins, if the plan uses any. */
+/** Returns the built-in verbs, with the queries of plugins added if the plan uses any. */
 export async function installedVerbs(api: ApiCaller, plan: Graph): Promise<Verbs> {
   if ((stepOf(plan, 'scatter')?.questions ?? []).every((name) => named(BUILT_IN.questions, name) !== undefined))
     return BUILT_IN;
   return { ...BUILT_IN, questions: [...BUILT_IN.questions, ...(await api.call('queries.installed', {}))] };
 }
 
-/** Fails if too few nodes answer to draw a conclusion. */
+/** Runs a `query` step. The outcome is an error if too few nodes answer to draw a conclusion. */
 export async function runQuery(
   { api, node }: Platform,
   activity: Activity,

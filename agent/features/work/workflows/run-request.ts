@@ -15,11 +15,14 @@ const POLL_MS = 200;
 
 interface Requested {
   readonly request: string;
-  /** Selected nodes that cannot do it. */
+  /** The selected nodes that cannot run the action, each with the reason. */
   readonly skipped: readonly { readonly name: string; readonly why: string }[];
 }
 
-/** Without `isAuthorized`, the request does not count as a person's approval at this node. */
+/**
+ * Makes the high-risk request for an `action` or `operation` step. Without `isAuthorized`, the request does not count
+ * as a person's approval at this node.
+ */
 export async function requestApproval(
   { api, approvals, node }: Platform,
   { activity, reason }: AttemptRequest,
@@ -35,7 +38,7 @@ export async function requestApproval(
   }
   const status = node.status();
   const selector = selectorOf(status, activity);
-  // `act` refuses a listed node that is offline, but only those that the step names are indispensable.
+  // `act` refuses a listed node that is offline, so offline nodes are skipped here unless the step names them.
   const named = [activity, ...(activity.any_of ?? [])].flatMap((one) => listOf(one.on));
   const offline = status.nodes.filter(
     ({ aid, name, self, liveness }) => selector.on.includes(aid) && !self && liveness !== 'up' && !named.includes(name),
@@ -54,7 +57,10 @@ export async function requestApproval(
   return { request: request ?? '', skipped: [...offline.map(({ name }) => ({ name, why: 'offline' })), ...left] };
 }
 
-/** Aborting `stop` cancels the request; a node whose turn has begun finishes it. */
+/**
+ * Waits until a high-risk request has ended, and returns the step's outcome. Aborting `stop` cancels the request; a
+ * node that has begun its part finishes it.
+ */
 export async function followRequest(
   { node, signal }: Platform,
   { request, skipped }: Requested,

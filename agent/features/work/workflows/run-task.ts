@@ -19,7 +19,10 @@ import { findFile, outcomeOf } from './stored-values.ts';
 import { Uploads } from './uploads.ts';
 
 const STDERR_BYTES = 300;
-/** The coordinator's timeout comes first; the task's own is for a node that is cut off. */
+/**
+ * The time added to a step's timeout for its task, so that the coordinator's timeout comes first. The task's own
+ * timeout is for a node that has lost contact with the coordinator.
+ */
 const TIMEOUT_SLACK_MS = 1_000;
 
 /** Resolves with the token of a grant that `node` already holds for the step, or null. */
@@ -44,7 +47,10 @@ export function commandOf({
   };
 }
 
-/** `input` resolves with the reason why the task did not get all of its input, or null. */
+/**
+ * Starts a step's task and sends it its input. Returns the task's id, and `input`, which resolves with the reason why
+ * the task did not get all of its input, or with null.
+ */
 export async function startTask(
   platform: Platform,
   request: AttemptRequest,
@@ -108,7 +114,8 @@ export async function startTask(
         yield* api.stream('objects.get', { name: object.name, version: object.version });
     } catch (error) {
       problem = `a stored file cannot be read: ${messageOf(error)}`;
-      // Closing the input would let the command take a part of a streamed file for the whole.
+      // The error is rethrown, because closing the input would let the command take a part of a streamed file for the
+      // whole.
       throw error;
     }
     if (stdin !== undefined) yield Buffer.from(stdin);
@@ -122,7 +129,10 @@ export async function startTask(
   return { id, input: sent.then(() => problem) };
 }
 
-/** For a workflow that they have not approved, asks the voters for one run of this command. Returns the token that goes with it. */
+/**
+ * Asks the voters to approve one run of a step's command, for a workflow that they have not approved as a whole.
+ * Returns the token that claims the grant.
+ */
 async function obtainGrant(
   platform: Platform,
   { activity: { grant = {}, secrets = {} }, reason }: AttemptRequest,
@@ -166,7 +176,7 @@ export async function finishTask(
     if (stream === 1) keep(files.push(data));
     else stderr = Buffer.concat([stderr, data.subarray(-STDERR_BYTES)]).subarray(-STDERR_BYTES);
   });
-  // If it cannot be cancelled, it has ended already.
+  // If the task cannot be cancelled, it has ended already.
   const cancel = (): void => void api.call('task-cancel', { task: id }).catch(() => undefined);
   if (stop.aborted) cancel();
   stop.addEventListener('abort', cancel);

@@ -26,7 +26,7 @@ const COLOURS = {
 } as const;
 const INDENT_MAX = 6;
 const CELL_CHARACTERS_MIN = 24;
-/** Kinds of steps that leave nothing behind. */
+/** The kinds of steps that change nothing, and so have nothing to undo. */
 const READ_ONLY = ['query', 'approval', 'sleep', 'notify'];
 
 export const isItem = ({ name }: StepView): boolean => name.endsWith(']');
@@ -61,7 +61,7 @@ export function headline({ id, workflow, state, startedAt, endedAt, cancelledBy,
   return `run ${id} of ${workflow}: ${doing}, ${coordinator === null ? 'waiting for a coordinator' : `coordinated by ${coordinator}`}`;
 }
 
-/** Each step is indented below those it follows. */
+/** Returns the lines of a table of a run's steps, in which each step is indented below the steps that it follows. */
 export function graphLines(
   run: RunView,
   palette: Palette,
@@ -92,7 +92,10 @@ export function graphLines(
   );
 }
 
-/** Every attempt of the steps that had trouble, and after a failure or cancellation what was undone. */
+/**
+ * Returns lines that list every attempt of the steps that had an error and, after a failure or cancellation, what was
+ * undone.
+ */
 export function reportLines(run: RunView): readonly string[] {
   const lines = run.steps.flatMap((step) => [
     ...attemptLines(step.name, step),

@@ -1,4 +1,4 @@
-/** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
+/** Starts, reads and controls runs from any node. The coordinator reads the changes from the store. */
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -27,7 +27,7 @@ export class Runs {
   readonly #platform: Platform;
   readonly #repository: Repository;
   readonly #registry: Registry;
-  /** Runs whose start is being committed. */
+  /** The number of runs whose start is being committed. */
   #starting = 0;
 
   constructor(platform: Platform, repository: Repository, registry: Registry) {
@@ -53,7 +53,10 @@ export class Runs {
     return this.#create(workflow, { inputs, origin, version, ...(rules && { rules }) }, caller, dryRun);
   }
 
-  /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
+  /**
+   * Starts a new run that reuses the results of a finished one. It uses the given definition, else the saved one if
+   * that was saved after the old run began, else the old run's own.
+   */
   async retry(
     { run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>,
     caller: Principal,
@@ -126,7 +129,7 @@ export class Runs {
       );
   }
 
-  /** The first answer counts. */
+  /** Approves or rejects a waiting step. Only the first decision counts. */
   async approve(
     { run: reference, step, approved, dryRun }: Input<'workflows.approve'>,
     caller: Principal,
@@ -167,13 +170,16 @@ export class Runs {
     }
   }
 
-  /** Newest first. */
+  /** Returns the runs of the workflow `name`, or of all workflows, newest first. */
   list(name?: string): RunRecord[] {
     const all = this.#repository.runs.list().toSorted((a, b) => b.created - a.created);
     return all.map(({ value }) => value).filter(({ workflow }) => name === undefined || workflow === name);
   }
 
-  /** By id, by the beginning of one, or the latest run of a workflow. */
+  /**
+   * Finds a run by its id, a prefix of its id, or a workflow's name, which selects that workflow's latest run. Throws
+   * if there is none or several.
+   */
   async find(reference: string): Promise<RunRecord> {
     const exact = this.#repository.runs.get(reference);
     if (exact !== undefined) return exact;
@@ -254,7 +260,10 @@ export class Runs {
     }
   }
 
-  /** Without a quorum, this node's copy has to do. */
+  /**
+   * Brings this node's copy of the store up to date with a linearizable read. Without a quorum, the copy is used as it
+   * is.
+   */
   async #catchUp(): Promise<void> {
     await this.#platform.store.get(ELECTION).catch((error: unknown) => {
       if (!isFault(error)) throw error;

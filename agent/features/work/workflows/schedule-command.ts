@@ -58,7 +58,7 @@ function nextWords({ running, suspended, nextAt }: ScheduleView): string {
 
 const STATES = { well: 'well', told: 'notification', failed: 'failed' } as const;
 
-/** `robonet schedule show`. */
+/** Runs `robonet schedule show`, which prints a schedule's steps and its last result. */
 export async function showSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const shown = await read(invocation, context);
   context.output.document('schedule', shown.fields);
@@ -107,7 +107,7 @@ async function read(invocation: Invocation, { signal }: VerbContext) {
   return { schedule, verbs, conclusion, fields };
 }
 
-/** `robonet schedule run`: now, and to its end. */
+/** Runs `robonet schedule run`, which starts a schedule now and waits until it ends. */
 export function runSchedule(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   let ended: Awaited<ReturnType<typeof read>> | undefined;
   const run: typeof runScheduleNow.run = async (schedule, runContext) => {

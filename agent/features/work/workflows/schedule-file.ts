@@ -11,12 +11,12 @@ import { scheduleRecord, statusRecord } from './public/records.ts';
 
 const fileEntry = z.strictObject({
   ...scheduleRecord.shape,
-  /** Absent in release 0.1, whose schedules follow the machine's zone. */
+  /** The schedule's time zone. Absent in release 0.1, whose schedules follow the machine's zone. */
   zone: z.string().optional(),
   addedAt: z.number(),
-  /** All times up to this one have been handled. */
+  /** The time up to which all scheduled times have been handled. */
   served: z.number(),
-  /** An action that had not ended when release 0.1 stopped. */
+  /** The action that was still under way when release 0.1 stopped; null if there was none. */
   ordering: z.strictObject({ at: z.number(), request: z.string().nullable() }).nullable(),
   last: statusRecord.shape.last,
   told: statusRecord.shape.told,
@@ -25,10 +25,10 @@ const record = z.strictObject({ kept: fileEntry.optional(), removed: z.string().
 
 export type FileEntry = z.output<typeof fileEntry>;
 
-/** Its methods throw the disk's faults. */
+/** The schedule journal on disk, with its entries in memory. The methods throw if the disk fails. */
 export class ScheduleFile {
   readonly entries = new Map<string, FileEntry>();
-  /** Why entries may be missing. */
+  /** The damage found while reading the file, each a reason why entries may be missing. */
   readonly damage: string[] = [];
   /** False if the file is missing or cut short. A schedule that it lacks may then still exist. */
   readonly isComplete: boolean = false;
@@ -55,7 +55,7 @@ export class ScheduleFile {
       }
   }
 
-  /** Durable when it returns. */
+  /** Adds or replaces an entry. The change is durable when the method returns. */
   put(entry: FileEntry): void {
     this.entries.set(entry.id, entry);
     this.#append({ kept: entry });

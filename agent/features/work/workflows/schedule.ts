@@ -1,14 +1,16 @@
-/** A schedule is a saved workflow that was made from a sentence. These are the shapes that its commands report. */
+/** The types that the schedule commands report. A schedule is a saved workflow that was made from a sentence. */
 import { type Graph, stepOf } from './public/plans/graph.ts';
 import type { Timing } from './public/plans/timing.ts';
 import type { Outcome } from '#agent/features/work/queries/public/outcome.ts';
 import type { Millis } from '#core/time/time.ts';
 
 export interface RunEnd {
-  /** `told`: the condition after "tell me if" is met. */
+  /** How the run ended. `told` means that its notification condition, the part after "tell me if", is met. */
   readonly state: 'well' | 'told' | 'failed';
   readonly text: string;
-  /** The nodes it is about. A result about the same nodes as last time raises no new event. */
+  /**
+   * The names of the nodes that the result is about. A result about the same nodes as last time raises no new event.
+   */
   readonly nodes: readonly string[];
 }
 
@@ -23,15 +25,17 @@ export interface ScheduleView {
   readonly steps: Graph;
   readonly when: string;
   readonly nextAt: Millis;
-  /** Why it will not run at `nextAt`. */
+  /** Why the schedule will not run at `nextAt`; absent if it will. */
   readonly suspended?: string;
   readonly running: boolean;
   readonly last: LastRun | null;
-  /** Shown by `robonet status` until a run finds nothing or it is dismissed. */
+  /**
+   * The notification that `robonet status` shows until a run finds nothing or it is dismissed; null if there is none.
+   */
   readonly told: { readonly since: Millis; readonly text: string } | null;
 }
 
-/** The nodes' answers by question. */
+/** The nodes' outcomes for each query, as pairs of the query's name and its outcomes. */
 export type Answers = readonly (readonly [string, readonly Outcome[]])[];
 
 export function timingOf(steps: Graph): Timing {

@@ -1,4 +1,7 @@
-/** Fires triggers. A run is created in the transaction that advances its trigger's cursor, so it starts once, whoever coordinates. */
+/**
+ * Fires triggers. A run is created in the transaction that advances its trigger's cursor, so it starts only once, even
+ * if the coordinator changes.
+ */
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -14,10 +17,10 @@ import { type Change, cursorKey, newRun, subjectOf } from './repository.ts';
 import { missedStatus } from './status.ts';
 import { dueOf, isTimed, nextAfter } from './public/timing.ts';
 
-/** The clock can be set at any moment. */
+/** The longest time between checks of the triggers, because the clock can be set at any moment. */
 const CHECK_MS = 30_000;
 const RETRY_MS = 1_000;
-/** Events that arrive together are handled in the order of their times. */
+/** How long events are collected, so that those which arrive together are handled in the order of their times. */
 const GATHER_MS = 50;
 
 interface Entry {
@@ -45,7 +48,7 @@ export function advance({ position, seen }: Cursor, { id, at }: Pick<TriggerEven
 export class Scheduler {
   readonly #platform: Platform;
   readonly #term: Term;
-  /** On the monotonic clock. */
+  /** The monotonic time before which timed triggers do not fire, so that other nodes can connect first. */
   readonly #settledAt: Millis;
   readonly #wakeup = new Wakeup();
   readonly #subscriptions = new Map<string, Subscription>();
@@ -56,7 +59,7 @@ export class Scheduler {
     this.#settledAt = settledAt;
   }
 
-  /** Until the term ends. */
+  /** Fires the triggers of all saved workflows until the coordinator's term ends. */
   async run(): Promise<void> {
     const { repository, signal } = this.#term;
     const unsubscribe = repository.saved.onChange('', this.#wakeup.wake);
@@ -88,7 +91,10 @@ export class Scheduler {
     return (workflow.triggers ?? []).map((trigger) => ({ key: cursorKey(name, trigger), trigger, workflow, saved }));
   }
 
-  /** Reads and commits without a pause in between. Returns the time until the trigger needs attention again. */
+  /**
+   * Fires one trigger if it is due, and returns the milliseconds until it must be checked again. Nothing is awaited
+   * between reading its records and committing.
+   */
   async #handle(name: string, key: string): Promise<Millis> {
     const entry = this.#entriesOf(name).find((one) => one.key === key);
     const cursor = this.#term.repository.cursors.get(key);
@@ -163,7 +169,7 @@ export class Scheduler {
   }
 
   #start({ workflow, saved }: Entry, trigger: RunRecord['trigger']): readonly Change[] {
-    // `robonet status` reports it.
+    // No run starts if the author has lost their rights; `robonet status` reports that.
     if (this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version)).role === null) return [];
     const startedAt = Math.round(this.#platform.clock.now().wall);
     return this.#term.repository.start(

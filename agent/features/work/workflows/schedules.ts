@@ -55,9 +55,9 @@ export class Schedules {
     return draftOf(steps, this.#platform.node, this.#now());
   }
 
-  /** The same plan is saved once. */
+  /** Adds a schedule and returns it. If a schedule with the same plan exists, returns that one instead. */
   async add(sentence: string, steps: Graph, caller: Principal): Promise<ScheduleView> {
-    // Refuses what cannot run while a person is there to read why.
+    // A schedule that cannot run is refused now, while a person is there to read why.
     await this.draft(steps);
     const id = graphId(steps);
     const all = this.#all();
@@ -87,7 +87,7 @@ export class Schedules {
       .sort((a, b) => a.nextAt - b.nextAt);
   }
 
-  /** Does nothing if it is running. */
+  /** Starts a run of a schedule now, unless one is already running. */
   async runNow(prefix: string, caller: Principal): Promise<ScheduleView> {
     const located = this.find(prefix);
     const { repository, name, saved } = located;
@@ -121,7 +121,7 @@ export class Schedules {
   async remove(prefix: string, caller: Principal): Promise<ScheduleView> {
     const located = this.find(prefix);
     const view = this.view(located);
-    // It is in both stores while it moves.
+    // A schedule is in both stores while it moves from the local store to the replicated one.
     const [local] = this.#repositories;
     for (const repository of this.#repositories)
       if (repository.saved.get(located.name) !== undefined)

@@ -38,14 +38,14 @@ const MIGRATIONS = [
    CREATE TABLE local_store (key TEXT PRIMARY KEY, value TEXT NOT NULL)`,
   'CREATE TABLE permits (id TEXT PRIMARY KEY, permit TEXT NOT NULL)',
 ];
-/** The coordinator stays this long after its last work, to prune the history and to start a next run at once. */
+/** How long a node stays coordinator after its last work, to prune the history and to start a next run at once. */
 const LINGER_MS = 30_000;
 const MIGRATION_MS = 5_000;
 const ANSWERS_MS_MAX = 5_000;
 
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const { store, leader, streams, api, log } = platform;
-  // An attempt that a power cut erased from the disk would start again.
+  // Writes are fully synced, because an attempt that a power cut erased from the disk would start again.
   const database = await platform.state.database({
     migrations: MIGRATIONS,
     pragmas: 'PRAGMA synchronous = FULL',
@@ -211,7 +211,10 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   };
 }
 
-/** Keeps something running while there are triggers or unfinished runs. `begin` returns the function that ends it. */
+/**
+ * Calls `begin` when there are triggers or unfinished runs, and the function that it returns once there have been none
+ * for `LINGER_MS`. Returns a function that ends all this.
+ */
 function whileBusy(repository: Repository, begin: () => () => Promise<void>): () => Promise<void> {
   const { saved, active, cursors } = repository;
   let end: (() => Promise<void>) | undefined;

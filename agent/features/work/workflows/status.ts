@@ -20,7 +20,10 @@ export function describeFailure(records: Records): string {
   return step === undefined ? 'it could not be run' : `step ${name ?? ''}: ${step.note ?? 'failed'}`;
 }
 
-/** A manual run reports to whoever started it, so its failure raises nothing. */
+/**
+ * Returns a saved workflow's status after a run. A failed manual run raises no notification, because it reports to
+ * whoever started it.
+ */
 export function workflowStatus(before: Status, run: RunRecord, records: Records): Status {
   if (run.state === 'succeeded') return { ...before, told: null };
   if (run.state !== 'failed' || run.trigger.kind === 'manual') return before;
@@ -42,7 +45,7 @@ export function scheduleStatus(before: Status, schedule: ScheduleRecord, run: Ru
       : isAction
         ? actionEnd(records, hasTell)
         : queryEnd(records, before);
-  // Someone who asked to be told also needs to know when the check itself failed.
+  // A user who asked for a notification also needs to know when the check itself failed.
   const isShown = end.state === 'told' || (end.state === 'failed' && hasTell);
   const isSame =
     before.last?.state === end.state &&
@@ -94,7 +97,7 @@ function queryEnd(records: Records, { told, last }: Status): RunEnd {
   const output = query?.output as QueryOutput | undefined;
   if (query?.state !== 'succeeded' || output === undefined)
     return ended('failed', query?.note ?? 'the answers were too large', named(output?.concerns));
-  // A node that was too hot and is silent now has not cooled down.
+  // A condition has not cleared just because its node stopped responding: a node that was too hot may still be.
   const silent = output.unreachable.filter(({ name }) => told !== null && last?.nodes.includes(name) === true);
   if (!output.alert && silent.length > 0)
     return ended(

@@ -1,6 +1,7 @@
 /**
- * The workflows whose grants and secrets the voters approved for this node: a saved one until it is replaced or removed, or one run. The origin
- * of a run can then have those steps run here as they are written, and nothing else, without a person at each attempt.
+ * Records the workflows whose grants and secrets the voters approved for this node: a saved workflow until it is
+ * replaced or removed, or one run. The node that a run originates from can then have those steps run here exactly as
+ * written, without a person approving each attempt.
  */
 import { randomBytes, hash } from 'node:crypto';
 import * as z from 'zod';
@@ -25,10 +26,16 @@ import { type Repository, versionOf } from './repository.ts';
 import { commandOf } from './run-task.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** A run may wait for a person before its first step with a grant. */
+/**
+ * How long an unused approval is kept. It is long because a run may wait for a person before its first step with a
+ * grant.
+ */
 const UNUSED_MS_MAX = 7 * DAY;
 
-/** `usedBy` is the run that took it, or the workflow's name once this node has seen it saved. */
+/**
+ * An approved grant as this node stores it. `usedBy` is the id of the run that claimed it, or the workflow's name once
+ * this node has seen it saved.
+ */
 const held = workflowGrant.extend({ at: z.number(), usedBy: z.string().optional() });
 type Held = z.output<typeof held>;
 type Inputs = Readonly<Record<string, string>>;
@@ -38,7 +45,10 @@ function digestOf(workflow: Workflow, inputs: Inputs): string {
   return hash('sha256', JSON.stringify([workflow, values]), 'hex');
 }
 
-/** What the approvers read. Stored grants are compared with it, so its wording must not change. */
+/**
+ * Describes the steps that have grants, for the approvers. Stored grants are compared with this text, so its wording
+ * must not change.
+ */
 function describeSteps(workflow: Workflow): string {
   return activitiesOf(workflow)
     .filter(([, activity]) => isGranted(activity))
@@ -61,7 +71,10 @@ export class StepGrants {
     });
   }
 
-  /** What the voters must approve. Null if no step has a grant, or if it cannot run with these inputs. */
+  /**
+   * Returns the request that the voters must approve for a workflow's steps. Returns null if no step has a grant, or if
+   * the workflow cannot run with these inputs.
+   */
   requestFor(workflow: Workflow, given: Inputs, isSaved: boolean): GrantRequest | null {
     const { members } = this.#platform;
     const granted = activitiesOf(workflow).filter(([, activity]) => isGranted(activity));
@@ -104,7 +117,7 @@ export class StepGrants {
         return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || at >= cutoff)
           ? [grant]
           : [];
-      // Its unfinished runs keep it.
+      // The unfinished runs of a replaced or removed workflow keep its grant.
       return active
         .keys()
         .flatMap((run) => (runs.get(run)?.version === version ? [{ ...grant, isSaved: false, usedBy: run }] : []));
@@ -112,7 +125,10 @@ export class StepGrants {
     if (JSON.stringify(after) !== JSON.stringify(before)) this.#file.writeJson(after);
   }
 
-  /** On the origin: the token for one task on `node`, or null if that node holds no approval for the step. */
+  /**
+   * Asks `node` for the token that lets one task of a step use its grant. Runs on the run's origin. Returns null if
+   * that node holds no approval for the step.
+   */
   async claimAt(node: string, request: AttemptRequest, files: GrantClaim['files']): Promise<string | null> {
     const workflow = this.#repository.definitions.get(request.version);
     const inputs = this.#repository.runs.get(request.run)?.inputs;
@@ -120,13 +136,16 @@ export class StepGrants {
     return this.#platform.rpc
       .call(node, 'workflows.claim-grant', { workflow, inputs, request, files })
       .catch((error: unknown) => {
-        // An older agent.
+        // An older agent lacks this method, and so holds no approval.
         if (!isUnsupportedByPeer(error)) throw error;
         return null;
       });
   }
 
-  /** The other end of `claimAt`. */
+  /**
+   * Handles another node's `claimAt` call. Returns a token for one task if the step matches an approved workflow,
+   * otherwise null.
+   */
   async claim(
     { workflow: definition, inputs: given, request, files }: GrantClaim,
     from: string,

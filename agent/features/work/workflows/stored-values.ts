@@ -27,13 +27,16 @@ export async function storeText(api: ApiCaller, text: string): Promise<StoredVal
   return { name, version, bytes: bytes.length };
 }
 
-/** The name gives the content, so any version will do. */
+/** Reads a stored value and parses it as JSON. The name is a hash of the content, so any version will do. */
 export async function loadJson(api: ApiCaller, { name }: StoredValue): Promise<unknown> {
   const { version } = await findObject(api, name, undefined, KNOWN_FILE_MS);
   return JSON.parse(await readText(api.stream('objects.get', { name, version })));
 }
 
-/** A large output is kept only if another step uses it. */
+/**
+ * Returns the outcome of a step with this output. A large output goes to the object store if another step uses it, and
+ * is dropped otherwise.
+ */
 export async function outcomeOf(api: ApiCaller, output: unknown, isUsed = false): Promise<Outcome> {
   const json = JSON.stringify(output ?? null);
   const bytes = Buffer.byteLength(typeof output === 'string' ? output : json);
@@ -46,7 +49,9 @@ export async function outcomeOf(api: ApiCaller, output: unknown, isUsed = false)
   }
 }
 
-/** Follows links, whose stored content is only a path. */
+/**
+ * Finds a stored file, following stored symbolic links, whose content is only a path. Throws if there is no such file.
+ */
 export async function findFile(api: ApiCaller, name: string, version: string | undefined): Promise<ObjectInfo> {
   let object: ObjectInfo | null = await findObject(api, name, version);
   for (let links = 0; object !== null && links <= LINKS_MAX; links += 1) {
@@ -60,7 +65,10 @@ export async function findFile(api: ApiCaller, name: string, version: string | u
   throw new Error(`${name} is a link that leads to no stored file`);
 }
 
-/** A file that was just stored on another node takes a moment to be known here. */
+/**
+ * Finds a stored object, retrying for `waitMs`, because an object that was just stored on another node takes a moment
+ * to be known here.
+ */
 async function findObject(
   api: ApiCaller,
   name: string,

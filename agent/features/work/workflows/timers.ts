@@ -1,7 +1,7 @@
 import type { Millis } from '#core/time/time.ts';
 import type { Clock } from '#agent/platform/time/clock.ts';
 
-/** Long timers look at the wall clock this often, because machines sleep and clocks are set. */
+/** How often a long timer checks the wall clock, because machines sleep and clocks are set. */
 const CHECK_MS = 30_000;
 
 /** A timer of any length on the node's wall clock. Returns the function that clears it. */

@@ -15,7 +15,7 @@ export class Uploads implements ResultSink {
   readonly #names: ReadonlyMap<string, string>;
   readonly #uploads = new Map<string, Upload>();
 
-  /** `names` has the stored name of each file. */
+  /** `names` maps each file in the command's working directory to its name in the store. */
   constructor(api: ApiCaller, names: Readonly<Record<string, string>>) {
     this.#api = api;
     this.#names = new Map(Object.entries(names).map(([file, name]) => [encodePath(file), name]));
@@ -48,7 +48,7 @@ export class Uploads implements ResultSink {
     }
   }
 
-  /** Returns the versions by stored name. */
+  /** Completes all uploads, and returns the version of each by its stored name. */
   async commit(): Promise<Record<string, string>> {
     const versions: Record<string, string> = {};
     for (const [name, { body, stored }] of this.#uploads) {

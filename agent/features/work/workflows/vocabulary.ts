@@ -42,7 +42,10 @@ const WORKFLOW: NameType = {
   },
   takesPrecedence: true,
 };
-/** Any other workflow is more than its schedule, so "remove the backup schedule" must not remove it. */
+/**
+ * The workflows that were saved from a scheduled sentence. Any other workflow is more than its schedule, so "remove the
+ * backup schedule" must not remove it.
+ */
 const SCHEDULED: NameType = {
   nouns: 'schedule',
   list: async (api) =>
@@ -68,7 +71,10 @@ function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined):
   return isWithin(startedAt, range) || (startedAt < (range?.from ?? 0) && (endedAt ?? Infinity) >= (range?.from ?? 0));
 }
 
-/** A frequent workflow keeps only its latest runs. */
+/**
+ * Returns notes about the workflows whose runs in `range` may have been deleted, because a frequent workflow keeps only
+ * its latest runs.
+ */
 function droppedRuns(runs: readonly RunRecord[], range: TimeRange | undefined): readonly string[] {
   return [...Map.groupBy(runs, ({ workflow }) => workflow)]
     .filter(([, own]) => own.length >= LIMITS.historyPerWorkflowMax || runs.length >= LIMITS.historyRunsMax)

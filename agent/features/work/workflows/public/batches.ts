@@ -1,7 +1,10 @@
-/** A `for_each` over a long list runs in batches. The results of a finished batch move to the object store, so that its records stay few. Pure. */
+/**
+ * A `for_each` over a long list runs in batches. The results of a finished batch move to the object store, so that the
+ * run keeps few records. Pure.
+ */
 import type { StepRecord } from './records.ts';
 
-/** What is kept of an item. */
+/** The part of an item's record that is kept once its batch has finished. */
 export type ItemResult = Pick<StepRecord, 'state' | 'output' | 'outputDropped' | 'digest'>;
 
 export function resultOf({ state, output, outputDropped, digest }: StepRecord): ItemResult {

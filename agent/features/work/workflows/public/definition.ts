@@ -53,7 +53,7 @@ const query = z
   })
   .describe('questions for the nodes that `on` and `needs` select');
 
-/** The keys that say what a step does. A step has exactly one. */
+/** The keys that select what a step does. A step has exactly one of them. */
 export const KINDS = [
   'run',
   'skill',
@@ -221,7 +221,7 @@ export function kindOf(checked: Activity): Kind {
   return KINDS.find((kind) => checked[kind] !== undefined) ?? 'run';
 }
 
-/** A bare number counts seconds. */
+/** Converts a validated duration to milliseconds. A bare number counts seconds. */
 export function millisOf(checked: string | number): Millis {
   const reading = parseDuration(String(checked));
   return reading.kind === 'value' ? reading.value : 0;
@@ -235,18 +235,21 @@ export function isGranted({ grant, secrets }: Activity): boolean {
   return (grant ?? secrets) !== undefined;
 }
 
-/** The file names that stand for the command's input and output. */
+/** The file names in `download` and `upload` that stand for the command's standard input and output. */
 export const STREAMS = { download: '/dev/stdin', upload: '/dev/stdout' } as const;
 
 export const ROLES = ['main', 'fallback', 'compensate'] as const;
 export type Role = (typeof ROLES)[number];
 
-/** Whether it restricts its nodes in any way. */
+/** Returns whether an activity restricts its nodes in any way. */
 export function hasSelection({ on, needs, except, without, any_of: alternatives }: Activity): boolean {
   return alternatives !== undefined || [on, needs, except, without].some((value) => listOf(value).length > 0);
 }
 
-/** A step's own activity, without the keys that place it in the graph, or one of its two others. */
+/**
+ * Returns a step's main activity, its fallback or its compensation, according to `role`. The main activity is the step
+ * without the keys that place it in the graph.
+ */
 export function activityOf(from: Step, role: Role): Activity | undefined {
   if (role !== 'main') return from[role];
   return Object.fromEntries(Object.entries(from).filter(([key]) => Object.hasOwn(activity.shape, key)));

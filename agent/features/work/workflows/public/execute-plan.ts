@@ -4,14 +4,17 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { Executor, type Host } from './executor.ts';
 import { type Act, compilePlan } from './from-plan.ts';
 
-/** The caller does the work of each step, for example at a terminal. Returning null or false fails the step, and skips those after it. */
+/**
+ * The functions with which the caller does the work of each step, for example at a terminal. Returning null or false
+ * fails the step, and skips the steps after it.
+ */
 export interface PlanPerformer {
-  /** Once for each stage, before its actions. Returns the names of the matching nodes. */
+  /** Runs a stage's query, once, before that stage's actions. Returns the names of the matching nodes. */
   query(stage: Graph): Promise<readonly string[] | null>;
   act(stage: Graph, act: Act): Promise<boolean>;
 }
 
-/** Rejects with the error that a step threw. */
+/** Runs the plan's steps in order through `performer`. Rejects with the first error that a step threw. */
 export async function executePlan(plan: Graph, performer: PlanPerformer): Promise<void> {
   const { steps, sources } = compilePlan(plan, () => undefined, true);
   const { signal } = new AbortController();
@@ -19,12 +22,12 @@ export async function executePlan(plan: Graph, performer: PlanPerformer): Promis
   const host: Host = {
     signal,
     now: systemClock.wall,
-    // The performer has its own deadlines.
+    // No timers are set, because the performer has its own deadlines.
     setTimer: () => () => undefined,
     save: () => Promise.resolve(),
     saveLater: () => undefined,
     forget: () => undefined,
-    // A plan has no fan-out and passes on only lists of nodes.
+    // A plan stores no values: it has no `for_each`, and passes on only lists of nodes.
     store: () => Promise.reject(new Error('a plan stores no values')),
     load: () => Promise.reject(new Error('a plan stores no values')),
     stop: () => Promise.resolve(undefined),

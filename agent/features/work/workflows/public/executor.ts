@@ -1,6 +1,6 @@
 /**
- * Runs a workflow's graph. An attempt is saved before it starts, and a result before any step that depends on it. So a new
- * executor that is given the saved records continues where the last one stopped.
+ * Runs a workflow's graph. An attempt is saved before it starts, and a result before any step that depends on it. A new
+ * executor that is given the saved records therefore continues where the last one stopped.
  */
 import { createHash } from 'node:crypto';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -26,29 +26,32 @@ import {
 import { renderActivity, type Rendered } from './render.ts';
 import { requireText, toList } from './values.ts';
 
-/** One attempt, as the host sees it. */
+/** One attempt of a step, as the executor hands it to its host. */
 export interface Work {
   readonly step: string;
   readonly role: Role;
   readonly key: string;
-  /** From 1. */
+  /** The attempt number, starting at 1. */
   readonly number: number;
   readonly activity: Rendered;
-  /** Another step reads its output. */
+  /** True if another step reads this step's output. */
   readonly isOutputUsed: boolean;
   /** Aborted by a cancellation, by the timeout, and when the executor stops. */
   readonly signal: AbortSignal;
   readonly timeoutMs: Millis;
-  /** The versions of its downloads that this run stored, or was triggered by. */
+  /** The versions to download, by stored name, for the files that this run uploaded or was triggered by. */
   readonly versions: Record<string, string>;
   readonly attempts: () => readonly Attempt[];
   /** Saves a change to the step and to this attempt. */
   readonly update: (step: Partial<StepRecord>, attempt?: Partial<Attempt>) => Promise<void>;
-  /** Adds details that need not be durable yet. */
+  /** Adds details to this attempt's record, without waiting until they are durable. */
   readonly annotate: (attempt: Partial<Attempt>) => void;
 }
 
-/** `lost`: the attempt is given up, and another may start without counting as a retry. */
+/**
+ * The outcome of an attempt. `lost` means that the attempt was abandoned, and another may start without counting as a
+ * retry.
+ */
 export type Result = Outcome & { readonly lost?: true };
 
 export interface Host {
@@ -59,7 +62,7 @@ export interface Host {
   setTimer(delayMs: Millis, callback: () => void): () => void;
   /** Resolves when this record and all earlier ones are durable. */
   save(key: string, record: StepRecord): Promise<void>;
-  /** Saves it with the next record, or after a moment. */
+  /** Saves a record together with the next save, or after a short delay. */
   saveLater(key: string, record: StepRecord): void;
   /** Deletes the record with the next save. */
   forget(key: string): void;
@@ -68,7 +71,10 @@ export interface Host {
   load(stored: StoredValue): Promise<unknown>;
   /** Starts the attempt, or follows it if an earlier executor started it. Throwing fails the attempt. */
   perform(work: Work): Promise<Result>;
-  /** Ends an attempt early. Returns its outcome if it had succeeded already, or why it may still be running. */
+  /**
+   * Ends an attempt early. Returns its outcome if it had already succeeded, an error if it may still be running, and
+   * otherwise undefined.
+   */
   stop(work: Work): Promise<Outcome | undefined>;
 }
 
@@ -86,7 +92,9 @@ interface Instance {
   readonly vertex: Vertex;
   readonly key: string;
   readonly scope: Scope;
-  /** Its result in the run that this one retries, if no record holds that. */
+  /**
+   * The item's result in the run that this run retries, if that result comes from a stored batch instead of a record.
+   */
   readonly earlier?: StepRecord | undefined;
 }
 
@@ -95,7 +103,10 @@ export class Executor {
   readonly #execution: Execution;
   readonly #records: Map<string, StepRecord>;
   readonly #scope: Scope;
-  /** The steps whose output another step reads, and those outputs that came from the object store. */
+  /**
+   * The names of the steps whose output another step reads. `#loaded` holds those outputs that were fetched from the
+   * object store.
+   */
   readonly #used: ReadonlySet<string>;
   readonly #loaded = new Map<string, unknown>();
   #order = 0;
@@ -126,7 +137,10 @@ export class Executor {
     };
   }
 
-  /** Rejects if the host's signal aborts. */
+  /**
+   * Runs all steps, then the compensations unless the run succeeded, and returns the run's final state. Rejects if the
+   * host's signal aborts.
+   */
   async run(): Promise<'succeeded' | 'failed' | 'cancelled'> {
     const graph = graphOf(this.#execution.workflow);
     const finished = new Map<string, Promise<void>>();
@@ -235,7 +249,10 @@ export class Executor {
     }
   }
 
-  /** With the outputs, as far as they fit. */
+  /**
+   * Returns the results of a batch's items. Outputs in the object store are included only if together they fit
+   * `storedOutputBytesMax`.
+   */
   async #resultsOf(items: readonly StepRecord[]): Promise<readonly ItemResult[]> {
     const fits =
       items.reduce((sum, { outputObject }) => sum + (outputObject?.bytes ?? 0), 0) <= LIMITS.storedOutputBytesMax;
@@ -251,7 +268,10 @@ export class Executor {
     return results;
   }
 
-  /** Fetches the outputs that the step reads from the object store. One that is too large stays there, and fails the expression that uses it. */
+  /**
+   * Fetches the outputs that the step reads from the object store. An output that is too large is not fetched, and
+   * fails the expression that uses it.
+   */
   async #loadOutputs({ step }: Vertex): Promise<void> {
     for (const name of outputsUsedBy(step)) {
       const { items, batches } = this.#get(name);
@@ -315,7 +335,10 @@ export class Executor {
     return items.map((item, index) => ({ vertex, key: itemKey(name, index), scope: { ...this.#scope, item, index } }));
   }
 
-  /** As in make: a result is stale if a step before it ran again. */
+  /**
+   * Returns whether a retry may reuse a step's earlier result. As in make, a result is stale if a step before it ran
+   * again.
+   */
   #mayReuse({ name, after }: Vertex): boolean {
     const { run, previous } = this.#execution;
     const isUnchanged = (other: string): boolean =>
@@ -353,7 +376,10 @@ export class Executor {
     return this.#finish(key, { ...result, digest });
   }
 
-  /** One at a time, the last finished step first. A failed compensation does not stop the others. */
+  /**
+   * Runs the compensations of the succeeded steps one at a time, the last finished step first. A failed compensation
+   * does not stop the others.
+   */
   async #compensate(graph: readonly Vertex[]): Promise<void> {
     for (const vertex of graph)
       if (vertex.step.compensate !== undefined) await this.#loadOutputs(vertex).catch(() => undefined); // using it fails the compensation
@@ -383,7 +409,10 @@ export class Executor {
     }
   }
 
-  /** Leaves the last attempt's end unsaved, for the caller to save together with the result. */
+  /**
+   * Runs an activity with its retries, and returns the step's new state. The last attempt's end is left unsaved, for
+   * the caller to save together with the result.
+   */
   async #withRetries(
     { vertex, key }: Instance,
     role: Role,
@@ -528,12 +557,12 @@ export class Executor {
       this.#outputBytes += bytes;
       return { output: output ?? null };
     }
-    // If it cannot be stored, the step that uses it fails.
+    // If the output cannot be stored, the step that uses it fails.
     const stored = this.#used.has(name) ? await this.#host.store(output).catch(() => undefined) : undefined;
     return { outputDropped: true, ...(stored && { outputObject: stored }) };
   }
 
-  /** What `steps.NAME` is in an expression. */
+  /** Returns the value of `steps.NAME` in an expression. */
   #valuesOf(name: string): Scope {
     const { state, note, attempts, items, batches } = this.#get(name);
     const loaded = this.#loaded;
@@ -593,7 +622,10 @@ function timeoutOf({ sleep, timeout, approval }: Activity): Millis {
   return approval === undefined ? LIMITS.timeoutMsDefault : LIMITS.approvalMsDefault;
 }
 
-/** Changing how long or how often a step may try does not change its result. */
+/**
+ * Returns the digest by which a retry recognises an unchanged step. It omits `timeout`, `retry` and `repeatable`, which
+ * do not change a step's result.
+ */
 function digestOf({ timeout: _timeout, retry: _retry, repeatable: _repeatable, ...inputs }: Activity): string {
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 12);
 }

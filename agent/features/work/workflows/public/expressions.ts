@@ -11,7 +11,10 @@ jsep.hooks.add('gobble-token', function negativeNumber(token) {
   token.node = { type: 'Literal', value: Number(raw), raw };
 });
 
-/** `rules` is 1 if absent. */
+/**
+ * The values that an expression can read, by name. `rules` selects the version of the expression rules, and is 1 if
+ * absent.
+ */
 export type Scope = Readonly<Record<string, unknown>> & { readonly rules?: Rules | undefined };
 
 const TEMPLATE = /\$\{\{(.*?)\}\}/gs;
@@ -46,7 +49,10 @@ export function hasTemplate(value: unknown): boolean {
   return value !== undefined && JSON.stringify(value).includes('${{');
 }
 
-/** Literal text at even positions, the source of expressions at odd ones. */
+/**
+ * Splits text at its `${{ … }}` templates. The result has literal text at even positions, and the source of expressions
+ * at odd positions.
+ */
 export function splitTemplate(text: string): readonly string[] {
   const parts = text.split(TEMPLATE);
   if (parts.some((part, index) => index % 2 === 0 && part.includes('${{')))
@@ -54,7 +60,10 @@ export function splitTemplate(text: string): readonly string[] {
   return parts;
 }
 
-/** A condition may be written with or without the braces. Within quotes, they insert the value into that text. */
+/**
+ * Converts a condition, written with or without `${{ }}`, into the source of one expression. A template within quotes
+ * inserts its value into that text.
+ */
 export function conditionSource(text: string): string {
   const parts = splitTemplate(text);
   let index = -1;
@@ -98,11 +107,14 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
 interface TextTest {
   readonly path: readonly string[];
   readonly text: string;
-  /** Whether the expression is true, rather than false, where the value equals the text. */
+  /** True if the expression holds when the value equals the text; false if it holds when they differ. */
   readonly wantsEqual: boolean;
 }
 
-/** Where an expression that `referencesOf` accepts tests one value against quoted text. */
+/**
+ * Returns each comparison of one value with quoted text in an expression. The expression must be one that
+ * `referencesOf` accepts.
+ */
 export function textTestsOf(source: string): readonly TextTest[] {
   const visit = (expression: Expression, isNegated: boolean): TextTest[] => {
     const node = expression as CoreExpression;
@@ -119,7 +131,10 @@ export function textTestsOf(source: string): readonly TextTest[] {
   return visit(parse(source), false);
 }
 
-/** Of `a.b`, or of `'${{ a.b }}'` in a condition. */
+/**
+ * Returns the path that an expression such as `a.b` reads, also if a condition writes it as `'${{ a.b }}'`. Returns
+ * undefined for any other expression.
+ */
 function pathOf(expression: Expression): readonly string[] | undefined {
   const node = expression as CoreExpression;
   if (node.type === 'Identifier') return [node.name];
@@ -141,7 +156,10 @@ export function holds(condition: string, scope: Scope): boolean {
   return isTrue(valueOf(parse(conditionSource(condition)), scope, 'test'), scope.rules ?? 1);
 }
 
-/** Text that is one expression and nothing else keeps the type of its value. */
+/**
+ * Fills in the templates of a text. If the text is one template and nothing else, the result keeps the type of its
+ * value.
+ */
 export function render(text: string, scope: Scope): unknown {
   const parts = splitTemplate(text);
   if (parts.length === 3 && parts[0] === '' && parts[2] === '') return evaluate(parts[1] ?? '', scope);
@@ -155,7 +173,10 @@ export function renderDeep(value: unknown, scope: Scope, convert: (value: unknow
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, renderDeep(item, scope, convert)]));
 }
 
-/** A missing field is null where it is tested or has a default, and an error where its `value` is used. */
+/**
+ * Evaluates a parsed expression. A missing field is null where `use` is `test` or `optional`; under rules 2 it is an
+ * error where `use` is `value`.
+ */
 function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional' | 'test'): unknown {
   const node = expression as CoreExpression;
   const { rules = 1 } = scope;
@@ -164,7 +185,7 @@ function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional'
   if (node.type === 'Identifier') return member(scope, node.name, rules, false);
   if (node.type === 'MemberExpression') {
     const key = toText(node.computed ? valueOf(node.property, scope, use) : node.property['name']);
-    // A manual run has no details of a trigger.
+    // A missing field of `trigger` is no error, because a manual run has no details of a trigger.
     return member(
       valueOf(node.object, scope, use),
       key,
@@ -182,7 +203,7 @@ function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional'
     return passes(node.left) ? valueOf(node.right, scope, use) : valueOf(node.left, scope, 'test');
   if (node.operator === '||') {
     const left = valueOf(node.left, scope, use === 'test' ? use : 'optional');
-    // As a default, it replaces only an empty value: 0 and "no" are answers.
+    // When `||` supplies a default, it replaces only an empty value: 0 and "no" are kept.
     const isChoice = node.left['operator'] === '&&' && !passes(node.left['left'] as Expression);
     const isKept =
       rules === 1 || use === 'test'
@@ -214,7 +235,9 @@ function parse(source: string): Expression {
   }
 }
 
-/** Text is read as JSON when one of its fields is asked for. */
+/**
+ * Returns the field `key` of a value. Text is parsed as JSON first. A missing field is null, or throws if `isRequired`.
+ */
 function member(parent: unknown, key: string, rules: Rules, isRequired: boolean): unknown {
   const data = typeof parent === 'string' ? parseJson(parent, rules) : parent;
   if (data === undefined && typeof parent === 'string')

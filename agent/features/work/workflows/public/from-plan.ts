@@ -17,14 +17,16 @@ export function triggerOf(timing: Timing): Trigger {
 
 export type Act = Extract<PlanStep, { readonly kind: 'act' }>;
 
-/** `readScript` is needed for a plan that runs a script. */
+/**
+ * Converts a sentence's plan into a workflow called `name`. `readScript` is needed only for a plan that runs a script.
+ */
 export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: string) => Activity): Workflow {
   const schedule = stepOf(plan, 'schedule');
   const act = stepOf(plan, 'act');
   const call = stepOf(plan, 'call');
   const { steps } = compilePlan(plan, (one) => commandOf(one, readScript), false);
   if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
-  // A reboot that was wanted at night is not wanted at noon.
+  // A missed action or call is not made up for: a reboot that was wanted at night is not wanted at noon.
   return {
     name,
     ...(schedule && {
@@ -34,18 +36,27 @@ export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: st
   };
 }
 
-/** For a plan with a time and calls. The same plan gets the same name, so it is saved once. */
+/**
+ * Returns the workflow for a plan with a time and API calls. The same plan gets the same name, so it is saved only
+ * once.
+ */
 export function scheduledWorkflow(sentence: string, steps: Graph): Workflow {
   return { ...workflowOfPlan(`scheduled-${graphId(steps).slice(0, 8)}`, steps), description: sentence };
 }
 
 interface Compiled {
-  /** `query`, `action`, `action-2`, `query-2`, `call` and so on, each after the one before. */
+  /**
+   * The workflow's steps, named `query`, `action`, `action-2`, `query-2`, `call` and so on. Each runs after the one
+   * before.
+   */
   readonly steps: Record<string, Step>;
   readonly sources: ReadonlyMap<string, { readonly stage: Graph; readonly act?: Act | undefined }>;
 }
 
-/** An action needs no `query` step unless its nodes depend on answers, or `alwaysQuery` is set. */
+/**
+ * Converts a plan into workflow steps. An action gets a `query` step only if its nodes depend on answers, if it runs as
+ * a command, or if `alwaysQuery` is set.
+ */
 export function compilePlan(
   plan: Graph,
   toCommand: (act: Act) => Activity | undefined,
@@ -67,7 +78,7 @@ export function compilePlan(
     const call = stepOf(stage, 'call');
     if (call !== undefined) {
       after = [add({ call: call.method, with: call.input })];
-      // A run that a call starts reports its failure to nobody.
+      // A run that a call starts is watched, because nothing else would report its failure.
       const watch = { run: `\${{ steps.${after.join()}.output.id }}`, endOnly: true, mustSucceed: true };
       if (/^workflows\.(run|retry)$/.test(call.method))
         after = [add({ call: 'workflows.watch', with: watch, timeout: '1d', repeatable: true })];
@@ -117,7 +128,10 @@ function selectorKeys(stage: Graph): Activity {
   };
 }
 
-/** Undefined for a high-risk action. */
+/**
+ * Returns the activity that runs a plan's action as a command, or undefined for a high-risk action. Throws for an
+ * action that needs the user's terminal.
+ */
 function commandOf({ action, words }: Act, readScript?: (path: string) => Activity): Activity | undefined {
   const [first = '', ...args] = words;
   if (action === 'run-skill') return { skill: first, ...(args.length > 0 && { args }) };

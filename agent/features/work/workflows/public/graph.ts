@@ -8,7 +8,7 @@ export type Path = (string | number)[];
 export interface Vertex {
   readonly name: string;
   readonly step: Step;
-  /** The steps in `after`, and those whose values it uses. */
+  /** The steps that this step waits for: those in its `after`, and those whose values it uses. */
   readonly after: readonly string[];
   readonly depth: number;
 }
@@ -35,12 +35,15 @@ export function expressionsIn([key]: Path, text: string): readonly string[] {
   return key === 'if' ? [conditionSource(text)] : splitTemplate(text).filter((_, index) => index % 2 === 1);
 }
 
-/** Throws if an expression is malformed. */
+/** Returns the paths that the expressions in a step's text read. Throws if an expression is malformed. */
 export function referencesIn(path: Path, text: string): readonly (readonly string[])[] {
   return expressionsIn(path, text).flatMap(referencesOf);
 }
 
-/** A compensation runs after all steps, so its references add no dependency. */
+/**
+ * Returns the names of the steps that a step waits for. References in its compensation add no dependency, because
+ * compensations run after all steps.
+ */
 export function dependenciesOf(step: Step): readonly string[] {
   const used = templatesOf(step).flatMap(([path, text]) => (path[0] === 'compensate' ? [] : referencesIn(path, text)));
   return [
@@ -69,7 +72,10 @@ export class CycleError extends Error {
 
 const graphs = new WeakMap<Workflow, readonly Vertex[]>();
 
-/** Each step after its dependencies, otherwise in the order of the file. */
+/**
+ * Returns the steps sorted so that each follows its dependencies, otherwise in the order of the file. Throws
+ * `CycleError` for a cycle.
+ */
 export function graphOf(workflow: Workflow): readonly Vertex[] {
   const known = graphs.get(workflow);
   if (known !== undefined) return known;

@@ -4,60 +4,72 @@ import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 const KIB = 1_024;
 
 export const WORKFLOW_LIMITS = {
-  /** Size of a workflow file, comments included. */
+  /** The largest size of a workflow file, comments included. */
   fileBytesMax: 256 * KIB,
-  /** Size of a workflow as JSON, and of a step with its values filled in. */
+  /** The largest size of a workflow as JSON, and of one step with its values filled in. */
   definitionBytesMax: 48 * KIB,
-  /** Steps in a workflow. */
+  /** The most steps in a workflow. */
   stepsMax: 200,
-  /** Items of one `for_each` that have records at once. A longer list runs in batches of this size. */
+  /** The most items of one `for_each` that have records at once. A longer list runs in batches of this size. */
   itemsMax: 500,
-  /** Items of one `for_each`. */
+  /** The most items of one `for_each`. */
   batchedItemsMax: 20_000,
-  /** Failed items of a long list whose records and logs are kept. */
+  /** The most failed items of a batched `for_each` whose records and logs are kept. */
   failedItemsKeptMax: 100,
-  /** Items of all `for_each` steps in a run, each long list counted as one batch. */
+  /** The most items of all `for_each` steps in a run. A list that runs in batches counts as one batch. */
   runItemsMax: 2_000,
-  /** Items that run at once unless `concurrency` is set. */
+  /** The number of `for_each` items that run at once unless `concurrency` is set. */
   concurrencyDefault: 8,
-  /** Output of one step that its record holds. A larger one goes to the object store if another step uses it. */
+  /**
+   * The largest output of one step that its record holds. A larger output goes to the object store if another step uses
+   * it.
+   */
   outputBytesMax: 16 * KIB,
-  /** Output of one step, with all its items, that later steps can use. Larger data needs `upload` and `download`. */
+  /**
+   * The largest output of one step, with all its items, that later steps can use. Larger data needs `upload` and
+   * `download`.
+   */
   storedOutputBytesMax: 8_192 * KIB,
-  /** A value in the object store that no run names is removed after this time. */
+  /** How long a step's output stays in the object store if no run refers to it. */
   storedValueMsMin: 2 * DAY,
-  /** Output that the records of one run hold. */
+  /** The most output that all the records of one run hold. */
   runOutputBytesMax: 512 * KIB,
-  /** Bytes kept of an error message. */
+  /** The most bytes that are kept of a step's error message. */
   errorBytesMax: 500,
-  /** Time for one attempt unless `timeout` is set, including the wait for a node. */
+  /** The time allowed for one attempt of a step unless `timeout` is set, including the wait for a node. */
   timeoutMsDefault: HOUR,
-  /** Time for an approval unless `timeout` is set. */
+  /** The time allowed for an approval step unless `timeout` is set. */
   approvalMsDefault: DAY,
-  /** Retries of a step. */
+  /** The most retries of a step. */
   retriesMax: 20,
-  /** Delay before the first retry unless set; it doubles each time. */
+  /** The delay before a step's first retry unless the step sets one; it doubles with each retry. */
   retryDelayMsDefault: SECOND,
-  /** The delay stops doubling here. */
+  /** The delay between retries at which the doubling stops. */
   retryDelayMsMax: 10 * MINUTE,
-  /** Saved workflows, schedules included. */
+  /** The most saved workflows, schedules included. */
   savedMax: 100,
-  /** Unfinished runs in the mesh. Further manual runs are refused, and triggers wait. */
+  /** The most unfinished runs in the mesh. Further manual runs are refused, and triggers wait. */
   activeRunsMax: 100,
-  /** Finished runs kept for each workflow. */
+  /** The most finished runs kept for each workflow. */
   historyPerWorkflowMax: 20,
-  /** Finished runs kept in all. */
+  /** The most finished runs kept for all workflows together. */
   historyRunsMax: 200,
-  /** Size of all finished runs that are kept. */
+  /** The largest total size of the finished runs that are kept. */
   historyBytesMax: 2_048 * KIB,
-  /** Another node takes over this long after the coordinator stops renewing its lease. */
+  /** How long after the workflow coordinator stops renewing its lease another node takes over. */
   leaseMs: 4 * SECOND,
-  /** With `catch_up: none`, a time that was missed by more than this is skipped. */
+  /**
+   * The longest delay with which a trigger that has `catch_up: none` still starts a run; after that, the time is
+   * skipped.
+   */
   lateMsMax: 15 * MINUTE,
-  /** A clock set back by less repeats no run. One set back by more was wrong before, and times count from its new value. */
+  /**
+   * The furthest that the clock can be set back without repeating a run. A clock that is set back further is assumed to
+   * have been wrong, and triggers count from its new value.
+   */
   clockSetBackMsMax: HOUR,
-  /** Events that a trigger remembers. An event older than all of them is ignored. */
+  /** The most events that a trigger remembers. An event older than all of them is ignored. */
   seenEventsMax: 200,
-  /** Timed triggers wait this long after the agent starts, so that other nodes can connect first. */
+  /** How long timed triggers wait after the agent starts, so that other nodes can connect first. */
   settleMs: 10 * SECOND,
 } as const;

@@ -1,4 +1,7 @@
-/** What a file may say but would not do as its author expects, mostly habits from GitHub Actions and Dagu. Saved workflows are not checked for these. */
+/**
+ * Finds constructs that are valid in a workflow file but do not do what the author expects, mostly habits from GitHub
+ * Actions and Dagu. Saved workflows are not checked for them.
+ */
 import { messageOf } from '#core/node/command-line/report.ts';
 import { activitiesOf, suggest } from './check.ts';
 import type { WorkflowProblem } from './schemas.ts';
@@ -8,13 +11,13 @@ import { dependenciesOf, expressionsIn, type Path, referencesIn, templatesOf } f
 import { bindScript, ScriptError } from './shell-script.ts';
 
 export interface Pitfall extends WorkflowProblem {
-  /** Within a script, from 0. */
+  /** The line within the step's script, starting at 0, if the problem is in a script. */
   readonly line?: number;
   readonly isWarning?: true;
 }
 
 const COMMAND = String.raw`(?<=(?:^|[\n;&|({!]|\b(?:then|do|else|if|elif|while|until|for))\s*)`;
-/** Debian's sh fails on these, or does something else and succeeds. */
+/** Matches bash syntax on which Debian's sh fails, or silently does something else. */
 const BASH_ONLY = new RegExp(
   [
     String.raw`${COMMAND}(?:\[\[(?=\s)|\(\((?=[^()]*\)\))|(?:source|declare|shopt|mapfile|readarray|let|pushd|function)(?= )|echo -n?e\b|set (?:[-+]\w+ )*-\w*o pipefail|\w+(?:\+=|=\())`,
@@ -41,7 +44,7 @@ export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, u
       for (const pitfall of inExpressions(step, path, text)) yield { ...pitfall, path: ['steps', name, ...path] };
       const [, typed] =
         /(?:(?<!\$)\{\{|\$\{(?!\{)|\$\(\()\s*((?:inputs|steps|trigger)\.[A-Za-z][\w.-]*)\s*[})]/.exec(text) ?? [];
-      // A script may write a template for another program.
+      // An unknown name is only a warning, because a script may write a template for another program.
       const [root, member = ''] = typed?.split('.') ?? [];
       const isKnown =
         root === 'trigger' || Object.hasOwn((root === 'inputs' ? workflow.inputs : workflow.steps) ?? {}, member);
@@ -57,7 +60,10 @@ export function* pitfallsOf(workflow: Workflow): Generator<Pitfall, undefined, u
       yield { ...pitfall, path: [...parent, ...pitfall.path] };
 }
 
-/** Scripts with bash syntax get the first line that makes bash run them, as GitHub Actions does and as `sh` does on some systems. */
+/**
+ * Returns the workflow with a bash `#!` line on each sh script that uses bash syntax. GitHub Actions runs such scripts
+ * with bash, as `sh` does on some systems.
+ */
 export function chooseShells(workflow: Workflow): Workflow {
   const withShell = <Script extends Activity>(activity: Script): Script => {
     if (typeof activity.run !== 'string') return activity;
@@ -83,7 +89,7 @@ export function chooseShells(workflow: Workflow): Workflow {
   return { ...workflow, steps: Object.fromEntries(steps) };
 }
 
-/** Tests that can never come true, and values that never exist. */
+/** Yields the problems in a template's expressions: tests that can never be true, and values that never exist. */
 function* inExpressions(
   step: Step,
   path: Path,
@@ -108,7 +114,8 @@ function* inExpressions(
     else if (isState && needsSuccess) {
       const isOnlyOne = dependenciesOf(step).length === 1;
       if (wantsEqual && text === 'failed') yield { text: never(name, 'fails') };
-      // With further dependencies, it still starts if that step was skipped.
+      // This is only a warning if the step has further dependencies, because it then still starts when the tested step
+      // was skipped.
       else if (!wantsEqual && text === 'succeeded')
         yield { text: never(name, 'fails'), ...(!isOnlyOne && { isWarning: true }) };
       else if (wantsEqual && text === 'skipped' && isOnlyOne) yield { text: never(name, 'is skipped') };

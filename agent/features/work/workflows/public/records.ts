@@ -73,7 +73,7 @@ export const scheduleRecord = z.object({
 export const savedRecord = z.object({
   version: z.string(),
   origin: z.string(),
-  /** The default for its triggers. */
+  /** The default time zone of the workflow's triggers. */
   zone: z.string(),
   savedAt: z.number(),
   schedule: scheduleRecord.optional(),
@@ -81,7 +81,10 @@ export const savedRecord = z.object({
   author: authorSchema.optional(),
 });
 
-/** A trigger has handled everything up to the time `position`, and the later events in `seen`. */
+/**
+ * A trigger's progress. It has handled everything up to the time `position`, and the later events in `seen`, each given
+ * by its time and id.
+ */
 export const cursorRecord = z.object({ position: z.number(), seen: z.array(z.tuple([z.number(), z.string()])) });
 
 /** The last result of a saved workflow. The field names and values are those of `robonet schedule --json`. */
@@ -95,9 +98,9 @@ export const statusRecord = z.object({
       tookMs: z.number(),
     })
     .nullable(),
-  /** Shown by `robonet status`. */
+  /** The notification that `robonet status` shows; null if there is none. */
   told: z.object({ since: z.number(), text: z.string() }).nullable(),
-  /** Every node adds it to its event log once. */
+  /** The latest event about the workflow, which every node adds to its event log once. */
   event: z.object({ id: z.string(), code: z.string(), text: z.string(), at: z.number().optional() }).nullable(),
   skipped: skippedTimes.optional(),
 });
@@ -118,7 +121,10 @@ export function isFinished({ state }: Pick<StepRecord, 'state'>): boolean {
   return state !== 'pending' && state !== 'waiting' && state !== 'running';
 }
 
-/** A step's records are `NAME`, `NAME[0]` for an item, and either with this suffix for its compensation. */
+/**
+ * The suffix of the record key of a compensation. A step's key is `NAME`, or `NAME[0]` for an item; its compensation's
+ * key adds this suffix.
+ */
 export const COMPENSATION = ':compensate';
 
 export function itemKey(step: string, index: number): string {

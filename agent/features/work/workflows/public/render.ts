@@ -6,7 +6,10 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { bindScript } from './shell-script.ts';
 import { requireText, toList, toText } from './values.ts';
 
-/** `attachments` are files for its working directory, by name. */
+/**
+ * An activity with its templates filled in. `attachments` maps file names to text that is placed in the command's
+ * working directory.
+ */
 export type Rendered = Activity & { readonly attachments?: Readonly<Record<string, string>> | undefined };
 
 /** The keys that may hold templates. */
@@ -27,7 +30,10 @@ export const TEMPLATED = [
   'upload',
 ] as const;
 
-/** Throws if a value is unusable. In the result, `run` is a program with its arguments and `on` is a list. */
+/**
+ * Fills in an activity's templates, and throws if a value is unusable. In the result, `run` is a program with its
+ * arguments and `on` is a list.
+ */
 export function renderActivity(written: Activity, scope: Scope): Rendered {
   const activity = withoutScript(written);
   const text = (template: string): string => toText(render(template, scope));

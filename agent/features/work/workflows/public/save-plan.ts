@@ -15,7 +15,7 @@ import { workflowOfPlan } from './from-plan.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { parseWorkflow } from './workflow-file.ts';
 
-/** Runs nothing, and never overwrites a file. */
+/** Writes a sentence's plan to `path` as a workflow file. Runs nothing, and never overwrites a file. */
 export function saveWorkflow(
   path: string,
   { sentence, steps }: { readonly sentence: string; readonly steps: Graph },
@@ -50,7 +50,10 @@ export function saveWorkflow(
   return EXIT.ok;
 }
 
-/** The script becomes part of the workflow, and its interpreter reads it from standard input. */
+/**
+ * Returns an activity that embeds a local script in the workflow. The script's interpreter reads it from standard
+ * input.
+ */
 function scriptActivity(path: string): Activity {
   const file = readTextFile(path, LIMITS.definitionBytesMax);
   if (file.kind === 'problem')

@@ -3,14 +3,14 @@ import type { Millis } from '#core/time/time.ts';
 /** The preview of a schedule. */
 export interface Draft {
   readonly nextAt: Millis;
-  /** The nodes that it selects now. */
+  /** The names of the nodes that the schedule selects now. */
   readonly targets: readonly string[];
-  /** The risk class of its action; `none` for a query. */
+  /** The risk class of the schedule's action; `none` for a query. */
   readonly risk: string;
-  /** Approvals for each run; null for a query, or with too few voters. */
+  /** The number of approvals that each run needs; null for a query, or with too few voters. */
   readonly needed: number | null;
   readonly voters: number;
-  /** Another node must approve each run. */
+  /** True if another node must approve each run. */
   readonly asksOthers: boolean;
 }
 
@@ -18,5 +18,5 @@ export function isScheduleName(name: string): boolean {
   return /^schedule-[0-9a-f]{16}$/.test(name);
 }
 
-/** Begins the names of the workflows that `robonet auto-update` saves. */
+/** The name prefix of the workflows that `robonet auto-update` saves. */
 export const AUTO_UPDATE_PREFIX = 'auto-update-';

@@ -14,5 +14,5 @@ export const outcome = z.object({
   interrupted: z.literal(true).optional(),
 });
 export type WorkflowProblem = z.output<typeof problem>;
-/** An attempt failed if `error` is set. `interrupted`: by a restart of its node. */
+/** The outcome of an attempt. It failed if `error` is set; `interrupted` means that its node restarted. */
 export type Outcome = z.output<typeof outcome>;

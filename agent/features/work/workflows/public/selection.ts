@@ -23,7 +23,7 @@ export function selectionOf({ on, needs, skill, image, except, without, any_of: 
   };
 }
 
-/** In the form that the API takes. */
+/** Returns the nodes that an activity selects, as the `needs` and `on` that the API takes. */
 export function selectorOf(
   status: Members,
   activity: Activity,
@@ -31,12 +31,15 @@ export function selectorOf(
   return selectorOfQuery(status, selectionOf(activity));
 }
 
-/** Offline nodes included. Throws if there is none. */
+/** Returns the members that an activity selects, offline nodes included. Throws if there are none. */
 export function selectedBy(status: Members, activity: Activity): readonly NodeView[] {
   return selectNodes(status, selectionOf(activity));
 }
 
-/** The federated mesh that runs a step's command. A step with secrets or a grant has none. */
+/**
+ * Returns the AID of the federated mesh that runs a step's command, or undefined if the step stays in this mesh. A step
+ * with secrets or a grant always stays.
+ */
 export function siteOf(mesh: Parameters<typeof siteNamed>[0], activity: Activity): string | undefined {
   const isCommand = activity.run !== undefined && (activity.grant ?? activity.secrets) === undefined;
   return isCommand ? siteNamed(mesh, listOf(activity.on).join())?.aid : undefined;

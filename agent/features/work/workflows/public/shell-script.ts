@@ -1,12 +1,13 @@
 /**
- * Puts values into a shell script. Each travels in a variable, so the shell never parses it; the scanner finds out how that variable must
- * be written at its place to give the value whole. Pure.
+ * Inserts the values of templates into a shell script. Each value is passed in an environment variable, so the shell
+ * never parses it. A scanner determines how that variable must be quoted at its position to yield the whole value.
+ * Pure.
  */
 import { splitTemplate } from './expressions.ts';
 
-/** Stands for an expression while the script is scanned. A script cannot contain it. */
+/** The character that stands for an expression while a script is scanned. A script cannot contain it. */
 const VALUE = '\0';
-/** Stands for quoted text in `code`. */
+/** The character that replaces quoted text in `BoundScript.code`. */
 const MASK = '\u0001';
 const SHELL = /(?:^|\/)(sh|ash|dash|bash|ksh|zsh)$/;
 const RUN_FILE = 'file=$(mktemp); trap \'rm -f "$file"\' EXIT; printf %s "$1" > "$file"; shift; "$@" "$file"';
@@ -15,16 +16,19 @@ const NUMERIC_TEST = /(?:^"?\s+|\s)-(?:eq|ne|lt|le|gt|ge)\s/;
 
 export interface BoundScript {
   readonly command: readonly string[];
-  /** The expression for each variable. */
+  /** The source of the expression for each environment variable, by variable name. */
   readonly variables: Readonly<Record<string, string>>;
   /** The script without its quoted text, comments and here-documents, at the same offsets. Empty for another language. */
   readonly code: string;
-  /** `sh` for a shell that has only the POSIX features. */
+  /**
+   * The script's language: `sh` for a shell that has only the POSIX features, `bash` for a shell with more, `other` for
+   * a script that no shell runs.
+   */
   readonly language: 'sh' | 'bash' | 'other';
 }
 
 export class ScriptError extends Error {
-  /** From 0. */
+  /** The line of the script with the error, starting at 0. */
   readonly line: number;
 
   constructor(message: string, script: string, offset: number) {
@@ -33,7 +37,10 @@ export class ScriptError extends Error {
   }
 }
 
-/** Throws if an expression stands where no value can. */
+/**
+ * Converts a script with templates into a command, and the variables that carry the templates' values. Throws if a
+ * template stands where no value can be inserted.
+ */
 export function bindScript(template: string): BoundScript {
   if (template.includes(VALUE)) throw new Error('a script cannot contain a zero byte');
   const parts = splitTemplate(template);
@@ -79,14 +86,14 @@ function variableName(index: number): string {
 type Use = 'text' | 'integer' | 'comment';
 
 interface HereDocument {
-  /** Where its delimiter is written. */
+  /** The offset in the script at which the here-document's delimiter starts; `to` is where it ends. */
   readonly from: number;
   readonly to: number;
   readonly stripsTabs: boolean;
 }
 
 class Scanner {
-  /** What each character becomes. */
+  /** The text that replaces each character of the script, by offset. */
   readonly output: string[];
   readonly code: string[];
   readonly uses: Use[];
@@ -106,7 +113,7 @@ class Scanner {
     this.code = this.output.map((character) => (character === '\n' ? '\n' : MASK));
   }
 
-  /** Up to and including `closer`. */
+  /** Scans commands up to and including `closer`, or to the end of the script if `closer` is empty. */
   commands(closer: '' | ')'): void {
     const script = this.#script;
     let cases = 0;
@@ -149,7 +156,10 @@ class Scanner {
     }
   }
 
-  /** Bash evaluates the operands of `[[ A -gt B ]]` as arithmetic. */
+  /**
+   * Returns whether the value at this position is an operand of a numeric test such as `[[ A -gt B ]]`, which bash
+   * evaluates as arithmetic.
+   */
   #isNumericOperand(ahead: string, before: string): boolean {
     const [operand] = /^["']?\0["']?/.exec(ahead) ?? [];
     return (
@@ -165,7 +175,7 @@ class Scanner {
       this.code[this.#at] = this.#script[this.#at] ?? '';
   }
 
-  /** One character or quoted part outside of quotes. */
+  /** Scans one part of a word outside of quotes: a character, a value, an expansion or a quoted string. */
   #wordPart(): void {
     const character = this.#script[this.#at];
     if (character === VALUE) this.#value('"', '"');
@@ -191,7 +201,7 @@ class Scanner {
     }
   }
 
-  /** Text in double quotes, or the body of a here-document. */
+  /** Scans text in which the shell expands variables: the inside of double quotes, or the body of a here-document. */
   #expanded(closer: '' | '"'): void {
     while (this.#at < this.#end && this.#script[this.#at] !== closer) {
       if (this.#script[this.#at] === VALUE) this.#value('', '');
@@ -200,7 +210,7 @@ class Scanner {
     this.#at += closer.length;
   }
 
-  /** One character, or the escape or expansion that it starts. */
+  /** Scans one character, or the escape or expansion that it starts. */
   #expansion(isQuoted: boolean): void {
     const ahead = this.#script.slice(this.#at, this.#at + 3);
     if (ahead.startsWith(`\\${VALUE}`))
@@ -220,7 +230,10 @@ class Scanner {
     else this.#at += 1;
   }
 
-  /** With a value inside, it becomes the `$(…)` that means the same, because backslashes would change the quoting around the value. */
+  /**
+   * Scans a command in backquotes. If it contains a value, it is rewritten as the equivalent `$(…)`, because
+   * backslashes would change the quoting around the value.
+   */
   #backquoted(isQuoted: boolean): void {
     const [, body = ''] = /^`((?:\\[^]|[^`\\])*)/.exec(this.#script.slice(this.#at, this.#end)) ?? [];
     const start = this.#at;
@@ -294,7 +307,7 @@ class Scanner {
     if (word !== '') this.#documents.push({ from: this.#at - word.length, to: this.#at, stripsTabs: dash === '-' });
   }
 
-  /** Passes the line break, and the here-documents that were announced before it. */
+  /** Scans a line break, and then the bodies of the here-documents that were opened on the line before it. */
   #bodies(): void {
     const script = this.#script;
     this.#at += 1;
@@ -309,7 +322,8 @@ class Scanner {
       this.#end = end;
       if (word === delimiter) this.#expanded('');
       else if (script.slice(this.#at, end).includes(VALUE)) {
-        // A quoted here-document expands nothing. It becomes an unquoted one in which all but the values is escaped.
+        // A quoted here-document expands nothing, so it is rewritten as an unquoted one in which everything but the
+        // values is escaped.
         const marker = `ROBONET_END_${String(from)}`;
         this.output.fill('', from, to).fill(marker, from, from + 1);
         this.output.fill('', end, next).fill(marker, end, Math.min(end + 1, next));

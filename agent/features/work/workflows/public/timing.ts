@@ -9,7 +9,10 @@ export function isTimed({ cron, every, at }: Trigger): boolean {
   return (cron ?? every ?? at) !== undefined;
 }
 
-/** Infinity if there is none. Throws if the cron pattern is malformed. */
+/**
+ * Returns a timed trigger's first time after `after`, or Infinity if there is none. Throws if the cron pattern is
+ * malformed.
+ */
 export function nextAfter({ cron, every = 0, at, timezone }: Trigger, after: Millis, defaultZone: string): Millis {
   if (at !== undefined) return Date.parse(at) > after ? Date.parse(at) : Infinity;
   const zone = timezone ?? defaultZone;
@@ -28,9 +31,12 @@ export type Due =
   | { readonly kind: 'rewind' };
 
 export interface Tolerances {
-  /** A time that has passed by more than this counts as missed. */
+  /** How late a run may start, in milliseconds; a time that has passed by more counts as missed. */
   readonly lateMsMax?: Millis;
-  /** A clock that is further behind `served` than this was set back. */
+  /**
+   * How far the clock may be behind the last handled time, in milliseconds; if it is further behind, it counts as set
+   * back.
+   */
   readonly clockSetBackMsMax?: Millis;
 }
 
@@ -59,7 +65,10 @@ export function nextTimes(trigger: Trigger, after: Millis, defaultZone: string, 
   return next === Infinity ? [] : [next, ...nextTimes(trigger, next, defaultZone, count - 1)];
 }
 
-/** Where a valid pattern means something else in another cron, or than it seems to. */
+/**
+ * Returns warnings for a valid cron pattern that means something else in other cron implementations, or does not mean
+ * what it seems to.
+ */
 export function cronWarnings(pattern: string): readonly string[] {
   const [minute = '', hour = '', day = '*', , weekday = '*'] = pattern.trim().split(/\s+/);
   const warnings: string[] = [];

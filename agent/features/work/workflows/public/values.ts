@@ -1,6 +1,9 @@
 /** What the values in expressions mean: as text, lists, numbers and truth values. Pure. */
 
-/** 1: the rules of workflows that an earlier release saved, which keep their meaning. 2: the current ones. */
+/**
+ * The version of the rules for expressions. 2 is current; 1 applies to workflows that an earlier release saved, so that
+ * they keep their meaning.
+ */
 export type Rules = 1 | 2;
 
 /** A JSON number that JavaScript would round or spell differently. `JSON.stringify` writes it as it came. */
@@ -26,7 +29,10 @@ export function toText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Output is decoded as UTF-8, so other bytes would reach the next step changed. */
+/**
+ * Throws if a value has bytes that were not valid UTF-8. Output is decoded as UTF-8, so such bytes would reach the next
+ * step changed.
+ */
 export function requireText(value: unknown, rules: Rules): void {
   if (rules === 2 && toText(value).includes('\ufffd'))
     throw new Error(
@@ -34,13 +40,19 @@ export function requireText(value: unknown, rules: Rules): void {
     );
 }
 
-/** Commands print text, so words such as `false` and `0` are false too. */
+/**
+ * Returns whether a value counts as true in a condition. Commands print text, so words such as `false` and `0` are
+ * false too.
+ */
 export function isTrue(value: unknown, rules: Rules): boolean {
   if (rules === 1) return !['', 'false', '0', '[]'].includes(toText(value));
   return !/^(|false|no|off|null|none|-?0+(\.0+)?|\[\s*\])$/i.test(toText(value).trim());
 }
 
-/** Undefined if the text is not JSON. */
+/**
+ * Parses JSON, keeping the exact spelling of numbers that JavaScript would change. Returns undefined if the text is not
+ * JSON.
+ */
 export function parseJson(text: string, rules: Rules): unknown {
   const isChanged = (value: number, source: string): boolean =>
     String(value) !== source && (rules === 2 || INTEGER.test(source));
@@ -53,7 +65,10 @@ export function parseJson(text: string, rules: Rules): unknown {
   }
 }
 
-/** For an API or a worker. An integer too long for a number becomes text. */
+/**
+ * Converts raw JSON numbers in a value to ordinary values, for an API or a worker. An integer too long for a JavaScript
+ * number becomes text.
+ */
 export function toPlain(value: unknown): unknown {
   if (json.isRawJSON(value)) return INTEGER.test(value.rawJSON) ? value.rawJSON : Number(value.rawJSON);
   if (Array.isArray(value)) return value.map(toPlain);
@@ -61,7 +76,7 @@ export function toPlain(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, toPlain(item)]));
 }
 
-/** Text is a JSON array, or else has one item on each line. */
+/** Converts a value to a list. Text is read as a JSON array, or else as one item on each non-blank line. */
 export function toList(value: unknown, rules: Rules): readonly unknown[] {
   const data = typeof value === 'string' ? parseJson(value, rules) : value;
   if (Array.isArray(data)) return data;
@@ -70,14 +85,19 @@ export function toList(value: unknown, rules: Rules): readonly unknown[] {
     .filter((line) => line.trim() !== '');
 }
 
-/** Without the leading zeros that a shell would read as octal. */
+/**
+ * Returns a whole number as text for shell arithmetic, without the leading zeros that a shell would read as octal.
+ * Throws for any other value.
+ */
 export function toInteger(value: unknown): string {
   if (!INTEGER.test(toText(value)))
     throw new Error(`shell arithmetic needs a whole number, and the value is ${show(value)}`);
   return BigInt(toText(value)).toString();
 }
 
-/** Two texts are equal only as text, so that version 3.10 is not 3.1. */
+/**
+ * Implements `==` in expressions. Under rules 2, two texts are compared only as text, so that version 3.10 is not 3.1.
+ */
 export function isEqual(left: unknown, right: unknown, rules: Rules): boolean {
   const a = toText(left);
   const b = toText(right);
@@ -89,7 +109,10 @@ export function isEqual(left: unknown, right: unknown, rules: Rules): boolean {
   return isNumeric && NUMBER[rules].test(a) && NUMBER[rules].test(b) && difference(a, b) === 0;
 }
 
-/** Negative if `left` comes first. NaN if they have no order, as with the output of a skipped step. */
+/**
+ * Compares two values for `<` and `>`. Returns a negative number if `left` comes first, and NaN if they have no order,
+ * as with the output of a skipped step.
+ */
 export function order(left: unknown, right: unknown, rules: Rules): number {
   const a = toText(left);
   const b = toText(right);

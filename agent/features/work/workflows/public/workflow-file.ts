@@ -16,7 +16,7 @@ import { cronWarnings } from './timing.ts';
 export interface WorkflowFile {
   readonly workflow: Workflow;
   readonly warnings: readonly string[];
-  /** Throws them with their lines, if there are any. */
+  /** Throws an error that lists the problems with their lines in the file. Does nothing if there are none. */
   readonly refuse: (problems: readonly WorkflowProblem[]) => void;
 }
 
@@ -27,7 +27,7 @@ export function readWorkflowFile(path: string): WorkflowFile {
   return parseWorkflow(path, file.text);
 }
 
-/** Throws the mistakes that can be found without a mesh. */
+/** Parses the text of a workflow file. Throws an error that lists the mistakes which can be found without a mesh. */
 export function parseWorkflow(path: string, text: string): WorkflowFile {
   const invalid = (problems: readonly FileProblem[]): Fault => {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
@@ -61,7 +61,10 @@ export function parseWorkflow(path: string, text: string): WorkflowFile {
   };
 }
 
-/** To YAML, a leading * is an alias, @ is reserved, and a comma within braces ends the value. */
+/**
+ * Puts quotes around unquoted cron patterns. In YAML, a leading * is an alias, @ is reserved, and a comma within braces
+ * ends the value.
+ */
 function quoteCronLines(text: string): string {
   const field = String.raw`[\w*?/#+-]+(?:,[\w*/#-]+)*`;
   const line = new RegExp(
@@ -73,13 +76,16 @@ function quoteCronLines(text: string): string {
   );
 }
 
-/** As in Compose, top-level keys that start with `x-` only hold anchors. */
+/** Drops the top-level keys that start with `x-`. As in Compose, they only hold YAML anchors. */
 function withoutExtensions(plain: unknown): unknown {
   if (typeof plain !== 'object' || plain === null || Array.isArray(plain)) return plain;
   return Object.fromEntries(Object.entries(plain).filter(([key]) => !key.startsWith('x-')));
 }
 
-/** For editors. It allows what the reader converts: a number or boolean for text, one name for `after`, and an empty input. */
+/**
+ * Returns the JSON Schema of workflow files, for editors. It also allows what the reader converts: a number or boolean
+ * for text, one name for `after`, and an empty input.
+ */
 export function workflowJsonSchema(): object {
   const schema = z.toJSONSchema(workflowSchema, {
     io: 'input',

@@ -23,7 +23,7 @@ export interface Conclusion {
   readonly found: readonly Found[] | null;
   /** Nodes that answered without the value that a condition or ranking needs. */
   readonly unknown: readonly Absent[];
-  /** Anomalies; null if the plan does not compare nodes. */
+  /** The anomalies found; null if the plan does not compare nodes. */
   readonly anomalies: readonly Anomaly[] | null;
   readonly failed: readonly Absent[];
   readonly silent: readonly Absent[];
@@ -64,7 +64,7 @@ export function concludeFrom(graph: Graph, gathered: Gathered, verbs = BUILT_IN)
   };
 }
 
-/** "temperature 83.2 °C", "disk / used 97 %". */
+/** Describes the value that made a node match, as in "temperature 83.2 °C" or "disk / used 97 %". */
 export function reasonWords({ question, column, row }: Reason, verbs = BUILT_IN): string {
   const { columns } = declared(question, verbs);
   const subjects = columns

@@ -10,19 +10,22 @@ export interface Reason {
   readonly row: Row;
 }
 
-/** A matching node. */
+/** A node that matches a plan's filter and ranking, with the values that made it match. */
 export interface Found {
   readonly aid: string;
   readonly name: string;
   readonly reasons: readonly Reason[];
 }
 
-/** Answers by question. */
+/** Each node's outcome, by the name of the query. */
 export type Gathered = ReadonlyMap<string, readonly Outcome[]>;
 
 type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 type Rank = Extract<Step, { readonly kind: 'rank' }>;
-/** The reasons if it is true. */
+/**
+ * The three-valued result of a condition for one node. If the condition is true, the result is the list of values that
+ * made it true.
+ */
 type Verdict = readonly Reason[] | 'false' | 'unknown';
 
 /** The matching nodes, by rank or name. */
@@ -70,7 +73,7 @@ export function rankRows(
     .slice(0, count);
 }
 
-/** Undefined if the row lacks a value that the condition needs. */
+/** Returns whether a row meets a condition, or undefined if the row lacks a value that the condition needs. */
 export function rowPasses(row: Row, { column, is, value, match = {} }: Condition): boolean | undefined {
   const matches = Object.entries(match).map(([name, word]) =>
     row[name] == null ? undefined : containsWords(String(row[name]), word),
@@ -84,7 +87,10 @@ export function rowPasses(row: Row, { column, is, value, match = {} }: Condition
     : undefined;
 }
 
-/** Whole words, in any case. A version also matches its longer forms: "6.1" is in "6.1.21-v8", but not in "6.12". */
+/**
+ * Returns whether `text` contains `words` as whole words, ignoring case. A version also matches its longer forms: "6.1"
+ * is in "6.1.21-v8", but not in "6.12".
+ */
 function containsWords(text: string, words: string): boolean {
   const spaced = ` ${text.toLowerCase().replaceAll(/[\s,()]+/g, ' ')} `;
   const wanted = ` ${words.toLowerCase()}`;
@@ -97,7 +103,10 @@ function answerOf(gathered: Gathered, question: string, aid: string): Answered |
     ?.find((outcome): outcome is Answered => outcome.kind === 'answered' && outcome.aid === aid);
 }
 
-/** A ranked node's last reason is the value that it is ranked by. */
+/**
+ * Evaluates a plan's filter for each node that answered. If the plan ranks nodes, a node's last reason is the value
+ * that it is ranked by.
+ */
 function verdictsOf(
   graph: Graph,
   gathered: Gathered,
@@ -145,7 +154,7 @@ function verdictOf(condition: Condition, answer: Answered | undefined): Verdict 
     answer.rows.slice(at, at + 1).map((row) => ({ question, column, row }));
   const decisive = results.indexOf(quantifier !== 'all');
   if (decisive >= 0) return quantifier === undefined ? reasonAt(decisive) : 'false';
-  // A query without rows has measured nothing, but does show that nothing exists.
+  // An answer without rows has no value to compare, but it does decide an `exists` condition.
   if (results.includes(undefined) || answer.left > 0 || (results.length === 0 && is !== 'exists')) return 'unknown';
   return quantifier === undefined ? 'false' : quantifier === 'all' ? reasonAt(0) : [];
 }

@@ -84,10 +84,13 @@ function graphOf(verbsFor: (steps: Graph) => Verbs): z.ZodArray<typeof step> {
     });
 }
 
-/** Steps of the right shapes that pass the type check. */
+/** The schema of a plan: well-formed steps that pass the type check. */
 export const checkedGraph = graphOf(() => BUILT_IN);
 
-/** A graph that can be kept. It stays readable when the plugin of its query is removed. */
+/**
+ * The schema of a plan that can be stored as a schedule. It accepts any query name, so that the plan stays readable
+ * when the plugin of its query is removed.
+ */
 export const scheduledGraph = graphOf(assumingInstalled).refine((steps) => steps[0]?.kind === 'schedule', {
   error: 'expected a schedule, then each step once',
 });

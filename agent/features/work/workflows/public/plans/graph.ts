@@ -7,24 +7,24 @@ import type { Comparison } from '#agent/features/work/queries/public/question.ts
 import { type Timing, timingWords, type Weekday } from './timing.ts';
 import { BUILT_IN, named } from './verbs.ts';
 
-/** A test on the rows of one query. It holds for a node if any row passes, unless `rows` says otherwise. */
+/** A test on the rows of one query. It holds for a node if any row passes, or, with `rows`, if all or none do. */
 export interface Condition {
   readonly question: string;
   readonly column: string;
   readonly is: Comparison;
   readonly value: number;
-  /** A row must also contain these words, by column. */
+  /** Words that a row must also contain, by column name. */
   readonly match?: Readonly<Record<string, string>> | undefined;
   readonly rows?: 'all' | 'none' | undefined;
 }
 
-/** Nodes with one of these names (any, if there are none) that have all these needs. */
+/** Selects the nodes that have one of the names in `on` (any name, if it is empty) and meet all `needs`. */
 export interface Selector {
   readonly needs: readonly string[];
   readonly on: readonly string[];
 }
 
-/** Resolve it with `selectNodes` or `selectorOf` (select.ts). */
+/** The step that selects a plan's nodes. Resolve it with `selectNodes` or `selectorOf` (select.ts). */
 export interface QueryStep extends Selector {
   readonly kind: 'query';
   readonly except?: readonly string[] | undefined;
@@ -33,13 +33,16 @@ export interface QueryStep extends Selector {
   readonly anyOf?: readonly Selector[] | undefined;
 }
 
-/** Nodes with one of these names (any, if there are none) that meet all these conditions. */
+/**
+ * One alternative of a filter. It matches the nodes that have one of the names in `on` (any name, if it is empty) and
+ * meet all `conditions`.
+ */
 export interface Alternative {
   readonly on: readonly string[];
   readonly conditions: readonly Condition[];
 }
 
-/** One time in the future: after a delay, or at the next `HH:MM`. */
+/** A step that delays the plan until one time in the future: after some minutes, or at the next `HH:MM`. */
 export type WaitStep = { readonly kind: 'wait' } & (
   | { readonly minutes: number }
   | { readonly day: 'next' | 'today' | 'tomorrow' | Weekday; readonly at: string }
@@ -57,7 +60,10 @@ export type Step =
       readonly conditions: readonly Condition[];
       readonly anyOf?: readonly Alternative[] | undefined;
     }
-  /** With `of: 'rows'`, it ranks the rows of each node instead of the nodes. */
+  /**
+   * Keeps the `count` nodes with the highest or lowest value in a column. With `of: 'rows'`, it ranks the rows of each
+   * node instead.
+   */
   | {
       readonly kind: 'rank';
       readonly question: string;
@@ -67,11 +73,14 @@ export type Step =
       readonly of?: 'rows' | undefined;
     }
   | { readonly kind: 'synthesize'; readonly as: 'table' | 'count' | 'anomalies' | 'presence' }
-  /** On the remaining nodes, after a person's confirmation and any approval that the action needs. */
+  /** Runs an action on the remaining nodes, after a person's confirmation and any approval that the action needs. */
   | { readonly kind: 'act'; readonly action: string; readonly words: readonly string[] }
-  /** An API method that a feature's vocabulary names. */
+  /** Calls an API method that a feature's vocabulary names. */
   | { readonly kind: 'call'; readonly method: string; readonly input: unknown }
-  /** Notifies if a node failed or was silent, if there is an anomaly, or if any remaining node meets the conditions. */
+  /**
+   * Notifies the user if a node failed or did not respond (`failed`), if there is an anomaly (`odd`), or if any
+   * remaining node meets the conditions (`any`).
+   */
   | { readonly kind: 'tell'; readonly if: 'failed' | 'odd' | 'any'; readonly conditions: readonly Condition[] };
 
 export type Graph = readonly Step[];
@@ -79,12 +88,12 @@ export type Graph = readonly Step[];
 /** The steps that a schedule can hold. */
 export type StoredGraph = readonly Exclude<Step, { readonly kind: 'wait' | 'call' }>[];
 
-/** 16 hexadecimal digits; the same for the same graph. */
+/** Returns a plan's id: 16 hexadecimal digits, the same for equal plans. */
 export function graphId(graph: Graph): string {
   return createHash('sha256').update(JSON.stringify(graph)).digest('hex').slice(0, 16);
 }
 
-/** "workflows start (name: backup)". */
+/** Describes a `call` step, as in "workflows start (name: backup)". */
 export function callWords({ method, input }: Extract<Step, { readonly kind: 'call' }>): string {
   const values = Object.entries(input ?? {})
     .filter(([, value]) => value !== undefined)
@@ -106,7 +115,10 @@ export function stepsOf<Kind extends Step['kind']>(
   return graph.filter((step): step is Extract<Step, { readonly kind: Kind }> => step.kind === kind);
 }
 
-/** The parts of a plan that run one after the other. Each is a `call` or begins with its own `query`; the first keeps what precedes that. */
+/**
+ * Splits a plan into the stages that run one after the other. Each stage is a `call` or begins with its own `query`;
+ * the first stage also keeps the steps before that.
+ */
 export function stagesOf(graph: Graph): readonly Graph[] {
   const starts = [0, ...graph.flatMap(({ kind }, at) => (kind === 'query' || kind === 'call' ? [at] : [])).slice(1)];
   return starts.map((start, at) => graph.slice(start, starts[at + 1]));
@@ -152,7 +164,7 @@ const TOLD = {
   any: 'if any node matches',
 } as const;
 
-/** "in 10 minutes", "tomorrow at 06:00". */
+/** Describes the time of a `wait` step, as in "in 10 minutes" or "tomorrow at 06:00". */
 export function waitWords(step: WaitStep): string {
   if ('minutes' in step) return `in ${String(step.minutes)} minute${step.minutes === 1 ? '' : 's'}`;
   return `${step.day === 'next' ? '' : `${step.day} `}at ${step.at}`;

@@ -1,23 +1,23 @@
-/** Limits of schedules. Those of their runs are the limits of workflows. */
+/** Limits of schedules. A schedule's runs are subject to the limits of workflows. */
 import { SECOND } from '#core/time/time.ts';
 
 export const SCHEDULE_LIMITS = {
-  /** Schedules in a mesh; a further one is refused. */
+  /** The most schedules in a mesh; a further one is refused. */
   schedulesMax: 50,
-  /** The shortest interval, in minutes. */
+  /** The shortest interval of a schedule, in minutes. */
   minutesMin: 1,
-  /** The longest interval, in minutes. Rarer schedules name a day and a time. */
+  /** The longest interval of a schedule, in minutes. Rarer schedules name a day and a time. */
   minutesMax: 1_440,
-  /** Days that are searched for the next time. */
+  /** The number of days that are searched for a schedule's next time. */
   daysAhead: 8,
-  /** Extra time for a node to answer a scheduled question. */
+  /** The extra time that a node gets to answer a scheduled query. */
   slackMs: 3 * SECOND,
-  /** Characters of a sentence in a request to the voters. */
+  /** The most characters of a schedule's sentence that a request to the voters shows. */
   reasonCharactersMax: 160,
-  /** Characters of a stored sentence. */
+  /** The most characters of a schedule's sentence. */
   sentenceCharactersMax: 500,
-  /** Characters of the result of a run. */
+  /** The most characters kept of the result of a schedule's run. */
   textCharactersMax: 500,
-  /** Obsolete bytes in a node's file of schedules before it is rewritten. */
+  /** The size of the obsolete records in a node's schedule file at which the file is rewritten. */
   wasteBytesMax: 64 * 1024,
 } as const;

@@ -6,7 +6,10 @@ import type { QueryStep, Selector } from './graph.ts';
 
 type Members = Pick<StatusView, 'nodes' | 'self'>;
 
-/** Never empty: throws RN-TASK-001 if no node matches. An unknown name throws too, even in `except`. */
+/**
+ * Returns the members that a `query` step selects. Throws RN-TASK-001 if no node matches. An unknown name throws too,
+ * even in `except`.
+ */
 export function selectNodes(
   status: Members,
   { needs, on, except = [], without = [], anyOf }: QueryStep,

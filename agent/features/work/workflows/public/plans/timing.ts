@@ -1,12 +1,13 @@
 /**
- * When a schedule runs, by the clock of its time zone. An interval follows that clock (every 6 hours: at 00:00, 06:00, …), so it needs
- * no state. A time that daylight saving skips comes an hour later; one that occurs twice runs the first time.
+ * Computes when a schedule runs, by the clock of its time zone. An interval follows that clock (every 6 hours: at
+ * 00:00, 06:00, …), so it needs no state. A time that daylight saving skips comes an hour later; a time that occurs
+ * twice runs the first time.
  */
 import { instantOf, systemTimeZone, zoneOffset } from '#core/node/time-zone.ts';
 import { DAY, HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 import { SCHEDULE_LIMITS as LIMITS } from './limits.ts';
 
-/** In the order of JavaScript's weeks. */
+/** The days of the week, in the order of JavaScript's `Date.getDay`. */
 export const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'] as const;
 
 export type Weekday = (typeof WEEKDAYS)[number];
@@ -14,10 +15,10 @@ export type Weekday = (typeof WEEKDAYS)[number];
 export type Timing =
   | { readonly kind: 'once'; readonly at: Millis }
   | { readonly kind: 'interval'; readonly minutes: number }
-  /** `at`: `HH:MM`. */
+  /** A time of day on certain weekdays. `at` has the form `HH:MM`. */
   | { readonly kind: 'days'; readonly days: readonly Weekday[]; readonly at: string };
 
-/** The first time after this moment. */
+/** Returns the schedule's first time after `after`, or Infinity if it has none. */
 export function nextTime(timing: Timing, after: Millis, zone: string = systemTimeZone()): Millis {
   if (timing.kind === 'once') return timing.at > after ? timing.at : Infinity;
   const offset = zoneOffset(zone, after);
@@ -38,11 +39,11 @@ export function nextTime(timing: Timing, after: Millis, zone: string = systemTim
     const at = instantOf(zone, local);
     if (at > after) return at;
   }
-  // Unreachable with any day in it; a week from now is never wrong by much.
+  // This is unreachable if `days` is not empty; a week from now is a safe fallback.
   return after + 7 * DAY;
 }
 
-/** "every 10 minutes", "every monday and thursday at 08:00". */
+/** Describes a timing, as in "every 10 minutes" or "every monday and thursday at 08:00". */
 export function timingWords(timing: Timing): string {
   if (timing.kind === 'once') {
     const local = new Date(timing.at + zoneOffset(systemTimeZone(), timing.at)).toISOString();

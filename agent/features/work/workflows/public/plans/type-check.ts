@@ -10,14 +10,17 @@ const FINDING = 'scatter gather( filter)?( rank)?';
 const ONCE = `query (${FINDING} synthesize|(${FINDING} )?act)`;
 const SEQUENCE = new RegExp(`^(${ONCE}|schedule ${ONCE}( tell)?)$`);
 
-/** The first error in the plan. */
+/** Returns the first error in a plan with one stage, or undefined if the plan is valid. */
 export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
   const kinds = graph.map(({ kind }) => kind);
   if (!SEQUENCE.test(kinds.join(' '))) return `its steps are in an invalid order: ${kinds.join(', ')}`;
   return findingFault(graph, verbs) ?? actFault(graph, verbs);
 }
 
-/** The built-in verbs, and for each other query one with the columns that the graph uses. For checks that cannot ask which plugins are installed. */
+/**
+ * Returns the built-in verbs, plus a made-up declaration for each other query in the plan, with the columns that the
+ * plan uses. It serves checks that cannot find out which plugins are installed.
+ */
 export function assumingInstalled(graph: Graph): Verbs {
   const rank = stepOf(graph, 'rank');
   const uses = [
@@ -36,7 +39,10 @@ export function assumingInstalled(graph: Graph): Verbs {
   return { ...BUILT_IN, questions: [...BUILT_IN.questions, ...assumed] };
 }
 
-/** A schedule is confirmed and reported as one query or action. */
+/**
+ * Returns an error if a scheduled plan has several stages or actions, because a schedule is confirmed and reported as
+ * one query or action.
+ */
 function scheduleFault(graph: Graph): string | undefined {
   const isSingle = stagesOf(graph).length === 1 && stepsOf(graph, 'act').length <= 1;
   return isSingle
@@ -44,7 +50,10 @@ function scheduleFault(graph: Graph): string | undefined {
     : 'a schedule takes one step; save the sentence without its time using --save, and add a trigger';
 }
 
-/** The same for a sentence's plan. Unless it is scheduled, it may have several stages and several actions in a stage. */
+/**
+ * Returns the first error in a sentence's plan, or undefined if it is valid. Unless the plan is scheduled, it may have
+ * several stages and several actions in a stage.
+ */
 export function planFault(graph: Graph, verbs: Verbs): string | undefined {
   // A plan that waits is stored as a schedule.
   const steps = graph.map((step): Step =>

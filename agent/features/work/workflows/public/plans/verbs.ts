@@ -11,7 +11,10 @@ export interface Verbs {
   readonly orders: readonly Orderable[];
 }
 
-/** The built-in verbs. A client-side action is listed with the action that it triggers. */
+/**
+ * The built-in queries and actions. A client-side action such as `push-file` is listed in place of the action that it
+ * triggers.
+ */
 export const BUILT_IN: Verbs = {
   questions: QUESTIONS,
   orders: [...ACTIONS.filter((action) => !ERRANDS.some(({ operation }) => operation === action.operation)), ...ERRANDS],
@@ -32,11 +35,11 @@ export interface Signature {
   readonly output: string;
   readonly needs: string;
   readonly risk: Risk;
-  /** Its command in `robonet policy`; null if it needs no approval. */
+  /** The name under which `robonet policy` lists the verb's operation; null if it needs no approval. */
   readonly approval: string | null;
 }
 
-/** Questions first. */
+/** Returns a description of each verb's input, output and risk, with queries before actions. */
 export function signaturesOf({ questions, orders }: Verbs): readonly Signature[] {
   return [
     ...questions.map(({ name, summary, columns, needs }): Signature => {
