@@ -1,16 +1,16 @@
 /**
- * Which addresses may be dialled on hearsay (mDNS): private, VPN, unique-local, link-local and loopback
- * literals. A spoofed hint can therefore never turn a mesh into a weapon against a host on the internet. Addresses that
- * a person typed are not subject to this.
+ * Decides which addresses from unauthenticated discovery (mDNS) may be dialled: private, VPN, unique-local, link-local
+ * and loopback literals. A spoofed announcement therefore cannot make a mesh send traffic to a host on the internet.
+ * Addresses that a person typed are not restricted.
  */
 
-/** A place to dial. */
+/** A host and port that can be dialled. */
 export interface Address {
   readonly host: string;
   readonly port: number;
 }
 
-/** `host:port`, with brackets around IPv6 literals. */
+/** Formats an address as `host:port`, with brackets around IPv6 literals. */
 export function addressText(address: Address): string {
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
@@ -18,7 +18,9 @@ export function addressText(address: Address): string {
 /** The rough form of an IPv6 literal with its zone. The socket validates it. */
 const IPV6_LITERAL = /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(?:%[A-Za-z0-9_.-]+)?$/;
 
-/** Parse `host:port`, `[v6]:port` or a bare host with a default port; `undefined` where it is none of these. */
+/**
+ * Parses `host:port`, `[v6]:port`, or a bare host, which gets the default port. Returns undefined for anything else.
+ */
 export function parseAddress(text: string, portDefault: number): Address | undefined {
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text);
   if (bracketed?.[1] !== undefined)
@@ -33,7 +35,10 @@ function withPort(host: string, port: string | undefined, portDefault: number): 
   return value >= 1 && value <= 65_535 ? { host, port: value } : undefined;
 }
 
-/** Whether a hint from the network may be dialled: only literals of addresses that never leave the site. */
+/**
+ * Whether the host is an IP literal that is not routed on the internet. Only such hosts may be dialled after
+ * unauthenticated discovery.
+ */
 export function isLocalAddress(host: string): boolean {
   const four = ipv4(host);
   if (four !== undefined) return isLocalIpv4(four);
@@ -92,7 +97,9 @@ export function isRelayed(seenAt: string, local: string): boolean | undefined {
   return linkOf(seen) === linkOf(own) ? true : undefined;
 }
 
-/** An address literal in one spelling: no zone, no IPv4 inside IPv6. */
+/**
+ * Normalizes an IP literal: lower case, no zone, and IPv4-mapped addresses as IPv4. Returns undefined for a host name.
+ */
 function literal(host: string): string | undefined {
   const text = (host.split('%')[0] ?? '').toLowerCase().replace(/^::ffff:(?=\d+\.)/, '');
   return ipv4(text) !== undefined || /^[0-9a-f:]*:[0-9a-f:]+$/.test(text) ? text : undefined;
@@ -107,7 +114,7 @@ function linkOf(text: string): string {
   return text.includes(':') ? sourceKey(text) : text.split('.').slice(0, 3).join('.');
 }
 
-/** The part of a source address that connection limits count by: an IPv4 address, or the /64 of an IPv6 one. */
+/** Returns the key by which connection limits count a source: its IPv4 address, or the /64 of its IPv6 address. */
 export function sourceKey(host: string): string {
   const plain = host.startsWith('::ffff:') ? host.slice(7) : host;
   if (!plain.includes(':')) return plain;

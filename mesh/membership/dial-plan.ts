@@ -1,6 +1,6 @@
 /**
- * Schedules dials. The node with the lower identity dials at once, and the other one two seconds later. Failed dials back off with jitter. Pure: it
- * returns the dials that are due.
+ * Schedules dials. Of two members, the node with the lower identity dials at once, and the other node after
+ * `higherDialDelayMs`. Failed dials back off with jitter. Pure: it only returns the dials that are due.
  */
 import type { Rng } from '#core/random/random.ts';
 import { backoffMs } from '#core/time/backoff.ts';
@@ -8,7 +8,7 @@ import { type Millis, NEVER } from '#core/time/time.ts';
 import { type Address, addressText } from './address-policy.ts';
 import { MEMBERSHIP_LIMITS as LIMITS } from './limits.ts';
 
-/** A member by identity, or any agent at a hinted address. */
+/** What to dial: a member by identity, or any agent at a hint (an unauthenticated address). */
 export type DialTarget =
   | { readonly kind: 'member'; readonly id: string }
   | { readonly kind: 'hint'; readonly key: string };
@@ -16,21 +16,25 @@ export type DialTarget =
 interface Target {
   readonly target: DialTarget;
   addresses: Address[];
-  /** Next address in turn. */
+  /** The index of the next address to dial, modulo the number of addresses. */
   turn: number;
   failures: number;
   dueAt: Millis;
   /** No dial before this time, because one side would refuse the other. */
   notBefore: Millis;
   dialling: boolean;
-  /** It has a direct link. */
+  /** Whether there is a direct link to the target. */
   linked: boolean;
-  /** It has a relayed link, which a direct one would replace. */
+  /** Whether there is a relayed link to the target, which a direct link would replace. */
   relayed: boolean;
-  /** Replaces the longest back-off. With `NEVER` it is not dialled at all. */
+  /**
+   * Overrides the longest back-off between dials; null for the default. With `NEVER`, the target is not dialled at all.
+   */
   paceMs: Millis | null;
   heardOf: Millis;
-  /** Until when it is dialled even without a standing link; null where nothing asks for that. */
+  /**
+   * The time until which the target is dialled although no permanent link to it is kept; null if no link is in demand.
+   */
   demandedUntil: Millis | null;
 }
 
@@ -47,22 +51,28 @@ export class DialPlan {
   /** When the next absent member may be dialled. */
   #absentAt: Millis = Number.NEGATIVE_INFINITY;
   #standing: ReadonlySet<string> | null = null;
-  /** The hint that is busy, and when the next of the other hints may be dialled. */
+  /**
+   * The hint at which a join is queued because its voter is busy, and when the next other hint may be dialled. Null if
+   * no join is queued.
+   */
   #queuedAt: { readonly key: string; until: Millis } | null = null;
 
-  /** @param self text form that orders identities; the smaller one dials first */
+  /** @param self this node's identity as text. Of two members, the smaller identity dials first. */
   constructor(self: string, rng: Rng) {
     this.#self = self;
     this.#rng = rng;
   }
 
-  /** A member to keep a link to; addresses may come later. */
+  /** Adds a member as a dial target. Its addresses may be added later. */
   addMember(id: string, now: Millis): void {
     if (id === this.#self || this.#targets.has(`member ${id}`)) return;
     this.#targets.set(`member ${id}`, target({ kind: 'member', id }, now + this.#headStart(id), now));
   }
 
-  /** Keep links to these members only, or (null) to all. The others are dialled on {@link demand}. */
+  /**
+   * Keeps permanent links only to these members, or to all members if null. Other members are dialled on {@link
+   * demand}.
+   */
   keepOnly(standing: ReadonlySet<string> | null, now: Millis): void {
     const before = this.#standing;
     this.#standing = standing;
@@ -75,7 +85,7 @@ export class DialPlan {
     }
   }
 
-  /** Something needs a link to this member now. Repeated demands do not shorten a back-off. */
+  /** Requests a link to this member now. Repeated demands do not shorten a back-off. */
   demand(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -83,7 +93,7 @@ export class DialPlan {
     if (!entry.linked && entry.failures === 0) entry.dueAt = Math.min(entry.dueAt, now);
   }
 
-  /** Whether a link to the member is a standing one or in demand. */
+  /** Whether a link to the member is kept permanently or is in demand. */
   wants(id: string): boolean {
     return (this.#standing?.has(id) ?? true) || this.isDemanded(id);
   }
@@ -92,13 +102,13 @@ export class DialPlan {
     return this.#targets.get(`member ${id}`)?.demandedUntil != null;
   }
 
-  /** Whether a dial has begun since the last link, or none is possible. */
+  /** Whether the member has been dialled since its last link, or has no address to dial. */
   hasTried(id: string): boolean {
     const entry = this.#targets.get(`member ${id}`);
     return entry !== undefined && (entry.dialling || entry.failures > 0 || entry.addresses.length === 0);
   }
 
-  /** Sets the longest delay between dials to a member: `NEVER` for no dials, null for the usual one. */
+  /** Sets the longest delay between dials to a member: `NEVER` for no dials, null for the default. */
   pace(id: string, paceMs: Millis | null, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -113,7 +123,7 @@ export class DialPlan {
     return entry !== undefined && entry.failures >= Math.max(LIMITS.absentFailures, entry.addresses.length);
   }
 
-  /** A busy target has sent a retry-after, which is not a failure. */
+  /** Postpones the next dial to a busy target that sent a retry-after. This does not count as a failure. */
   retryAfter(of: DialTarget, waitMs: Millis, now: Millis): void {
     const entry = this.#targets.get(keyOf(of));
     if (entry === undefined || entry.linked) return;
@@ -125,27 +135,30 @@ export class DialPlan {
     );
   }
 
-  /** This hint is busy admitting others. Dialling every member meanwhile would add to the load, so other hints go one at a time. */
+  /**
+   * Records that the voter at this hint is busy admitting other machines. Dialling every member meanwhile would add to
+   * the load, so other hints are dialled one at a time.
+   */
   queueAt(key: string, now: Millis): void {
     this.#queuedAt = { key, until: this.#queuedAt?.until ?? now + LIMITS.queuedDialPeriodMs };
   }
 
-  /** With `key`, only if the queue is at that hint. */
+  /** Ends the slowed dialling that {@link queueAt} began. With `key`, does so only if that hint is the busy one. */
   leaveQueue(key?: string): void {
     if (key === undefined || key === this.#queuedAt?.key) this.#queuedAt = null;
   }
 
-  /** No longer a member. */
+  /** Stops dialling a former member. */
   removeMember(id: string): void {
     this.#targets.delete(`member ${id}`);
   }
 
-  /** The member has been seen at this address; the newest is tried first. */
+  /** Records an address at which the member was seen. The newest address is tried first. */
   addressOf(id: string, address: Address, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
     const text = addressText(address);
-    // From here on it is dialled as a member, if at all.
+    // Drop the hint for this address: from now on the address is dialled as the member's, if at all.
     if (this.#standing !== null) this.removeHint(text);
     const fresh = !entry.addresses.some((known) => addressText(known) === text);
     entry.addresses = [address, ...entry.addresses.filter((known) => addressText(known) !== text)].slice(
@@ -201,7 +214,7 @@ export class DialPlan {
     }
   }
 
-  /** Forget all hints; a node that has become a member dials members. */
+  /** Removes all hints, as when this node has become a member and dials only members. */
   clearHints(): void {
     this.leaveQueue();
     for (const [key, entry] of this.#targets) if (entry.target.kind === 'hint') this.#targets.delete(key);
@@ -217,7 +230,7 @@ export class DialPlan {
     entry.dueAt = NEVER;
   }
 
-  /** A relayed link has opened or ended. Direct dials go on meanwhile. */
+  /** Records that a relayed link has opened or ended. Direct dials continue while it is open. */
   relayed(id: string, isOpen: boolean, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -226,7 +239,10 @@ export class DialPlan {
     if (!isOpen && entry.paceMs === null) entry.dueAt = Math.min(entry.dueAt, now + LIMITS.backoffMsMin);
   }
 
-  /** The link broke: probe at once, whoever has the lower identity (killed process suspect within 3 s). */
+  /**
+   * Records a broken link, and redials at once whichever identity is lower, so that a killed process is suspect within
+   * 3 s.
+   */
   broken(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -236,7 +252,10 @@ export class DialPlan {
     entry.dueAt = now;
   }
 
-  /** The peer closed the link gracefully and will reconnect itself, so redial only occasionally. */
+  /**
+   * Records that the peer closed the link gracefully. The peer will reconnect by itself, so it is redialled only
+   * occasionally.
+   */
   resting(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined) return;
@@ -254,7 +273,7 @@ export class DialPlan {
     entry.demandedUntil = Math.max(entry.demandedUntil ?? now, now + LIMITS.backoffMsMin);
   }
 
-  /** Clears a member's absence after others have heard from it. */
+  /** Clears a member's failed dials and schedules a new dial, after other members have heard from it. */
   returned(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined || entry.linked) return;
@@ -283,7 +302,7 @@ export class DialPlan {
 
   /**
    * Records a failed dial. Returns whether the target is given up.
-   * @param refused the peer answered and refused
+   * @param refused whether the peer responded and refused the handshake
    */
   failed(of: DialTarget, now: Millis, refused = false): boolean {
     const entry = this.#targets.get(keyOf(of));
@@ -303,7 +322,7 @@ export class DialPlan {
     return false;
   }
 
-  /** The dials that are due; each is marked as under way. */
+  /** Returns the dials that are due, and marks each as in progress. */
   due(now: Millis): readonly Dial[] {
     const dials: Dial[] = [];
     let under = 0;
@@ -336,7 +355,7 @@ export class DialPlan {
     return dials;
   }
 
-  /** When {@link due} is next worth asking. */
+  /** Returns the time at which {@link due} should next be called. */
   wakeAt(): Millis {
     let earliest: Millis = NEVER;
     let under = 0;
@@ -371,7 +390,10 @@ export class DialPlan {
     return found;
   }
 
-  /** An untried hint may be another voter. A member that is asked again only forwards the join to the busy one. */
+  /**
+   * Returns the due hint with the fewest failures while a join is queued. An untried hint may be another voter, whereas
+   * a member that is dialled again only forwards the join to the busy voter.
+   */
   #leastTriedPaced(now: Millis): Target | undefined {
     if (this.#queuedAt === null) return undefined;
     return [...this.#targets.values()]

@@ -2,7 +2,7 @@
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const MEMBERSHIP_LIMITS = {
-  /** The node with the higher AID waits this long for the other one's dial. */
+  /** The time for which the member with the higher identity waits for the other member's dial before it dials too. */
   higherDialDelayMs: 1 * SECOND,
   /** First delay between dials to one member; it doubles each time, with ±25% jitter. */
   backoffMsMin: 1 * SECOND,
@@ -14,36 +14,39 @@ export const MEMBERSHIP_LIMITS = {
   remoteBackoffMsMax: 15 * MINUTE,
   /** Longest delay between a remote device's dials to a member while it has no uplink. */
   remoteLostBackoffMsMax: 5 * MINUTE,
-  /** Replaces `remoteLostBackoffMsMax` for dials to a voter or a former watcher. */
+  /** Longest delay between a remote device's dials to a voter or a former watcher while it has no uplink. */
   remoteLikelyBackoffMsMax: 30 * SECOND,
-  /** A member with this many consecutive failed dials counts as absent. */
+  /** The number of consecutive failed dials after which a member counts as absent. */
   absentFailures: 3,
-  /** Absent members are dialled one at a time, one in each such period. */
+  /** The interval between dials to absent members, which are dialled one at a time. */
   absentPeriodMs: 1 * SECOND,
   /** Consecutive failed dials after which an unauthenticated address (a hint) is dropped. */
   hintFailuresMax: 5,
-  /** Addresses kept per member; the oldest are dropped first. */
+  /** The most addresses kept per member; the oldest are dropped first. */
   addressesPerMemberMax: 6,
-  /** Address hints kept in total; the oldest are dropped first. */
+  /** The most unauthenticated addresses (hints) kept in total; the oldest are dropped first. */
   hintsMax: 512,
-  /** A hint that is not repeated for this long is forgotten. */
+  /** The time after which an unauthenticated address (a hint) is dropped unless it is announced again. */
   hintAgeMsMax: 10 * MINUTE,
-  /** Concurrent dials; the rest queue. */
+  /** The most concurrent dials; further dials wait. */
   dialsMax: 16,
-  /** A call waits this long at most for a link that is dialled on demand; then it fails. */
+  /** The longest time that a call waits for a link that is dialled on demand; then the call fails. */
   demandMsMax: 10 * SECOND,
-  /** Calls that wait for one such link; more fail at once. */
+  /** The most calls that may wait for one link that is dialled on demand; more fail at once. */
   demandCallsMax: 512,
-  /** How often waiting calls are checked for their deadline. */
+  /** The interval at which the deadlines of calls that wait for a link are checked. */
   demandSweepMs: 100,
-  /** A link that is not a standing one is released after this long without a call. */
+  /** The time without a call after which a link that was dialled on demand is closed. */
   idleLinkMs: 2 * MINUTE,
-  /** That time for a remote device's link that was needed again so soon, because a handshake costs as much as keeping it. */
+  /**
+   * The time without a call after which a remote device's on-demand link is closed, if the link was last needed again
+   * within this time. A handshake costs as much traffic as keeping the link this long.
+   */
   remoteIdleLinkMs: 30 * MINUTE,
-  /** How often a member of a partial mesh asks a voter for facts it lacks. */
+  /** The interval at which a member of a partial mesh requests missing capabilities and addresses from a voter. */
   factsRequestMs: 1 * SECOND,
   /** Longest wait accepted from a retry-after, which is not authenticated. */
   retryAfterMsMax: 30 * SECOND,
-  /** While the voter of its invitation is busy, a joining node tries one other member in each such period. */
+  /** The interval at which a joining node tries one other member while the voter of its invitation is busy. */
   queuedDialPeriodMs: 8 * SECOND,
 } as const;

@@ -1,6 +1,6 @@
 /**
- * The gossip queue. Each update is sent once per link, at most `newsRepeatsPerDoubling` times per doubling of the mesh size, least-sent first. A newer update
- * replaces an older one.
+ * The gossip queue. Each update is sent once per link, at most `newsRepeatsPerDoubling` times per doubling of the mesh
+ * size, least-sent first. A newer update about a member replaces older updates about it.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import type { Update } from './messages.ts';
@@ -8,7 +8,7 @@ import { compareVersions } from './version.ts';
 
 interface Item {
   readonly update: Update;
-  /** The peers that have it: its source, and those it was sent to. */
+  /** The peers that already have the update: its source, and the peers to which it was sent. */
   readonly told: Set<string>;
   sent: number;
 }
@@ -26,7 +26,7 @@ export class BroadcastQueue {
 
   /**
    * Queues an update.
-   * @param from its source; null for this node's own
+   * @param from the peer that sent the update, or null if this node created it
    */
   add(update: Update, from: string | null): void {
     for (const [key, { update: known }] of this.#items)
@@ -58,14 +58,20 @@ export class BroadcastQueue {
     return false;
   }
 
-  /** Whether there is anything for this link. @param contradictions look for these alone */
+  /**
+   * Whether any update has not yet been sent to the peer `to`.
+   * @param contradictions consider only refutations
+   */
   hasFor(to: string, contradictions = false): boolean {
     for (const { told, update } of this.#items.values())
       if (!told.has(to) && (!contradictions || isContradiction(update))) return true;
     return false;
   }
 
-  /** Takes the updates for a peer and counts them as sent. Those about the peer itself come first, so that a suspect can refute early. */
+  /**
+   * Returns the updates to send to a peer, and counts them as sent. Updates about the peer itself come first, so that a
+   * suspect can refute early.
+   */
   take(to: string, repeatsMax: number): readonly Update[] {
     if (this.#items.size === 0) return [];
     const due = [...this.#items.entries()].filter(([, item]) => !item.told.has(to));
@@ -96,7 +102,10 @@ export class BroadcastQueue {
   }
 }
 
-/** Updates with a reporter are keyed by kind and reporter. A member's own updates share one key. */
+/**
+ * Returns an update's key in the queue. Updates with a reporter are keyed by member, kind and reporter. A member's own
+ * updates share one key.
+ */
 function keyOf(update: Update): string {
   return 'by' in update ? `${update.id} ${update.kind} ${update.by}` : update.id;
 }

@@ -24,12 +24,16 @@ const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readon
 const HASH_BYTES = 4;
 /** An upper bound for the header of a `rows` message. */
 const ROWS_HEAD_BYTES = 32;
-/** Reused by every call. */
+/** The writer that every encoding reuses. */
 const scratch = new RmpWriter(1_024);
-/** Rows need their own writer, because they are encoded during a message. */
+/** A separate writer for rows, because they are encoded while `scratch` holds a message. */
 const rowScratch = new RmpWriter(256);
 
-/** @param bytesMax the frame limit. Rows that do not fit are left for a later comparison; all other messages are under 2,200 bytes. */
+/**
+ * Encodes a SWIM message.
+ * @param bytesMax the frame limit. Rows that do not fit are left for a later comparison; all other messages are under
+ * 2,200 bytes.
+ */
 export function encodeSwimMessage(message: SwimMessage, bytesMax: number = LIMITS.messageBytesMax): Uint8Array {
   const writer = scratch.reset();
   const kind = KINDS.indexOf(message.kind);
@@ -71,7 +75,7 @@ export function encodeSwimMessage(message: SwimMessage, bytesMax: number = LIMIT
   return writer.copy();
 }
 
-/** Undefined unless the body is exactly one message within its limits. */
+/** Decodes a SWIM message. Returns undefined unless the body is exactly one message within its limits. */
 export function decodeSwimMessage(body: Uint8Array): SwimMessage | undefined {
   if (body.length > LIMITS.messageBytesMax) return undefined;
   const reader = new RmpReader(body);
@@ -154,7 +158,7 @@ function readUpdate(reader: RmpReader): Update | undefined {
   return forGood === undefined ? undefined : { kind, id, version, forGood: forGood === 1 };
 }
 
-/** As many rows as fit, whole ones. */
+/** Writes as many whole rows as fit within `bytesMax`. */
 function writeRows(writer: RmpWriter, rows: readonly GossipRow[], bytesMax: number): void {
   const written = rows.map((row) => rowBytes(row));
   let count = 0;

@@ -43,7 +43,9 @@ export class Directory {
     return this.#ids.size <= LIMITS.fullViewMembersMax;
   }
 
-  /** Those next to a member on the rings: they watch it, and it them. Empty for strangers. */
+  /**
+   * Returns the members next to `id` on the rings, which monitor it and are monitored by it. Empty for a non-member.
+   */
   neighbours(id: string): readonly string[] {
     const known = this.#neighbours.get(id);
     if (known !== undefined) return known;
@@ -52,7 +54,10 @@ export class Directory {
     return found;
   }
 
-  /** The members to keep a link to: all in a small mesh, else the neighbours, and behind those that are gone the next ones. */
+  /**
+   * Returns the members to which `self` keeps a link: all members in a small mesh, otherwise its ring neighbours. For a
+   * neighbour that is gone, the next live member on that ring is added.
+   */
   view(self: string, isGone: (id: string) => boolean): readonly string[] {
     if (this.isFull) return [...this.#ids].filter((id) => id !== self);
     const neighbours = this.neighbours(self);
@@ -72,7 +77,7 @@ export class Directory {
     return hashOf(id, LIMITS.rings) % this.bucketCount;
   }
 
-  /** The members of one part. */
+  /** Returns the members in one bucket of the member table. */
   bucket(index: number): readonly string[] {
     let buckets = this.#buckets;
     if (buckets === null) {
@@ -84,7 +89,7 @@ export class Directory {
     return buckets[index] ?? [];
   }
 
-  /** For each part, the exclusive or of what `hash` makes of its members; worked out once per `key`. */
+  /** Returns, for each bucket, the XOR of `hash` over its members. The result is cached by `key`. */
   bucketHashes(key: string, hash: (id: string) => number): readonly number[] {
     const known = this.#hashes.get(key);
     if (known !== undefined) return known;
@@ -95,7 +100,7 @@ export class Directory {
     return hashes;
   }
 
-  /** On each ring, the first acceptable member in either direction. */
+  /** Returns the first accepted member in each direction from `id` on each ring. */
   #walk(id: string, accepts: (id: string) => boolean): readonly string[] {
     const found = new Set<string>();
     if (!this.#ids.has(id)) return [];
@@ -130,7 +135,7 @@ function placeIn(ring: readonly string[], index: number, id: string): number {
   return low;
 }
 
-/** Mixes well enough to spread identities, which are digests already; not a secret. */
+/** Returns a salted, non-cryptographic 32-bit hash. It suffices to spread identities, which are already digests. */
 export function hashOf(text: string, salt: number): number {
   let value = (0x811c9dc5 ^ Math.imul(salt + 1, 0x9e3779b1)) >>> 0;
   for (let index = 0; index < text.length; index += 1)

@@ -1,6 +1,6 @@
 /**
- * Local health (Lifeguard §IV-A). A slow or badly connected node sees every peer fail, so each sign of that lengthens its probe interval and timeouts, and each
- * timely answer shortens them.
+ * Local health (Lifeguard §IV-A). A slow or badly connected node sees every peer fail, so each sign of a local problem
+ * lengthens this node's probe interval and timeouts, and each timely response shortens them.
  */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
@@ -16,7 +16,7 @@ export class LocalHealth {
     return 1 + this.#score;
   }
 
-  /** A probe was answered in time. */
+  /** Records a probe that got its response in time, which improves local health. */
   good(): void {
     this.#score = Math.max(0, this.#score - 1);
   }

@@ -1,5 +1,6 @@
 /**
- * Detects that this node is cut off (M-25). It then withholds its suspicions, because every member would otherwise have to refute them when the link returns.
+ * Detects that this node is cut off from all members (M-25). The node then withholds its suspicions, because every
+ * member would otherwise have to refute them when the network returns.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
@@ -12,13 +13,19 @@ export class Isolation {
     this.#heardAt = now;
   }
 
-  /** Records a message from any member. After isolation, the others get time to reconnect too. */
+  /**
+   * Records a message from any member. After isolation, suspicions are withheld for a further `returnMs`, so that the
+   * other members can reconnect too.
+   */
   heard(now: Millis): void {
     this.#heardAt = now;
     if (this.#until === NEVER) this.#until = now + LIMITS.returnMs;
   }
 
-  /** Records an indirect probe that no helper answered. */
+  /**
+   * Records an indirect probe to which no helper responded. This node counts as isolated if it has heard no member for
+   * a probe period.
+   */
   unanswered(now: Millis): void {
     if (now - this.#heardAt >= LIMITS.probePeriodMs) this.#until = NEVER;
   }

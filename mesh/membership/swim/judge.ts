@@ -1,6 +1,7 @@
 /**
- * Decides each member's state from updates and timeouts. A message on a member's own link outweighs any report about it, accusations are weighted by the number
- * of members that probed it, and reports about this node are refuted.
+ * Decides each member's state from updates and timeouts. A message on a member's own link outweighs any report about
+ * that member, accusations are weighted by the number of members that probed it, and reports about this node are
+ * refuted.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { LocalHealth } from './health.ts';
@@ -32,13 +33,13 @@ export class Judge {
   readonly #self: string;
   readonly #table: MemberTable;
   readonly #health: LocalHealth;
-  /** Under suspicion, or unstable: those with a deadline. */
+  /** The members that have a deadline, because they are suspect, accused or unstable. */
   readonly #watched = new Set<string>();
   /** When each member's last counted accusation of this node arrived. */
   readonly #accusedAt = new Map<string, Millis>();
   #version: Version;
   #members = 1;
-  /** The factor for the duration of suspicions. */
+  /** The factor by which network congestion lengthens suspicions; 1 without congestion. */
   congestion = 1;
   #verdicts: Verdicts = empty();
 
@@ -50,12 +51,12 @@ export class Judge {
     this.#setOwn();
   }
 
-  /** This node's own row. */
+  /** The `alive` update that states this node's current version. */
   get own(): Update {
     return { kind: 'alive', id: this.#self, version: this.#version };
   }
 
-  /** The members changed; this node may have become one. */
+  /** Sets the number of members, and refreshes this node's own row, because this node may have just become a member. */
   set members(count: number) {
     this.#members = count;
     this.#setOwn();
@@ -149,7 +150,7 @@ export class Judge {
     }
   }
 
-  /** Applies a row of another member's table. Returns whether it was new. */
+  /** Applies a row of another member's table. Returns whether the row contained new information. */
   onRow(row: GossipRow, from: string, now: Millis): boolean {
     const { id, version } = row;
     switch (row.state) {
@@ -159,14 +160,14 @@ export class Judge {
       case 'left':
         return this.onUpdate({ kind: 'farewell', id, version, forGood: row.state === 'left' }, from, now);
       case 'down': {
-        // Treat another node's verdict as accusations, from its listed accusers and from itself.
+        // Treat a `down` row as accusations by its listed accusers and by its sender.
         const reasons = new Set([...row.accusers, from]);
         return [...reasons].map((by) => this.onUpdate({ kind: 'accuse', id, version, by }, from, now)).includes(true);
       }
     }
   }
 
-  /** Let time pass. */
+  /** Handles the suspicions and unstable periods whose deadline has passed. */
   tick(now: Millis): void {
     for (const id of [...this.#watched]) {
       const row = this.#table.peek(id);
@@ -191,7 +192,7 @@ export class Judge {
 
   #expireSuspicion(id: string, row: Row, now: Millis): void {
     const seconds = ((now - row.suspectAt) / 1_000).toFixed(1);
-    // Direct contact outweighs reports. The member refutes them itself.
+    // Direct contact outweighs reports. The member refutes the reports itself.
     if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs)
       return this.#become(id, row, 'up', now, 'heard directly, whatever others say');
     if (row.own !== 'nothing') row.accusers = [...new Set([...row.accusers, this.#self])];
@@ -242,7 +243,7 @@ export class Judge {
         now - row.heardAt < LIMITS.heardMs &&
         isSuspicious({ others: row.accusers.length, own: row.own })
       ) {
-        // It was heard recently. Watch it, and suspect it if it stays silent.
+        // The member was heard recently, so suspect it only if it stays silent.
         this.#watched.add(id);
         return;
       }
@@ -286,31 +287,35 @@ export class Judge {
     });
   }
 
-  /** Records that this node finds the member's answers late. */
+  /** Records that this node finds the member's responses often late, and gossips that. */
   shaky(id: string, now: Millis): void {
     const update = { kind: 'shaky', id, version: this.#table.version(id), by: this.#self } as const;
     if (this.#onUnstable(update, now)) this.#verdicts.news.push(update);
   }
 
-  /** Two reporters rule out a bad link on the reporter's side. In a mesh of two, one is enough. Returns whether to spread the report. */
+  /**
+   * Records a report that a member's responses are late, and returns whether to gossip it. The member becomes unstable
+   * with two reporters, which rules out a bad link on the reporter's side. In a mesh of two, one reporter is enough.
+   */
   #onUnstable({ id, version, by }: Extract<Update, { kind: 'shaky' }>, now: Millis): boolean {
     const known = this.#table.peek(id);
     const recent = known.shakyBy.filter(({ at }) => now - at < LIMITS.unstableMs);
     if (compareVersions(version, known.version) < 0 || by === id) return false;
     const current = recent.filter(({ at }) => now - at < LIMITS.shakyMs);
-    // Further reports add nothing. They would displace the recorded ones, which would then be spread again, without end.
+    // Further reports add nothing. They would displace the recorded reports, which would then be gossiped again,
+    // without end.
     if (current.length >= LIMITS.accusersMin || current.some((said) => said.by === by)) return false;
     this.#table.change(id, (row) => {
       row.shakyBy = [...recent.filter((said) => said.by !== by), { by, at: now }].slice(-LIMITS.rowAccusersMax);
       if (row.shakyBy.length >= Math.min(LIMITS.accusersMin, this.#members - 1)) this.#makeUnstable(id, row, now);
     });
-    // On a congested network, late answers say nothing about one member.
+    // On a congested network, late responses are no evidence against one member.
     return this.congestion === 1;
   }
 
-  /** Refutes any update about this node that it did not make. */
+  /** Refutes any update about this node that this node did not make. */
   #aboutUs(update: Update, from: string, now: Millis): boolean {
-    // Others can judge this node's link quality better.
+    // Other members can judge this node's link quality better, so do not refute them.
     if (update.kind === 'shaky') return false;
     const order = compareVersions(update.version, this.#version);
     // Ignore stale updates, and those with a counter too high to refute (M-14, M-20).

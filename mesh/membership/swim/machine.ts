@@ -20,20 +20,20 @@ import { type Assumption, type MemberState, MemberTable, UNHEARD } from './table
 
 export interface SwimOptions {
   readonly self: string;
-  /** The HCTH incarnation of this run. */
+  /** This node's current incarnation. */
   readonly incarnation: number;
   readonly rng: Rng;
   readonly directory: Directory;
   /** The assumed state of members that have not been heard; `UNHEARD` by default. */
   readonly assumed?: Assumption;
-  /** Whether a member keeps a link to every other one, as voters do. */
+  /** Whether a member keeps a link to every other member, as voters do. */
   readonly isHub?: (id: string) => boolean;
 }
 
 export type SwimInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: string; readonly message: SwimMessage }
-  /** Any other frame arrived from this member. */
+  /** A frame other than a SWIM message arrived from this member, which shows that it is alive. */
   | { readonly kind: 'heard'; readonly from: string }
   | { readonly kind: 'linked'; readonly id: string; readonly incarnation: number }
   /** A link ended: broken, closed deliberately by either side, or with the member's farewell. */
@@ -49,9 +49,9 @@ export interface SwimOutput {
   readonly send: { readonly to: string; readonly message: SwimMessage }[];
   readonly changes: MemberChange[];
   readonly unstable: { readonly id: string; readonly unstable: boolean }[];
-  /** Members to which a link is needed now, beside those of the view. */
+  /** The members to which a link is needed now, in addition to those in `view`. */
   readonly dial: string[];
-  /** The members to keep a link to, where that has changed. */
+  /** The members to keep a link to, or null if that set has not changed. */
   view: readonly string[] | null;
 }
 
@@ -69,7 +69,7 @@ export class Swim {
   readonly #news = new BroadcastQueue();
   readonly #sync: Sync;
   readonly #links = new Set<string>();
-  /** Recently ended links, which are probably being redialled. */
+  /** The links that ended recently and are probably being redialled. `inOrder` is true for a graceful close. */
   readonly #endedAt = new Map<string, { readonly at: Millis; readonly inOrder: boolean }>();
   #directory: Directory;
   #view: readonly string[] = [];
@@ -77,7 +77,7 @@ export class Swim {
   #newsAt: Millis = Number.NEGATIVE_INFINITY;
   #contradictionsAt: Millis = Number.NEGATIVE_INFINITY;
   #gone = false;
-  /** Valid until the next step. */
+  /** The cached result of `wakeAt`, valid until the next step. */
   #wakeAt: Millis | undefined;
   #out: SwimOutput = nothing();
 
@@ -115,17 +115,17 @@ export class Swim {
     return this.#view;
   }
 
-  /** 0 (good) to `healthMax`. */
+  /** The local health score, from 0 (good) to `healthMax`. */
   get health(): number {
     return this.#health.score;
   }
 
-  /** The factor by which slow answers from most members lengthen all timeouts. */
+  /** The factor by which slow responses from most members lengthen all timeouts. */
   get congestion(): number {
     return this.#judge.congestion;
   }
 
-  /** The rows and queued updates held in memory. */
+  /** The numbers of table rows and queued updates held in memory. */
   get held(): { readonly rows: number; readonly news: number } {
     return { rows: this.#table.rowCount, news: this.#news.size };
   }
@@ -150,7 +150,7 @@ export class Swim {
     return earliest <= this.#newsAt || !this.#isDue(false) ? earliest : Math.min(earliest, this.#newsAt);
   }
 
-  /** Advance by one input. */
+  /** Processes one input and returns the resulting output. */
   step(input: SwimInput, now: Millis): SwimOutput {
     this.#wakeAt = undefined;
     if (!this.#gone) {
@@ -380,9 +380,9 @@ export class Swim {
     // A helper's nack confirms a refused connection, but not a short silence.
     this.#judge.failed(target, refused ? 'refused' : 'silent', refused ? witnesses : [], now);
     if (refused) return;
-    // Keep probing, and telling it of the suspicion, until that expires.
+    // Keep probing the target, which also informs it of the suspicion, until the suspicion expires.
     if (this.#isHere(target)) this.#prober.begin(target, now, true);
-    // One silent member may mean a failed switch or a partition, so probe the other quiet ones too.
+    // One silent member may mean a failed switch or a partition, so probe the other quiet members too.
     for (const id of this.#view) {
       const heardAt = this.#heardAt(id);
       if (heardAt !== undefined && now - heardAt > LIMITS.probePeriodMs) this.#prober.begin(id, now);
@@ -398,7 +398,7 @@ export class Swim {
     else this.#out.dial.push(target);
   }
 
-  /** The updates that this member must refute, sent with every message to it. */
+  /** Returns the accusation that this member must refute, if any. It is sent with every message to the member. */
   #against(id: string, now: Millis): readonly Update[] {
     const { state, version, accusers } = this.#table.peek(id);
     const held = (state !== 'up' || accusers.length > 0) && !this.#isolation.holds(now);
@@ -436,7 +436,7 @@ export class Swim {
       this.#sendWithUpdates(to, { kind: 'news', updates: [] });
   }
 
-  /** The links that have unsent updates. */
+  /** Returns the linked members to which some update is unsent. With `urgent`, only refutations count. */
   #due(urgent: boolean): readonly string[] {
     return this.#news.isEmpty || (urgent && !this.#news.hasContradiction)
       ? []
@@ -461,13 +461,13 @@ export class Swim {
     return !isGone(this.#table.state(id));
   }
 
-  /** When the member was last heard directly; undefined if it is gone. */
+  /** Returns when the member was last heard directly, or undefined if it is down, stopped or has left. */
   #heardAt(id: string): Millis | undefined {
     const { state, heardAt } = this.#table.peek(id);
     return isGone(state) ? undefined : heardAt;
   }
 
-  /** Whether this node probes the member itself when another suspects it. */
+  /** Whether this node probes the member itself when another member suspects it. */
   #watches(id: string): boolean {
     return this.#isHere(id) && (this.#directory.size <= LIMITS.allVerifyMembersMax || this.#view.includes(id));
   }

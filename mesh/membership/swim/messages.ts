@@ -1,4 +1,7 @@
-/** SWIM messages, already validated (`codec.ts`). The link authenticates the sender; what it says about others is unverified. */
+/**
+ * SWIM messages, already validated (`codec.ts`). The link authenticates the sender, but the sender's reports about
+ * other members are unverified.
+ */
 import type { Version } from './version.ts';
 
 /** An update about one member. `by` is the accuser, and is unverified unless it is the sender. */
@@ -6,7 +9,7 @@ export type Update =
   | { readonly kind: 'alive'; readonly id: string; readonly version: Version }
   | { readonly kind: 'accuse'; readonly id: string; readonly version: Version; readonly by: string }
   | { readonly kind: 'farewell'; readonly id: string; readonly version: Version; readonly forGood: boolean }
-  /** Its answers keep coming late. */
+  /** A report that the member's responses are often late. */
   | { readonly kind: 'shaky'; readonly id: string; readonly version: Version; readonly by: string };
 
 /** A row of the member table, as exchanged. */
@@ -14,7 +17,7 @@ export interface GossipRow {
   readonly id: string;
   readonly version: Version;
   readonly state: 'here' | 'down' | 'stopped' | 'left';
-  /** For `down`: the members that declared it. */
+  /** The members that declared this member down; empty in other states. */
   readonly accusers: readonly string[];
 }
 
@@ -25,12 +28,12 @@ export type SwimMessage =
   | { readonly kind: 'ack'; readonly number: number; readonly updates: readonly Update[] }
   /** Requests an indirect probe. */
   | { readonly kind: 'ask'; readonly number: number; readonly target: string; readonly updates: readonly Update[] }
-  /** The helper is alive, but got no answer from the target. */
+  /** A helper's report that it is alive, but got no response from the target. */
   | { readonly kind: 'nack'; readonly number: number; readonly updates: readonly Update[] }
   | { readonly kind: 'news'; readonly updates: readonly Update[] }
   /** The hashes of the sender's table, by bucket. */
   | { readonly kind: 'digest'; readonly members: number; readonly hashes: readonly number[] }
-  /** The rows of some parts; `answer` asks for the same rows back. */
+  /** The rows of some buckets of the member table. `answer` requests the receiver's rows of the same buckets. */
   | {
       readonly kind: 'rows';
       readonly buckets: readonly number[];

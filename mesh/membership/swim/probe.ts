@@ -1,6 +1,7 @@
 /**
- * Schedules probes. The target is always the member that was neither heard nor probed for the longest, so none waits more than one round and active members are
- * skipped. A probe has two direct and two indirect steps, and fails if none is answered. Broken links and others' suspicions trigger a probe at once.
+ * Schedules probes. The target is always the member that was neither heard nor probed for the longest, so no member
+ * waits more than one round and active members are skipped. A probe has two direct and two indirect steps, and fails if
+ * no step gets a response. A broken link or another member's suspicion triggers a probe at once.
  */
 import type { Rng } from '#core/random/random.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
@@ -8,7 +9,7 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import { LatenessTracker } from './lateness.ts';
 
 const STEPS = 4;
-/** Replaces the probe number once the last probe was answered. */
+/** The value stored in place of a probe's number once the probe has had its response. */
 const ANSWERED = 0;
 
 interface Round {
@@ -16,21 +17,26 @@ interface Round {
   steps: number;
   nextAt: Millis;
   readonly helpers: Set<string>;
-  /** The helpers that got no answer either. */
+  /** The helpers that reported no response from the target either. */
   readonly nacks: Set<string>;
-  /** When the first helper was asked, and whether the first of those answers took longer than a step. */
+  /** When the first helper was asked. `isSlow` is whether the first nack then took longer than one step. */
   askedAt: Millis;
   isSlow: boolean;
-  /** It confirms another member's suspicion: four direct steps in half the time. */
+  /**
+   * Whether the probe checks another member's suspicion. Such a probe has four direct steps, in half the usual time.
+   */
   readonly confirms: boolean;
-  /** Its connection broke and was refused again: helpers are asked at once, and their nacks suffice. */
+  /**
+   * Whether the target's connection broke and the redial was refused. Helpers are then asked at once, and their nacks
+   * end the probe.
+   */
   refused: boolean;
 }
 
 export interface ProbeStep {
   readonly target: string;
   readonly number: number;
-  /** Ask helpers, too. */
+  /** Whether helpers are also asked to probe the target. */
   readonly indirect: boolean;
 }
 
@@ -38,10 +44,13 @@ export interface ProbeFailure {
   readonly target: string;
   /** Whether helpers were asked. */
   readonly wasIndirect: boolean;
-  /** Helpers that do not reach it either. */
+  /** The helpers that could not reach the target either. */
   readonly witnesses: readonly string[];
   readonly refused: boolean;
-  /** The helpers' nacks were so slow that they were sent before an answer could have reached them. */
+  /**
+   * Whether the helpers' nacks took so long that the helpers probably sent them before the target's response could have
+   * reached them.
+   */
   readonly isSlow: boolean;
 }
 
@@ -70,11 +79,12 @@ export class Prober {
 
   /**
    * Starts probing a member now.
-   * @param confirms another member suspects it, and has already asked helpers
+   * @param confirms whether another member suspects the target, and has already asked helpers
    */
   begin(target: string, now: Millis, confirms = false): void {
     if (this.#rounds.has(target) || this.#rounds.size >= LIMITS.roundsMax) return;
-    // This node's probes have even numbers and relayed ones odd, so an answer identifies its kind.
+    // This node's own probes have even numbers and relayed probes odd numbers, so a response identifies its kind of
+    // probe.
     this.#number += 2;
     this.#rounds.set(target, {
       number: this.#number,
@@ -99,12 +109,12 @@ export class Prober {
     this.#rounds.get(target)?.helpers.add(helper);
   }
 
-  /** Ends the probe of a member that was heard. Returns whether there was one. */
+  /** Ends the probe of a member that was heard. Returns whether a probe was in progress. */
   heard(target: string): boolean {
     return this.#rounds.delete(target);
   }
 
-  /** Records the round-trip time of the target's answer. Returns whether its answers are often late. */
+  /** Records the round-trip time of the target's response. Returns whether the target's responses are often late. */
   timed(number: number, from: string, now: Millis): boolean {
     const asked = this.#asked.get(from);
     if (asked?.number !== number) return false;
@@ -116,7 +126,10 @@ export class Prober {
     return this.#lateness.isShaky(from);
   }
 
-  /** An answer to probe `number` from the target or from a helper; the target, where it settles a round. */
+  /**
+   * Handles a response to probe `number` from the target or a helper. Returns the target if this ends a probe,
+   * otherwise undefined.
+   */
   answered(number: number, from: string): string | undefined {
     const target = this.#targetOf(number);
     const round = target === undefined ? undefined : this.#rounds.get(target);
@@ -134,7 +147,10 @@ export class Prober {
     if (round.refused && round.nacks.size === round.helpers.size) end(round, now);
   }
 
-  /** The target's host refuses connections: only others could still reach it. */
+  /**
+   * Records that the target's host refused the connection, and skips to the indirect steps, because only helpers could
+   * still reach the target.
+   */
   refused(target: string, now: Millis): void {
     const round = this.#rounds.get(target);
     if (round === undefined || round.refused) return;
@@ -152,7 +168,7 @@ export class Prober {
 
   /**
    * Returns the due steps and failures.
-   * @param heardAt when a member was last heard; undefined for one that is not to be probed
+   * @param heardAt returns when a member was last heard, or undefined if it must not be probed
    * @param multiplier the factor for all timeouts
    */
   tick(
@@ -207,7 +223,10 @@ export class Prober {
       for (const id of known.keys()) if (!present.has(id)) known.delete(id);
   }
 
-  /** In random order, so that members that start together do not all choose the same helper. */
+  /**
+   * Returns the member that was neither heard nor probed for the longest, if that is at least one probe period. Ties
+   * are broken at random, so that nodes that start together do not all choose the same target.
+   */
   #nextTarget(view: readonly string[], heardAt: (id: string) => Millis | undefined, now: Millis): string | undefined {
     let oldest: Millis = now - LIMITS.probePeriodMs;
     let target: string | undefined;
@@ -233,7 +252,7 @@ function end(round: Round, now: Millis): void {
   round.nextAt = now;
 }
 
-/** A copy in random order. */
+/** Returns a copy of `ids` in random order. */
 export function shuffled(ids: readonly string[], rng: Rng): string[] {
   const out = [...ids];
   for (let index = out.length - 1; index > 0; index -= 1) {
@@ -248,7 +267,7 @@ export function shuffled(ids: readonly string[], rng: Rng): string[] {
   return out;
 }
 
-/** Probes made for others. */
+/** The indirect probes that this node makes on behalf of other members. */
 export class Relays {
   readonly #relays = new Map<
     number,
@@ -272,7 +291,10 @@ export class Relays {
     return this.#number;
   }
 
-  /** The requesters to notify that `from` answered probe `number`, or sent anything (undefined). */
+  /**
+   * Completes the relayed probes of `from`, and returns the requesters to notify. With `number`, only that probe is
+   * completed; undefined means that any message arrived.
+   */
   answered(from: string, number: number | undefined): readonly { readonly asker: string; readonly number: number }[] {
     const found = [...this.#relays].filter(
       ([own, { target }]) => target === from && (number === undefined || own === number),
@@ -281,19 +303,19 @@ export class Relays {
     return found.map(([, { asker, number: theirs }]) => ({ asker, number: theirs }));
   }
 
-  /** The requesters to notify at once that the target refused the connection. */
+  /** Ends the relayed probes of a target that refused the connection, and returns the requesters to notify. */
   refused(target: string): readonly { readonly asker: string; readonly number: number }[] {
     const found = [...this.#relays].filter(([, relay]) => relay.target === target);
     for (const [own] of found) this.#relays.delete(own);
     return found.map(([, { asker, number }]) => ({ asker, number }));
   }
 
-  /** The relayed probes that wait for a link to this member. */
+  /** Returns the numbers of the relayed probes that wait for a link to this member. */
   numbersFor(target: string): readonly number[] {
     return [...this.#relays].filter(([, relay]) => relay.target === target).map(([own]) => own);
   }
 
-  /** The requesters of indirect probes that are owed a negative acknowledgement. */
+  /** Expires relayed probes, and returns the requesters to which a nack is now due. */
   tick(now: Millis): readonly { readonly asker: string; readonly number: number }[] {
     const nacks: { readonly asker: string; readonly number: number }[] = [];
     for (const [own, relay] of this.#relays) {

@@ -4,7 +4,7 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
 /** The evidence against a member. */
 export interface Case {
-  /** The other members that confirm the suspicion. */
+  /** The number of other members that confirm the suspicion. */
   readonly others: number;
   /** This node's own evidence: none, silence, or a broken connection whose redial was refused. */
   readonly own: 'nothing' | 'silent' | 'refused';
@@ -14,12 +14,15 @@ export interface Case {
 /** log(c + 1) / log(K + 1) for c confirmations of K = 3, in thousandths. A table keeps it deterministic. */
 const SHORTENED_THOUSANDTHS: readonly number[] = [0, 500, 792, 1_000];
 
-/** Doublings that make a mesh of this size: the bit length. */
+/** Returns the bit length of `members`, which is about log2 of the mesh size. */
 export function doublings(members: number): number {
   return 32 - Math.clz32(members);
 }
 
-/** How long this suspicion lasts. @param members of the mesh */
+/**
+ * Returns how long a suspicion lasts before the member is declared down.
+ * @param members the number of members in the mesh
+ */
 export function suspicionMs(of: Case, members: number): Millis {
   const accusers = of.others + (of.own === 'nothing' ? 0 : 1);
   const least = Math.max(LIMITS.suspicionMsMin, LIMITS.suspicionMsPerDoubling * doublings(members));

@@ -27,7 +27,7 @@ export class Sync {
     this.#nextAt = now + rng.next() * LIMITS.syncPeriodMs;
   }
 
-  /** No comparison is due without a peer. */
+  /** Returns when the next comparison is due, or NEVER if this node has no links. */
   wakeAt(hasLinks: boolean): Millis {
     return hasLinks ? this.#nextAt : NEVER;
   }
@@ -38,7 +38,7 @@ export class Sync {
     this.#nextAt = Math.min(this.#nextAt, now + LIMITS.syncCatchUpMs);
   }
 
-  /** The peer to compare tables with, if that is due. */
+  /** Returns a table digest and the peer to send it to, if a comparison is due. */
   tick(
     now: Millis,
     links: ReadonlySet<string>,
@@ -55,7 +55,10 @@ export class Sync {
       : { to, message: { kind: 'digest', members: directory.size, hashes: this.#table.hashes.slice() } };
   }
 
-  /** Our rows of the first parts that differ; undefined where none does, or where we have just answered. */
+  /**
+   * Returns this node's rows of the first buckets that differ from a peer's digest. Returns undefined if none differs,
+   * or if this node has only just replied to a digest.
+   */
   answer(digest: Digest, directory: Directory, now: Millis): Rows | undefined {
     const own = this.#table.hashes;
     // A different bucket count means a different log position, which resolves itself.
@@ -76,7 +79,9 @@ export class Sync {
     this.soon(from, now);
   }
 
-  /** The rows of these buckets. If they exceed one message, it starts at a random row. */
+  /**
+   * Returns the rows of these buckets. If they exceed one message, returns as many as fit, starting at a random row.
+   */
   rowsOf(buckets: readonly number[], directory: Directory): readonly GossipRow[] {
     const ids = buckets.flatMap((index) => directory.bucket(index));
     const start = ids.length > LIMITS.syncRowsMax ? Math.floor(this.#rng.next() * ids.length) : 0;

@@ -15,31 +15,34 @@ export type MemberState = 'up' | 'suspect' | 'down' | 'stopped' | 'left';
 export interface Row {
   version: Version;
   state: MemberState;
-  /** This node's own evidence at this version. */
+  /** This node's own evidence against the member at this version. */
   own: Case['own'];
-  /** The other accusers at this version. */
+  /** The other members that accuse the member at this version. */
   accusers: readonly string[];
-  /** Valid while suspect. */
+  /** When the current suspicion began. Meaningful only while the state is `suspect`. */
   suspectAt: Millis;
-  /** When it was last heard directly; −∞ if never. */
+  /** When the member was last heard directly; −∞ if never. */
   heardAt: Millis;
-  /** When it refuted suspicions, newest last. */
+  /** The times at which the member refuted suspicions, newest last. */
   refutedAt: readonly Millis[];
-  /** The members that report its answers as late, with the time of their last report. */
+  /** The members that report this member's responses as late, each with the time of its last report. */
   shakyBy: readonly { readonly by: string; readonly at: Millis }[];
-  /** It counts as unstable until this time; 0 if it is stable. */
+  /** The time until which the member counts as unstable; 0 if it is stable. */
   unstableUntil: Millis;
-  /** Its farewell and who relayed it, until that is confirmed. */
+  /**
+   * The member's reported shutdown or departure (`forGood`), and the members that relayed the report; null if there is
+   * none.
+   */
   farewell: { readonly forGood: boolean; readonly by: readonly string[] } | null;
 }
 
-/** The state assumed for members not yet heard in this run. */
+/** The state assumed for members that have not been heard since this node started. */
 export interface Assumption {
   readonly version: Version;
   readonly state: 'up' | 'down';
 }
 
-/** A member counts as down until it is heard. */
+/** The default assumption: a member counts as down until it is heard. */
 export const UNHEARD: Assumption = { version: VERSION_NONE, state: 'down' };
 
 export class MemberTable {
@@ -58,7 +61,7 @@ export class MemberTable {
   setDirectory(directory: Directory): readonly string[] {
     const struck = [...this.#rows.keys()].filter((id) => !directory.has(id));
     for (const id of struck) this.#rows.delete(id);
-    // The assumption applies only to the initial members. A new one is unheard.
+    // The assumption applies only to the initial members. A new member starts as unheard.
     if (this.#assumed !== UNHEARD)
       for (const id of directory.ids())
         if (!this.#directory.has(id)) this.#rows.set(id, { ...this.#fresh(), ...UNHEARD });
@@ -75,12 +78,12 @@ export class MemberTable {
     return this.#rows.get(id)?.version ?? this.#assumed.version;
   }
 
-  /** A copy of a member's row. */
+  /** Returns a member's row, or a default row if it has none. The caller must not modify the row. */
   peek(id: string): Row {
     return this.#rows.get(id) ?? this.#fresh();
   }
 
-  /** Change a member's row, and the fingerprint with it. */
+  /** Modifies a member's row with `how`, and updates the hash of its bucket. */
   change(id: string, how: (row: Row) => void): void {
     if (!this.#directory.has(id)) return;
     const row = this.#rows.get(id) ?? this.#fresh();
@@ -92,7 +95,7 @@ export class MemberTable {
     if (before !== after) this.#hashes[bucket] = ((this.#hashes[bucket] ?? 0) ^ before ^ after) >>> 0;
   }
 
-  /** The fingerprint, by parts. */
+  /** The hash of each bucket of the table. */
   get hashes(): readonly number[] {
     return this.#hashes;
   }
@@ -147,7 +150,7 @@ function hereOr(state: MemberState): GossipRow['state'] {
 
 const STATE_SALT: Readonly<Record<GossipRow['state'], number>> = { here: 11, down: 12, stopped: 13, left: 14 };
 
-/** Suspicions are transient, and excluded from the hash. */
+/** Returns a row's hash. `suspect` hashes like `up`, because suspicions are transient. */
 function rowHash(id: string, { version, state }: Pick<Row, 'version' | 'state'>): number {
   const salted = hashOf(id, STATE_SALT[hereOr(state)]);
   return (

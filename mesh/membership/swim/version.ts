@@ -1,18 +1,21 @@
-/** Orders updates about a member: by its HCTH incarnation, then by its refutation counter. Only the member itself raises either. */
+/**
+ * Orders updates about a member: by its HCTH incarnation, then by its refutation counter. Only the member itself raises
+ * either number.
+ */
 import { SWIM_LIMITS as LIMITS } from './limits.ts';
 
 /** The version of an update about a member. */
 export interface Version {
-  /** The member's HCTH incarnation, or higher if gossip has named a higher one. */
+  /** The member's HCTH incarnation, or a higher number if gossip has named one. */
   readonly incarnation: number;
-  /** Refutations in this incarnation. */
+  /** The number of refutations that the member has made in this incarnation. */
   readonly counter: number;
 }
 
 /** The version of a member that has not been heard. */
 export const VERSION_NONE: Version = { incarnation: 0, counter: 0 };
 
-/** Negative where `a` is older than `b`, positive where newer. */
+/** Returns a negative number if `a` is older than `b`, a positive number if it is newer, and 0 if they are equal. */
 export function compareVersions(a: Version, b: Version): number {
   return a.incarnation === b.incarnation ? a.counter - b.counter : a.incarnation - b.incarnation;
 }
