@@ -2,14 +2,14 @@
 import { SECOND } from '#core/time/time.ts';
 
 export const TOPIC_LIMITS = {
-  /** One message; a larger one is refused at the publisher. */
+  /** The largest message on a topic; a larger message is refused at the publisher. */
   messageBytesMax: 64 * 1024,
-  /** Messages queued for one subscriber; beyond it the oldest are dropped and counted. */
+  /** The most messages queued for one subscriber; beyond this limit the oldest are dropped and counted. */
   queuedMessagesMax: 1_024,
-  /** Bytes queued for one subscriber; beyond it the oldest messages are dropped and counted. */
+  /** The most bytes queued for one subscriber; beyond this limit the oldest messages are dropped and counted. */
   queuedBytesMax: 1024 * 1024,
-  /** A subscription looks for new and returned publishers this often. */
+  /** The interval at which a subscription looks for publishers that are new or back online. */
   refreshMs: 3 * SECOND,
-  /** A publisher that refused a subscription is asked again after this long. */
+  /** The delay before a subscription is retried at a publisher that refused it. */
   refusedRetryMs: 30 * SECOND,
 } as const;

@@ -1,6 +1,6 @@
 /**
- * The publisher's side of a topic. Subscribers share one bounded queue and each has a cursor into it, so memory does not grow
- * with their number and a slow one delays nobody else.
+ * The publisher's side of a topic. Subscribers share one bounded queue and each has a cursor into it, so memory does
+ * not grow with their number and a slow subscriber delays nobody else.
  */
 import { TOPIC_LIMITS as LIMITS } from './limits.ts';
 
@@ -11,14 +11,14 @@ export interface Cursor {
 
 export interface TopicEntry {
   readonly message: Uint8Array;
-  /** Messages this subscriber missed immediately before this one. */
+  /** The number of messages that this subscriber missed immediately before this message. */
   readonly dropped: number;
 }
 
 export interface TopicStats {
   readonly subscribers: number;
   readonly published: number;
-  /** Summed over subscribers. */
+  /** The number of dropped messages, summed over all subscribers. */
   readonly dropped: number;
   readonly queuedBytes: number;
 }
@@ -39,7 +39,7 @@ export class TopicLog {
     };
   }
 
-  /** Starts at the next message published. */
+  /** Adds a subscriber and returns its cursor, which starts at the next message published. */
   subscribe(): Cursor {
     const cursor = { next: this.#first + this.#queue.length };
     this.#cursors.add(cursor);
