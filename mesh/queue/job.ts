@@ -1,46 +1,49 @@
 /** A job as the queue sees it: its owner, priority and progress, but not what it runs. */
 
-/** Highest first. */
+/** The job priorities, highest first. */
 export const PRIORITIES = ['urgent', 'normal', 'low'] as const;
 export type Priority = (typeof PRIORITIES)[number];
 
-/** What the queue needs to know about any job. */
+/** The fields that the queue needs from any job. */
 export interface QueuedJob {
   readonly id: string;
-  /** Owners are served round-robin. */
+  /** Who submitted the job. Owners are served round-robin. */
   readonly owner: string;
   readonly priority: Priority;
-  /** Its stored size. */
+  /** The job's stored size, in bytes. */
   readonly bytes: number;
 }
 
-/** A task. */
+/** A task in the queue, with its placement constraints. */
 export interface Job extends QueuedJob {
-  /** The placement constraints. Jobs with equal ones fit the same nodes, so if one finds no room the others are skipped. */
+  /**
+   * A key for the job's placement constraints. Jobs with equal keys fit the same nodes, so if no node accepts one such
+   * job, the rest are skipped.
+   */
   readonly wish: string;
-  /** It may be restarted if its outcome is unknown. */
+  /** Whether the job may be restarted if its outcome is unknown. */
   readonly repeatable: boolean;
 }
 
-/** A node whose attempt was abandoned. */
+/** A notice to a node that its attempt at a task was abandoned, so that its result will be refused. */
 export interface Dismissal {
   readonly node: string;
   readonly attempt: number;
-  /** The node must also stop the task, which was cancelled or runs elsewhere. */
+  /** Whether the node must also stop the task, because the task was cancelled or runs elsewhere. */
   readonly ends: boolean;
 }
 
 /** A job's place in the queue. */
 export interface Ticket<Item extends QueuedJob = QueuedJob> {
   readonly job: Item;
-  /** Order of arrival. */
+  /** The job's sequence number, in order of arrival. */
   readonly number: number;
-  /** Its position among jobs of equal priority, round-robin by owner. */
+  /** The job's position among jobs of equal priority, assigned round-robin by owner. */
   readonly turn: number;
-  /** Starts at 1. Results of earlier attempts are refused. */
+  /** The number of the current attempt, starting at 1. Results of earlier attempts are refused. */
   readonly attempt: number;
   readonly phase: 'waiting' | 'running' | 'over';
-  /** The node or worker that runs it, or may run it. */
+  /** The node or worker that runs the job or has been offered it; null if there is none. */
   readonly node: string | null;
 }
 

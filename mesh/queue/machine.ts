@@ -12,13 +12,13 @@ export type QueueInput =
   /** The task is about to be sent to this node. */
   | { readonly kind: 'try'; readonly id: string; readonly node: string }
   | { readonly kind: 'begun'; readonly id: string }
-  /** No node accepted it, and it is not running anywhere. */
+  /** No node accepted the task, and it is not running anywhere. */
   | { readonly kind: 'no-room'; readonly id: string }
-  /** It has finished or was cancelled. */
+  /** The task has finished or was cancelled. */
   | { readonly kind: 'over'; readonly id: string }
-  /** It was cancelled, and its node cannot be told now. The queue may not have it yet. */
+  /** The task was cancelled, and its node cannot be notified now. The queue may not have the task yet. */
   | { readonly kind: 'abandon'; readonly job: Job; readonly node: string; readonly attempt: number }
-  /** Its node no longer knows it, or has been silent for too long. */
+  /** The task's node no longer has a record of it, or has been silent for too long. */
   | { readonly kind: 'lost'; readonly id: string }
   /** The node has acknowledged its dismissal. */
   | { readonly kind: 'dismissed'; readonly id: string; readonly node: string; readonly attempt: number }
@@ -32,12 +32,12 @@ export type QueueEvent =
 
 /** The effects, to be performed in this order. */
 export interface QueueOutput {
-  /** Persist these before the effects below. */
+  /** The entries to persist before the effects below are performed. */
   readonly keep: readonly Entry[];
   readonly drop: readonly string[];
-  /** Tell these nodes that their results will be refused. */
+  /** The nodes to notify that their results will be refused. */
   readonly dismiss: readonly (Dismissal & { readonly id: string })[];
-  /** Find a node for these now. */
+  /** The ids of the tasks to place on a node now. */
   readonly begin: readonly string[];
   readonly events: readonly QueueEvent[];
 }
@@ -48,9 +48,9 @@ interface TrackedEntry {
   dismissals: readonly Dismissal[];
   isKept: boolean;
   isBeginning: boolean;
-  /** When its node was last online. */
+  /** When the task's node was last online. */
   seenAt: Millis;
-  /** When its dismissals were last sent, and since when only they remain. */
+  /** When the task's dismissals were last sent. `overAt` is when the task ended, leaving only its dismissals. */
   dismissedAt: Millis;
   overAt: Millis;
 }
@@ -61,7 +61,7 @@ export class WorkQueue {
   runningPerOwnerMax: number;
   readonly #queue = new JobQueue<Job>();
   readonly #tracked = new Map<string, TrackedEntry>();
-  /** The constraints for which there was no room, and when to try them again. */
+  /** The placement constraints for which no node had capacity, with the time at which to try each again. */
   readonly #paused = new Map<string, Millis>();
   #begunAt: Millis[] = [];
   #checkedAt: Millis;
@@ -72,7 +72,8 @@ export class WorkQueue {
     this.runningPerOwnerMax = runningPerOwnerMax;
     this.#checkedAt = now;
     for (const { dismissals, ...kept } of entries) {
-      // It was being sent there when this node stopped: it may have arrived.
+      // A waiting task with a node was being sent to that node when this node stopped. It may have arrived, so treat it
+      // as running.
       const ticket: Ticket<Job> = kept.phase === 'waiting' && kept.node !== null ? { ...kept, phase: 'running' } : kept;
       this.#queue.restore(ticket);
       this.#tracked.set(ticket.job.id, {
@@ -208,7 +209,7 @@ export class WorkQueue {
     this.#keep(line);
   }
 
-  /** Ends a job here, and persists a dismissal for when its node returns. */
+  /** Ends a job on this node, and persists a dismissal to send when the job's node returns. */
   #abandon(job: Job, dismissal: Dismissal, now: Millis): void {
     const known = this.#tracked.get(job.id);
     const ticket = known?.ticket ?? this.#queue.add(job, dismissal.attempt);

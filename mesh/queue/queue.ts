@@ -1,4 +1,7 @@
-/** The job queue of both tasks and worker pools: order, fair turns between owners, attempts, and who holds each job. Pure. */
+/**
+ * The job queue of both tasks and worker pools: order, fair turns between owners, attempts, and the node or worker that
+ * runs each job. Pure.
+ */
 import { SortedList } from '#core/collections/sorted-list.ts';
 import { compareEntries, type QueuedJob, type Ticket } from './job.ts';
 
@@ -7,11 +10,14 @@ type Mutable<Job extends QueuedJob> = { -readonly [Key in keyof Ticket<Job>]: Ti
 interface Owner {
   waiting: number;
   running: number;
-  /** The last turn given out in each priority. */
+  /** The turn of the owner's last queued job, by priority. */
   readonly turns: Map<string, number>;
 }
 
-/** Every operation takes logarithmic time. Tickets change in place. */
+/**
+ * A priority queue of jobs that serves owners round-robin. Every operation takes logarithmic time. Tickets are modified
+ * in place.
+ */
 export class JobQueue<Job extends QueuedJob> {
   readonly #waiting = new SortedList<Ticket<Job>>((a, b) => compareEntries(a, b) < 0);
   readonly #owners = new Map<string, Owner>();
@@ -33,7 +39,7 @@ export class JobQueue<Job extends QueuedJob> {
     return this.#owners.get(owner)?.[phase] ?? 0;
   }
 
-  /** The next job first. The queue must not change during the iteration. */
+  /** Returns the waiting jobs, with the next to run first. The queue must not change during the iteration. */
   waiting(): Iterable<Ticket<Job>> {
     return this.#waiting.values();
   }
@@ -46,7 +52,7 @@ export class JobQueue<Job extends QueuedJob> {
     return ticket;
   }
 
-  /** Puts back a ticket from before a restart. */
+  /** Restores a ticket that was persisted before a restart. */
   restore(ticket: Ticket<Job>): void {
     this.#number = Math.max(this.#number, ticket.number);
     if (ticket.phase === 'waiting')
@@ -54,7 +60,7 @@ export class JobQueue<Job extends QueuedJob> {
     this.#count(ticket, 1);
   }
 
-  /** Names the node that a waiting job is offered to. */
+  /** Records the node to which a waiting job is offered, or null to withdraw the offer. */
   offer(ticket: Mutable<Job>, node: string | null): void {
     ticket.node = node;
   }
@@ -64,7 +70,9 @@ export class JobQueue<Job extends QueuedJob> {
     this.#move(ticket, 'running', node);
   }
 
-  /** Returns a job to its old place as a new attempt, which fences off the holder of the last one. */
+  /**
+   * Returns a job to its old place in the queue as a new attempt, so that results of the previous attempt are refused.
+   */
   requeue(ticket: Mutable<Job>): void {
     ticket.attempt += 1;
     this.#move(ticket, 'waiting', null);
