@@ -1,6 +1,6 @@
 /**
- * Chooses nodes for work: those that meet all needs, ranked by preferences, health, load, trust and spare capacity. The same request on an unchanged mesh gives
- * the same result, with its reasons.
+ * Chooses nodes for work: the nodes that meet all needs, ranked by preferences, health, load, trust and spare capacity.
+ * The same request on an unchanged mesh gives the same result, with its reasons.
  */
 import { ROUTING_LIMITS } from './limits.ts';
 import type { NodeFacts } from './node-facts.ts';
@@ -9,7 +9,7 @@ import type { Term } from './terms.ts';
 export interface Request {
   readonly needs: readonly Term[];
   readonly preferences: readonly Term[];
-  /** Breaks ties, so that different requests spread over equal nodes. */
+  /** A seed that breaks ties, so that different requests spread over equal nodes. */
   readonly seed: string;
 }
 
@@ -30,20 +30,20 @@ export interface Candidate {
   readonly score: number;
 }
 
-/** What a node lacks. */
+/** A node that does not fit a request, with the reasons. */
 export interface Miss {
   readonly node: NodeFacts;
   readonly misses: readonly string[];
 }
 
 export interface Choice {
-  /** The best first. */
+  /** The nodes that meet all needs, best first. */
   readonly ranked: readonly Candidate[];
   /** The number of nodes that meet all needs. */
   readonly fitting: number;
   /** The factor that ranked the first node above the second; null if none fits. */
   readonly deciding: string | null;
-  /** If no node fits, what each lacks, closest first. */
+  /** If no node fits, the unmet needs of each node, starting with the node that comes closest; otherwise empty. */
   readonly misses: readonly Miss[];
 }
 
@@ -77,8 +77,8 @@ export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
 }
 
 /**
- * The best `count` nodes, or all that fit if there are fewer. `spread` is a label key over whose values the nodes are spread evenly. Nodes without that label
- * count as one value.
+ * Chooses the best `count` nodes, or all that fit if there are fewer. `spread` is a label key over whose values the
+ * nodes are spread evenly. Nodes without that label count as one value.
  */
 export function chooseSet(
   nodes: readonly NodeFacts[],
@@ -119,7 +119,9 @@ function inOrder(candidates: Candidate[], seed: string): readonly Candidate[] {
   );
 }
 
-/** Whole percent, so that nodes of about the same age still share the work. */
+/**
+ * Returns a node's trust rounded down to a whole percent, so that nodes of about the same age tie and share the work.
+ */
 function trustPercent({ node }: Candidate): number {
   return Math.floor(node.trust * 100);
 }
@@ -159,7 +161,7 @@ function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
   const merits: ScoreComponents = {
     preferences: 1_000 * preferences.filter((preference) => preference.miss(node) === null).length,
     health: -300 * node.troubles.length,
-    // In quarters, so that a short-lived process does not change the choice.
+    // Count load in steps of 25%, so that a short-lived process does not change the choice.
     load: node.busyPercent === null ? 0 : -50 * Math.min(8, Math.floor(node.busyPercent / 25)),
     trust: 5 * Math.floor(node.trust * 10),
     room: 5 * (magnitude(node.cores) + magnitude(node.memoryBytes / 2 ** 30)),
@@ -172,7 +174,7 @@ function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
   };
 }
 
-/** Rounds to powers of two, so that small differences do not matter. */
+/** Returns the bit length of a value (about its log2), so that small differences do not matter. */
 function magnitude(value: number): number {
   return 32 - Math.clz32(Math.max(0, Math.floor(value)));
 }
@@ -188,7 +190,7 @@ function contenders(candidates: readonly Candidate[], best: number): Candidate[]
   return found;
 }
 
-/** FNV-1a, for a tie-break that differs between requests. */
+/** Returns a tie-breaking hash (FNV-1a) of a node, which differs between requests. */
 function placeOf(seed: string, aid: string): number {
   let hash = 0x81_1c_9d_c5;
   for (const text of [seed, aid])

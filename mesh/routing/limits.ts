@@ -1,10 +1,10 @@
 /** Limits of task placement. */
 
 export const ROUTING_LIMITS = {
-  /** Needs and preferences in one request; more are refused. */
+  /** The most needs and preferences in one placement request; more are refused. */
   termsMax: 32,
-  /** Best candidates that are ranked and shown; the rest are only counted. */
+  /** The most candidate nodes that are ranked and shown; the rest are only counted. */
   rankedMax: 16,
-  /** Nodes listed with their unmet requirement when none fits, closest first. */
+  /** The most nodes that are listed with their unmet requirements when no node fits, closest first. */
   missesMax: 64,
 } as const;

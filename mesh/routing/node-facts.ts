@@ -4,7 +4,7 @@
 export interface NodeFacts {
   readonly aid: string;
   readonly name: string;
-  /** It is the requesting node. */
+  /** Whether this is the requesting node itself. */
   readonly self: boolean;
   readonly online: boolean;
   readonly arch: string;
@@ -12,15 +12,15 @@ export interface NodeFacts {
   readonly memoryBytes: number;
   readonly diskFreeBytes: number;
   readonly gpu: boolean;
-  /** Skills, and labels as `room=attic`. */
+  /** The node's skills, and its labels in the form `room=attic`. */
   readonly skills: readonly string[];
-  /** 0 … 1. */
+  /** The requesting node's trust score for the node, from 0 to 1. */
   readonly trust: number;
-  /** Its admission or trust level lets it receive work. */
+  /** Whether the node's admission or trust level lets it receive work. */
   readonly trusted: boolean;
-  /** Why it may not, with the command that resolves it. */
+  /** Why the node may not receive work, with the command that resolves this. */
   readonly remedy?: string | null;
   readonly troubles: readonly { readonly kind: string; readonly critical: boolean }[];
-  /** CPU use in percent; null if it was not asked. */
+  /** The node's CPU use in percent; null if it was not queried. */
   readonly busyPercent: number | null;
 }

@@ -9,18 +9,18 @@ import type { NodeFacts } from './node-facts.ts';
 
 /** One need or preference. */
 export interface Term {
-  /** As it was written. */
+  /** The term as the user wrote it. */
   readonly text: string;
   /** The part before `=`. */
   readonly what: string;
-  /** The shortfall, such as `trust 0.42 < 0.60`; null if the node meets the term. */
+  /** Returns how a node falls short of the term, such as `trust 0.42 < 0.60`, or null if the node meets it. */
   readonly miss: (node: NodeFacts) => string | null;
 }
 
-/** The numeric terms. */
+/** The names of the built-in terms. Any other name is a skill or a label. */
 export const RESOURCES = ['cores', 'memory', 'disk', 'trust', 'arch', 'gpu'] as const;
 
-/** Read `cores=4,memory=2G,ai-inference`; terms are separated by commas or blanks. */
+/** Parses a list of terms such as `cores=4,memory=2G,ai-inference`, separated by commas or white space. */
 export function parseTerms(text: string): Parsed<readonly Term[]> {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
   if (words.length > ROUTING_LIMITS.termsMax)
@@ -77,7 +77,7 @@ function atLeast(
   });
 }
 
-/** Rounds down, so that 0.599 is not shown as 0.60. */
+/** Formats a number with two decimals, rounding down, so that 0.599 is not shown as 0.60. */
 function twoDigits(value: number): string {
   return (Math.floor(value * 100) / 100).toFixed(2);
 }
