@@ -1,17 +1,18 @@
 /**
- * Limits connections before the handshake: half-open connections, new connections per source, and the CPU that unknown peers may use. Half of the handshake
- * budget is reserved for members' last known addresses, so a flood cannot lock members out. None of this affects trust.
+ * Limits connections before the handshake: half-open connections, new connections per source, and the CPU that unknown
+ * peers may use. Half of the handshake budget is reserved for members' last known addresses, so a flood cannot lock
+ * members out. These limits do not affect trust.
  */
 import type { Millis } from '#core/time/time.ts';
 import { GATE_LIMITS as LIMITS } from './limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 export interface Caller {
-  /** An IPv4 address or an IPv6 /64. */
+  /** The caller's IPv4 address or IPv6 /64. */
   readonly source: string;
-  /** The machine behind it: its hardware address where that is known, else the source again. */
+  /** The key of the calling machine: its MAC address if known, otherwise the same as `source`. */
   readonly machine: string;
-  /** Members were last seen at this address. */
+  /** Whether a member was last seen at this address. */
   readonly known: boolean;
 }
 
@@ -37,15 +38,15 @@ export class ConnectionGate {
   readonly #sources = new Map<string, Source>();
   readonly #strangers: TokenBucket;
   readonly #members: TokenBucket;
-  /** Event lines of all sources together. */
+  /** The rate limiter for logged events of all sources together. */
   readonly #lines: TokenBucket;
   #halfOpen = 0;
   #established = 0;
   readonly #handshakeIntervalMs: Millis;
-  /** The latest retry time given to strangers and to known addresses. */
+  /** The latest retry time given to a caller, separately for unknown and known addresses. */
   readonly #retryAt = { stranger: 0, known: 0 };
 
-  /** @param handshakesPerSecond what the start-up self-benchmark allows, at most the limit */
+  /** @param handshakesPerSecond the handshake rate that the start-up benchmark allows. It is capped at the limit. */
   constructor(handshakesPerSecond: number, now: Millis) {
     const half = Math.max(1, Math.min(LIMITS.handshakesPerSecond, handshakesPerSecond) / 2);
     this.#handshakeIntervalMs = 1_000 / half;
@@ -54,12 +55,15 @@ export class ConnectionGate {
     this.#lines = new TokenBucket(LIMITS.logLinesPerSecondTotal, LIMITS.logLinesPerSecondTotal, now);
   }
 
-  /** Sources remembered at present. */
+  /** The number of sources that are currently tracked. */
   get sourceCount(): number {
     return this.#sources.size;
   }
 
-  /** Admits or refuses a new connection. An admitted one is half-open until {@link opened} or {@link abandoned}. */
+  /**
+   * Admits a new connection, or returns why it is refused. An admitted connection is half-open until {@link opened} or
+   * {@link abandoned}.
+   */
   arrive({ source, machine, known }: Caller, now: Millis): GateRefusal | undefined {
     const entry = this.#source(source, now);
     const behind = machine === source ? null : this.#source(machineKey(machine), now);
@@ -76,12 +80,18 @@ export class ConnectionGate {
     return undefined;
   }
 
-  /** Charges the public-key work of one handshake. A known address may use both halves of the budget. */
+  /**
+   * Charges the public-key work of one handshake, and returns whether the budget allows it. A known address may use
+   * both halves of the budget.
+   */
   spend(known: boolean, now: Millis): boolean {
     return (known && this.#members.take(1, now)) || this.#strangers.take(1, now);
   }
 
-  /** When a caller that found no budget should return. Each gets a later slot than the one before, so they do not return together. */
+  /**
+   * Returns how long a caller that exceeded the handshake budget should wait. Each caller gets a later time than the
+   * previous caller, so that they do not retry together.
+   */
   retryAfterMs(known: boolean, now: Millis): Millis {
     const queue = known ? 'known' : 'stranger';
     const next = Math.max(this.#retryAt[queue], now) + this.#handshakeIntervalMs;
@@ -89,13 +99,13 @@ export class ConnectionGate {
     return Math.ceil(this.#retryAt[queue] - now);
   }
 
-  /** The half-open connection authenticated. */
+  /** Records that a half-open connection has authenticated. */
   opened(caller: Pick<Caller, 'source' | 'machine'>): void {
     this.abandoned(caller);
     this.#established += 1;
   }
 
-  /** The half-open connection ended without authentication. */
+  /** Records that a half-open connection ended without authenticating. */
   abandoned({ source, machine }: Pick<Caller, 'source' | 'machine'>): void {
     for (const key of machine === source ? [source] : [source, machineKey(machine)]) {
       const entry = this.#sources.get(key);
@@ -104,18 +114,21 @@ export class ConnectionGate {
     if (this.#halfOpen > 0) this.#halfOpen -= 1;
   }
 
-  /** Returns what {@link arrive} took from the caller's connection rate. */
+  /** Refunds the tokens that {@link arrive} took from the caller's connection rate limit. */
   refund({ source, machine }: Pick<Caller, 'source' | 'machine'>, now: Millis): void {
     this.#sources.get(source)?.connections.charge(-1, now);
     this.#sources.get(machineKey(machine))?.connections.charge(-1 / LIMITS.connectionsPerMachineFactor, now);
   }
 
-  /** An established connection ended. */
+  /** Records that an established connection has ended. */
   closed(): void {
     if (this.#established > 0) this.#established -= 1;
   }
 
-  /** Whether an event about this source may be logged now. If so, returns the number suppressed since the last one. */
+  /**
+   * Returns undefined if an event about this source must not be logged now. Otherwise returns the number of events
+   * suppressed since the last logged event.
+   */
   mayLog(source: string, now: Millis): number | undefined {
     const entry = this.#source(source, now);
     if (!entry.lines.take(1, now) || !this.#lines.take(1, now)) {
@@ -152,7 +165,7 @@ export class ConnectionGate {
   }
 }
 
-/** The prefix keeps machine keys distinct from source keys. */
+/** Returns a machine's key in the table of sources. The prefix keeps it distinct from address keys. */
 function machineKey(machine: string): string {
   return `machine ${machine}`;
 }

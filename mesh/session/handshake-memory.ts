@@ -1,6 +1,7 @@
 /**
- * Remembers the ephemeral keys of completed handshakes and this node's own, to identify replays and reflections. The handshake would fail on them anyway; this
- * saves the Diffie-Hellman and gives an exact report. The oldest are evicted.
+ * Remembers the peers' ephemeral keys of completed handshakes, and this node's own keys, to identify replays and
+ * reflections. Such a handshake would fail anyway; this check saves the Diffie-Hellman and gives an exact report. The
+ * oldest keys are evicted.
  */
 import { hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -8,7 +9,7 @@ import { SESSION_LIMITS as LIMITS } from './limits.ts';
 
 /** When and from where a handshake was seen first. */
 export interface Sighting {
-  /** Wall clock. */
+  /** The wall-clock time of the handshake. */
   readonly at: Millis;
   readonly source: string;
 }
@@ -26,13 +27,15 @@ export class HandshakeMemory {
     this.#own.add(hex(ephemeral));
   }
 
-  /** Records the peer's key of a completed handshake. A flood completes none, so it evicts nothing. */
+  /**
+   * Records the peer's ephemeral key of a completed handshake. A flood completes no handshakes, so it evicts nothing.
+   */
   completed(ephemeral: Uint8Array, sighting: Sighting): void {
     forgetOldest(this.#completed, LIMITS.handshakesRememberedMax);
     this.#completed.set(hex(ephemeral), sighting);
   }
 
-  /** Whether this key was seen before, and as what. */
+  /** Returns whether this key is replayed or reflected, or undefined if it was not seen before. */
   recognize(ephemeral: Uint8Array): Recognized | undefined {
     const key = hex(ephemeral);
     if (this.#own.has(key)) return { kind: 'reflected' };

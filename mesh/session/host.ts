@@ -26,20 +26,20 @@ export interface SessionOptions {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
-  /** Initiator only: the admission mode that it requests. */
+  /** The admission mode that the initiator requests. Unused on the responder. */
   readonly mode: HelloMode;
   readonly tokenId: Uint8Array | null;
   readonly psk: Uint8Array | null;
   readonly rates: readonly LevelRate[];
-  /** The connection runs inside a link to another member. */
+  /** Whether the connection is relayed, running inside a link to another member. */
   readonly isCarried?: boolean;
-  /** The peer is probably a member at another site, so its handshake may take longer. */
+  /** Whether the peer is probably a member at another site, whose handshake may take longer. */
   readonly isDistant?: boolean;
 }
 
 export type SessionState = 'opening' | 'open' | 'closed';
 
-/** One connection, as its host knows it. */
+/** The view of a session that its host receives. */
 export interface SessionHandle {
   readonly id: number;
   readonly initiator: boolean;
@@ -47,7 +47,7 @@ export interface SessionHandle {
   /** The key by which connection limits are counted. */
   readonly source: string;
   readonly openedAt: Millis;
-  /** Set once the handshake has proved it. */
+  /** The peer's identity, or null until the handshake has proved it. */
   readonly peer: PeerIdentity | null;
   readonly state: SessionState;
   readonly mode: HelloMode;
@@ -78,7 +78,7 @@ export interface PeerIdentity {
 export interface Rejection {
   readonly kind: 'refuse';
   readonly code: RefusalCode;
-  /** For the local event log. The peer gets only the code. */
+  /** The reason, for the local event log. The peer gets only the code. */
   readonly why: string;
   readonly evidence?: readonly SignedBytes[];
   readonly retryAfterMs?: Millis;
@@ -86,7 +86,7 @@ export interface Rejection {
 
 export type HelloVerdict =
   | { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array }
-  /** `take` ends the session, and passes the connection on with its first frame. */
+  /** Hands the connection over: `take` ends the session, and passes the connection on with its first frame. */
   | { readonly kind: 'hand-over'; readonly take: (hello: Uint8Array) => void }
   | Rejection;
 
@@ -100,7 +100,9 @@ export interface Ending {
   readonly by: 'us' | 'peer' | 'network';
   readonly code: RefusalCode | FarewellCode | null;
   readonly why: string;
-  /** The contents of a REJECT. An unencrypted one may be forged on the path. */
+  /**
+   * The peer's REJECT message, if it sent one. Unless it is encrypted (`sealed`), it may have been forged on the path.
+   */
   readonly reject?: Reject & { readonly sealed: boolean };
 }
 
@@ -110,61 +112,79 @@ export interface SessionHost {
   readonly self: LocalIdentity;
   /** The highest mesh version this agent supports. */
   readonly supportedVersion: number;
-  /** Responder: an initiator's HELLO came. */
+  /** On the responder, decides how to continue after the initiator's HELLO. */
   onHello(session: SessionHandle, hello: Hello): HelloVerdict;
-  /** Initiator: the responder's HELLO came; a refusal ends the attempt. */
+  /** On the initiator, checks the responder's HELLO. Returning a rejection ends the attempt. */
   onHelloAnswer(session: SessionHandle, hello: Hello): Rejection | undefined;
-  /** Responder: called before public-key work for an unauthenticated peer; false refuses with RATE_LIMIT. */
+  /**
+   * On the responder, decides whether to do public-key work for an unauthenticated peer. False refuses the peer with
+   * RATE_LIMIT.
+   */
   maySpendHandshake(session: SessionHandle): boolean;
-  /** Responder: when a caller that found no budget should try again. */
+  /** On the responder, returns how long a caller that exceeded the handshake budget should wait before it retries. */
   retryAfterMs?(session: SessionHandle): Millis;
   /** Records a per-handshake value that this side sends: its random bytes or ephemeral key. */
   beganHandshake(once: Uint8Array): void;
-  /** Checks the peer's per-handshake value, and refuses one that was seen before or is this node's own. */
+  /** Checks the peer's per-handshake value. Returns a rejection if the value was seen before or is this node's own. */
   recognize(session: SessionHandle, once: Uint8Array): Rejection | undefined;
-  /** The other side proved itself with this ephemeral key. */
+  /** Records the ephemeral key with which the peer completed its handshake. */
   completedHandshake(session: SessionHandle, ephemeral: Uint8Array): void;
-  /** Initiator: the responder proved itself; our resume block for it, or a refusal. */
+  /**
+   * On the initiator, called when the responder has proved its identity. Returns this node's resume block for the
+   * responder, or a rejection.
+   */
   onResponder(
     session: SessionHandle,
     peer: PeerIdentity,
     payload: HandshakePayload,
   ): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection;
-  /** Responder: the initiator proved itself. `wait` promises a later call of `session.decide`. */
+  /**
+   * On the responder, called when the initiator has proved its identity. After returning `wait`, the host must later
+   * call `session.decide`.
+   */
   onInitiator(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict;
-  /** Initiator: the responder accepted us; accept it in turn. */
+  /**
+   * On the initiator, called when the responder has accepted this node. Decides whether to accept the responder in
+   * turn.
+   */
   onAccepted(session: SessionHandle, peer: PeerIdentity, accept: Accept): PeerVerdict;
-  /** Both sides have accepted. */
+  /** Called when both sides have accepted and the session is open. */
   onOpen(session: SessionHandle, accept: Accept): void;
-  /** One message, in order. */
+  /** Called for each received message, in order. */
   onMessage(session: SessionHandle, message: LinkMessage): void;
-  /** A call, in order. It is a view into the frame, which is not reused. */
+  /** Called for each RPC request, in order. The request is a view into the frame's buffer, which is not reused. */
   onCall(session: SessionHandle, call: ReqInPlace, record: Uint8Array): void;
-  /** An answer, in order; as {@link onCall}. */
+  /** Called for each RPC response, in order. As in {@link onCall}, the response is a view into the frame's buffer. */
   onAnswer(session: SessionHandle, answer: ResInPlace, record: Uint8Array): void;
-  /** An authenticated frame arrived; called once per frame before its messages. */
+  /** Called once for each authenticated frame, before its messages are delivered. */
   onFrame(session: SessionHandle, bytes: number): void;
-  /** An authenticated peer broke a rule that only it can have broken (class PV). */
+  /** Called when an authenticated peer violates the protocol in a way that nobody else can have caused (class PV). */
   onViolation(session: SessionHandle, code: RefusalCode, why: string): void;
-  /** A message was dropped because the peer would not accept a frame of its size. */
+  /** Called when an outgoing message is dropped because the peer would not accept a frame of its size. */
   onTooLarge(session: SessionHandle, bytes: number, bytesMax: number): void;
-  /** The connection is over; nothing more will come. */
+  /** Called when the connection has ended. No further calls follow. */
   onEnded(session: SessionHandle, ending: Ending): void;
-  /** The establishment log we hold of an identity, by identity or by the digest of its newest event. */
+  /**
+   * Returns the key log that this node holds for an identity. `establishedByHead` finds it by the digest of its newest
+   * event.
+   */
   establishedOf(aid: Aid): Established | undefined;
   establishedByHead(head: Uint8Array): Established | undefined;
-  /** A peer authenticated with a key that a rotation has replaced, and is refused. */
+  /** Called when a peer is refused because it authenticated with a key that a rotation has replaced. */
   onOldKey(session: SessionHandle, aid: Aid, why: string): void;
-  /** An identity has equivocated, as its own signatures prove. */
+  /** Called when an identity's own signatures prove that it has equivocated. */
   onEquivocation(session: SessionHandle, aid: Aid, proof: readonly SignedObject[], why: string): void;
-  /** Position in the mesh's log, for the handshake payload. */
+  /** Returns this node's term and commit index, for the handshake payload. */
   ledgerPosition(): { readonly term: number; readonly commit: number };
-  /** Our membership record, so that a member whose log is behind can still verify us. */
+  /** Returns this node's membership record, with which a member whose log is behind can still verify this node. */
   membershipRecord(): Uint8Array | null;
-  /** The owner's resolution that this machine is the original, while a copy keeps it out; normally null. */
+  /**
+   * Returns the owner's resolution that this machine is the original, while peers refuse it because of a copy;
+   * otherwise null.
+   */
   ownResolution(): SignedObject | null;
   /** This machine's name, sent when it asks for admission. */
   hostName(): string;
-  /** Tag that our own HELLO carries for this mode. */
+  /** Returns the mesh tag that this node's HELLO carries in this mode. */
   helloTag(mode: HelloMode): Uint8Array;
 }

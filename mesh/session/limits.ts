@@ -3,82 +3,113 @@ import { DAY, MINUTE, SECOND } from '#core/time/time.ts';
 import { LEVEL_PERMISSIONS } from '#mesh/trust/permissions.ts';
 
 export const SESSION_LIMITS = {
-  /** Total time from accept to HS3; then REJECT `HS_TIMEOUT`. */
+  /**
+   * The longest time from accepting a connection to the third handshake message; then the connection is rejected with
+   * `HS_TIMEOUT`.
+   */
   handshakeMsMax: 5 * SECOND,
-  /** That time through a relay, for a dial across the internet, and from a member's public address. */
+  /**
+   * The longest time for a handshake through a relay, for a dial across the internet, or from a member's public
+   * address.
+   */
   distantHandshakeMsMax: 15 * SECOND,
   /** How long an invited machine waits for its handshake. A retry would start at the end of a busy voter's accept queue. */
   joiningHandshakeMsMax: 20 * SECOND,
-  /** How much longer a handshake may take while this node's own event loop is late. */
+  /** The longest extra time that a handshake may take while this node's own event loop is late. */
   handshakeGraceMsMax: 20 * SECOND,
-  /** Payload before authentication; a larger one is refused with `FRAME_SIZE` before it is buffered. */
+  /**
+   * The largest frame payload before authentication; a larger payload is refused with `FRAME_SIZE` before it is
+   * buffered.
+   */
   preAuthBytesMax: 2_048,
-  /** Bytes of establishment events in one EST during a handshake; a longer log uses more messages (`RATE_LIMIT`, `HS_TIMEOUT`). */
+  /**
+   * The most bytes of key events in one EST message during a handshake; a longer key log uses more messages
+   * (`RATE_LIMIT`, `HS_TIMEOUT`).
+   */
   logPieceBytesMax: 1_800,
-  /** Frames per second from a machine in the lobby. */
+  /** The most frames per second from a machine that waits for approval. */
   lobbyFramesPerSecond: 2,
-  /** Time for a header after its first byte; then `SLOW_PEER`. */
+  /**
+   * The longest time for a frame header to arrive after its first byte; then the connection closes with `SLOW_PEER`.
+   */
   headerMsMax: 5 * SECOND,
-  /** Time for a payload after its header, unless it keeps the minimum rate; then `SLOW_PEER`. */
+  /**
+   * The longest time for a payload to arrive after its header, unless it keeps the minimum rate; then the connection
+   * closes with `SLOW_PEER`.
+   */
   payloadMsMax: 10 * SECOND,
   /** The rate that a payload must keep to take longer than `payloadMsMax`. */
   payloadBytesPerSecondMin: 16_384,
-  /** Time for a whole frame on such a link, and on a remote device's. TCP resumes slowly after an outage. */
+  /**
+   * The longest time for a whole frame to arrive on a link that is relayed, crosses the internet or belongs to a remote
+   * device. TCP resumes slowly after an outage.
+   */
   distantFrameMsMax: 90 * SECOND,
-  /** Unsent bytes to one peer. At half, gossip is dropped; at three quarters, bulk data waits; at the limit, the link closes with `SLOW_CONSUMER`. */
+  /**
+   * The most unsent bytes to one peer. At half, gossip is dropped; at three quarters, bulk data waits; at the limit,
+   * the link closes with `SLOW_CONSUMER`.
+   */
   outboundBytesMax: 8 * 1024 * 1024,
-  /** Partial frames on all connections; beyond it connections are closed (`RATE_LIMIT`), unauthenticated ones first, then by trust. */
+  /**
+   * The most bytes of partial frames on all connections; beyond this limit connections are closed (`RATE_LIMIT`), the
+   * unauthenticated first, then the least trusted.
+   */
   inboundBytesMax: 64 * 1024 * 1024,
-  /** Messages from one event-loop turn in one frame. */
+  /** The most messages from one event-loop turn that share one frame. */
   batchEntriesMax: 256,
-  /** Bytes of the messages that share one frame. */
+  /** The most bytes of the messages that share one frame. */
   batchBytesMax: 65_536,
-  /** Calls after which a frame is sent before the turn ends, if the peer's frame rate allows. */
+  /**
+   * The number of queued calls at which a frame is sent before the event-loop turn ends, if the peer's frame rate
+   * allows.
+   */
   earlyEntries: 32,
-  /** A session whose frames follow each other this closely sets up its next ciphers in advance. */
+  /** The longest gap between frames at which a session counts as busy, and prepares its next ciphers in advance. */
   busyGapMsMax: 20,
-  /** Length of a slot. A checkpoint is sent every slot, and in BYE. */
+  /** The length of a slot, the period for which trust is credited. A checkpoint is sent every slot, and in BYE. */
   slotMs: MINUTE,
   /** Frames after which a checkpoint is sent early. */
   checkpointFrames: 1_024,
   /** Bytes after which a checkpoint is sent early. */
   checkpointBytes: 16 * 1024 * 1024,
-  /** Slots between the challenges, and so the checkpoints, of a remote device's idle link. */
+  /** The number of slots between the challenges, and so between the checkpoints, on a remote device's idle link. */
   remoteChallengeSlots: 15,
-  /** Checkpoints after which a direction is re-keyed: 15 min at one per slot. */
+  /**
+   * The number of checkpoints after which one direction of a link gets a new key: 15 min at one checkpoint per slot.
+   */
   rekeyCheckpoints: 15,
-  /** Age of a session; then BYE `RENEW` and a new handshake. */
+  /** The longest age of a session; then it closes with BYE `RENEW` and a new handshake follows. */
   sessionMsMax: DAY,
-  /** Handshakes remembered by ephemeral key, to detect replays; the oldest is forgotten. */
+  /** The most handshakes that are remembered by ephemeral key to detect replays; the oldest is forgotten. */
   handshakesRememberedMax: 2_048,
   /** Time after ACCEPT within which a link must be resumed (VOID). */
   resumeMsMax: 10 * SECOND,
 } as const;
 
 export const GATE_LIMITS = {
-  /** Half-open connections in total; more are closed at once with `RATE_LIMIT`. */
+  /** The most half-open connections in total; more are closed at once with `RATE_LIMIT`. */
   halfOpenMax: 64,
-  /** Half-open connections per source; more are closed at once with `RATE_LIMIT`. */
+  /** The most half-open connections per source address; more are closed at once with `RATE_LIMIT`. */
   halfOpenPerSourceMax: 4,
-  /** Half-open connections of one machine with several addresses, identified by its hardware address. */
+  /** The most half-open connections of one machine with several addresses, identified by its MAC address. */
   halfOpenPerMachineMax: 16,
-  /** Factor by which such a machine may exceed one source's rate of new connections. */
+  /** The factor by which one machine with several addresses may exceed a single source's rate of new connections. */
   connectionsPerMachineFactor: 4,
-  /** New connections per source. */
+  /** The sustained rate of new connections from one source address. */
   connectionsPerMinute: 10,
-  /** New connections from one source in a burst. */
+  /** The most new connections from one source address in a burst. */
   connectionBurst: 10,
-  /** Full handshakes per second; half are reserved for addresses where members were last seen. */
+  /** The most full handshakes per second; half are reserved for addresses where members were last seen. */
   handshakesPerSecond: 20,
   /** Longest retry-after sent to a caller when the handshake budget is used up. */
   retryAfterMsMax: 20 * SECOND,
-  /** Established connections in total. */
+  /** The most established connections in total. */
   connectionsMax: 256,
-  /** Sources remembered; the longest idle is forgotten. */
+  /** The most source addresses whose connections are tracked; idle sources are forgotten first. */
   sourcesMax: 4_096,
-  /** Event lines per second caused by one source; the rest are only counted. */
+  /** The most logged events per second that one source may cause; the rest are only counted. */
   logLinesPerSecond: 10,
-  /** Event lines per second caused by all sources. */
+  /** The most logged events per second that all sources together may cause. */
   logLinesPerSecondTotal: 50,
 } as const;
 
@@ -89,15 +120,19 @@ export interface LevelRate {
 }
 
 /**
- * Inbound rates by trust level (docs/internals/protocols/trust.md §4). Buckets hold `RATE_BURST_SECONDS` of it, so that the heartbeats, checkpoint and gossip of a
- * newcomer's first seconds fit into a few frames per second.
+ * Inbound rates by trust level (docs/internals/protocols/trust.md §4). Token buckets hold `RATE_BURST_SECONDS` of
+ * traffic at that rate, so that the heartbeats, checkpoint and gossip of a newcomer's first seconds fit into a few
+ * frames per second.
  */
 export const LEVEL_RATES: readonly LevelRate[] = LEVEL_PERMISSIONS.map((level) => ({
   framesPerSecond: level.framesPerSecondMax,
   bytesPerSecond: level.bytesPerSecondMax,
 }));
 
-/** For verified and invited members: more than any link carries, as numbers that ACCEPT can state to every release. */
+/**
+ * The rate limit of verified and invited members. It exceeds what any link carries, and is finite so that every release
+ * can read it in ACCEPT.
+ */
 export const FULL_SPEED: LevelRate = { framesPerSecond: 1e9, bytesPerSecond: 1e12 };
 
 /** Seconds of traffic that a rate bucket holds. */

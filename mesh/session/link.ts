@@ -14,9 +14,11 @@ import { SESSION_LIMITS as LIMITS } from './limits.ts';
 
 export interface LinkStart {
   readonly link: Link;
-  /** Frames of ours that were lost with the last connection. */
+  /** The VOID message that declares this node's frames lost with the last connection; null if there is none to send. */
   readonly announce: Void | null;
-  /** False in the lobby: nothing is signed or remembered about strangers. */
+  /**
+   * Whether the link's history is signed and stored. False for a lobby link, because nothing is kept about non-members.
+   */
   readonly recorded: boolean;
 }
 
@@ -24,14 +26,14 @@ export class Link {
   readonly sending: LinkChain;
   readonly receiving: LinkChain;
   readonly challenges: ChallengeBook;
-  /** Newest challenge received from the peer; echoed in our next checkpoint. */
+  /** The newest challenge received from the peer, which this node echoes in its next checkpoint. */
   echo: Uint8Array = NO_CHALLENGE;
-  /** Newest checkpoint of ours for this peer, and of the peer for us. */
+  /** This node's newest checkpoint for the peer. `peerCheckpoint` is the peer's newest checkpoint for this node. */
   ownCheckpoint: SignedObject | null;
   peerCheckpoint: SignedObject | null;
-  /** One end is a remote device, so a checkpoint follows each new challenge instead of each slot. */
+  /** Whether either end is a remote device. A checkpoint then follows each new challenge instead of each slot. */
   isRemote = false;
-  /** Slots from one challenge of ours to the next. */
+  /** The number of slots between this node's challenges. */
   challengeSlots = 1;
   #signedEcho: Uint8Array = NO_CHALLENGE;
   #frames = 0;
@@ -52,7 +54,7 @@ export class Link {
     this.peerCheckpoint = start.peerCheckpoint;
   }
 
-  /** Count what was sent since the last checkpoint. */
+  /** Counts a sent frame and its bytes towards the next checkpoint. */
   sent(bytes: number): void {
     this.#frames += 1;
     this.#bytes += bytes;
@@ -62,7 +64,7 @@ export class Link {
     return this.challenges.isDue(slot - this.challengeSlots + 1);
   }
 
-  /** A checkpoint is due: a new slot, or enough frames or bytes. */
+  /** Whether a checkpoint is due, because a new slot has begun or enough frames or bytes were sent. */
   isCheckpointDue(slot: number): boolean {
     const isTime = slot !== this.#slot && !(this.isRemote && bytesEqual(this.echo, this.#signedEcho));
     return (
@@ -71,7 +73,7 @@ export class Link {
     );
   }
 
-  /** Sign our present position. The frame that carries it must be the next one. */
+  /** Signs a checkpoint of the current position in the sending chain. It must be sent in the very next frame. */
   checkpoint(crypto: CryptoPort, key: SignKey, from: Aid, to: Aid, slot: number): SignedObject {
     const received = this.receiving.sequence > 0 ? this.receiving.position : null;
     const object = makeCheckpoint(crypto, key, { from, to, sending: this.sending, received, echo: this.echo, slot });
@@ -84,7 +86,7 @@ export class Link {
   }
 }
 
-/** Number of the 60 s slot that an instant of this run lies in. */
+/** Returns the number of the 60 s slot that contains a monotonic time. */
 export function slotOf(mono: Millis): number {
   return Math.floor(mono / LIMITS.slotMs);
 }

@@ -1,6 +1,7 @@
 /**
- * Transfers an establishment log that does not fit a handshake payload, in pieces. Events are public and self-certifying, so the responder's may be sent before
- * there is a key. Each side allows one log, once, with no more events than announced and pieces that fit a stranger's frame.
+ * Transfers an establishment (key) log that does not fit a handshake payload, in pieces. Events are public and
+ * self-certifying, so the responder's events may be sent before there is a session key. Each side allows one log, once,
+ * with no more events than announced, in pieces that fit an unauthenticated peer's frame.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
@@ -10,10 +11,13 @@ import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { Est, EstFetch } from '#mesh/wire/message.ts';
 import { SESSION_LIMITS as LIMITS } from './limits.ts';
 
-/** Signature, lengths and tags beside a body. */
+/** The bytes that an encoded event needs besides its body: signature, lengths and tags. */
 const EVENT_OVERHEAD_BYTES = 72;
 
-/** The next events of a log from an index on: at least one, and no more than fit. */
+/**
+ * Returns an EST message with a log's events from index `from` on: at least one event, and otherwise no more than fit
+ * `bytesMax`.
+ */
 export function logPiece(aid: Aid, events: readonly EstablishmentEvent[], from: number, bytesMax: number): Est {
   const piece: EstablishmentEvent[] = [];
   let bytes = 0;
@@ -25,11 +29,14 @@ export function logPiece(aid: Aid, events: readonly EstablishmentEvent[], from: 
   return { kind: 'est', aid, from, events: piece };
 }
 
-/** The side that serves its establishment log. */
+/** Serves this node's establishment log to the peer of one handshake. */
 export class LogServer {
   #served = 0;
 
-  /** Undefined if the peer asks for events that it may not have, or has already been sent. */
+  /**
+   * Returns the next piece of this node's log. Returns undefined if the peer requests anything else, such as events
+   * that it was already sent.
+   */
   answer(fetch: EstFetch, own: Established): Est | undefined {
     if (!bytesEqual(fetch.aid, own.aid) || fetch.from !== this.#served || fetch.from >= own.events.length)
       return undefined;
@@ -39,7 +46,10 @@ export class LogServer {
   }
 }
 
-/** The side that asks. Nothing is verified here: the whole log is, against the digest that was announced. */
+/**
+ * Fetches a peer's establishment log in pieces. The pieces are not verified here; the whole log is verified afterwards
+ * against the announced digest.
+ */
 export class LogFetch {
   readonly events: EstablishmentEvent[] = [];
   readonly #aid: Aid;
@@ -58,7 +68,7 @@ export class LogFetch {
     return { kind: 'est-fetch', aid: this.#aid, from: this.events.length };
   }
 
-  /** Take a piece; the reason where it is not the next one. */
+  /** Adds a received piece. Returns an error message if it is not the expected next piece, otherwise undefined. */
   take(piece: Est): string | undefined {
     if (!bytesEqual(piece.aid, this.#aid) || piece.from !== this.events.length)
       return 'it sent other establishment events than it was asked for';

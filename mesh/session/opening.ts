@@ -29,29 +29,32 @@ import { SealedChannel } from './sealed-channel.ts';
 
 const PROTOCOL_VERSION = 1;
 const PROLOGUE = labelled('HCTH1:prologue');
-/** Keys and tags beside the payload in the larger of HS2 and HS3. */
+/** The bytes of keys and tags besides the payload in the larger of the handshake messages HS2 and HS3. */
 const HANDSHAKE_OVERHEAD_BYTES = 96;
-/** HS1 and HS2 begin with the key that was drawn for this handshake. */
+/** The length of the ephemeral public key with which the handshake messages HS1 and HS2 begin. */
 const EPHEMERAL_BYTES = 32;
 
-/** Stands for the peer's address in the handshake of an end that knows of a relay (W-27). */
+/**
+ * The value that a node sends instead of the peer's address in its handshake payload when the connection is relayed
+ * (W-27).
+ */
 export const SEEN_THROUGH_RELAY = 'relay';
 
 export interface OpeningPort extends SessionHandle {
   peer: PeerIdentity | null;
-  /** Write one frame that is not chained; returns its bytes. */
+  /** Writes one handshake frame, which is not part of the hash chain. Returns the frame's bytes. */
   sendOpening(type: number, sequence: number, payload: Uint8Array, sealed: SealedChannel | null): Uint8Array;
-  /** Authenticated: larger frames are acceptable from now on. */
+  /** Raises the limit on incoming frame payloads, once the peer is authenticated. */
   raiseLimit(payloadBytesMax: number): void;
-  /** Turn the peer away. */
+  /** Refuses the peer and ends the session. */
   refuse(turned: Rejection): void;
-  /** The peer turned us away. */
+  /** Ends the session because the peer refused this node. `sealed` is whether the REJECT was encrypted. */
   rejected(reject: Reject, sealed: boolean): void;
-  /** Both sides accepted each other. */
+  /** Opens the session, once both sides have accepted each other. */
   open(peer: PeerIdentity, channel: SealedChannel, start: LinkStart, theirs: Accept): void;
 }
 
-/** A payload that cannot be verified until its sender's log is fetched. */
+/** A handshake payload that cannot be verified until its sender's establishment log is fetched. */
 interface Unproved {
   readonly role: HandshakeRole;
   readonly payload: HandshakePayload;
@@ -60,12 +63,15 @@ interface Unproved {
 
 type Stage = 'hello' | 'hs1' | 'hs2' | 'hs3' | 'judging' | 'accept' | 'over';
 
-/** The handshake half of one session; owned and driven by it. */
+/** Runs the handshake of one session, which owns and drives this object. */
 export class Opening {
   mode: HelloMode;
-  /** Responder: the invitation that the initiator names. */
+  /** On the responder, the id of the invitation that the initiator presents; otherwise null. */
   tokenId: Uint8Array | null = null;
-  /** From the peer's HELLO, which the handshake authenticates as its prologue. */
+  /**
+   * The highest mesh version that the peer supports. It comes from the peer's HELLO, which the handshake authenticates
+   * as its prologue.
+   */
   peerVersion = 1;
   peerRelays = false;
   readonly #session: OpeningPort;
@@ -75,15 +81,21 @@ export class Opening {
   #sent = 0;
   #received = 0;
   #ownHello: Uint8Array = new Uint8Array(0);
-  /** The key that the other side drew for this handshake. */
+  /** The peer's ephemeral public key for this handshake. */
   #theirEphemeral: Uint8Array = new Uint8Array(0);
   #handshake: Handshake | null = null;
   #channel: SealedChannel | null = null;
   #peer: PeerIdentity | null = null;
-  /** Responder: our own acceptance, waiting for the peer's. Initiator: the peer's, waiting for ours. */
+  /**
+   * The link that this node created when it accepted the peer. The session opens once `theirs`, the peer's ACCEPT, is
+   * also set.
+   */
   #link: LinkStart | null = null;
   #theirs: Accept | null = null;
-  /** While the peer's establishment log is being fetched; nothing else is expected then. */
+  /**
+   * The peer's unverified payload while its establishment log is being fetched; otherwise null. Only EST messages are
+   * expected meanwhile.
+   */
   #unproved: Unproved | null = null;
   readonly #ownLog = new LogServer();
 
@@ -94,12 +106,14 @@ export class Opening {
     this.mode = options.mode;
   }
 
-  /** Frames of the other side so far: HELLO, HS2 and ACCEPT of a responder, and as many as it took to fetch or serve a log. */
+  /**
+   * The number of handshake frames received from the peer, including those that fetched or served an establishment log.
+   */
   get framesRead(): number {
     return this.#received;
   }
 
-  /** Initiator: sends HELLO. */
+  /** On the initiator, starts the handshake by sending HELLO. */
   start(): void {
     const { mode, tokenId } = this.#options;
     const meshTag = this.#host.helloTag(mode);
@@ -117,7 +131,7 @@ export class Opening {
     this.#ownHello = this.#send(MESSAGE_TYPE.HELLO, encodeMessage(hello));
   }
 
-  /** A frame before the session is open. */
+  /** Handles a frame that arrives before the session is open. */
   onFrame(frame: Frame, now: Millis): void {
     void now;
     const plaintext = this.#openFrame(frame);
@@ -145,7 +159,7 @@ export class Opening {
     }
   }
 
-  /** Send a REJECT, sealed where both ends have keys. */
+  /** Sends a REJECT, encrypted if both ends have session keys. */
   reject(reject: Reject): void {
     // The responder cannot decrypt anything until it has read the initiator's HS3.
     const sealed = this.#channel;
@@ -461,7 +475,10 @@ export class Opening {
 
   // ---- establishment logs that do not fit into a payload (EST_FETCH, EST) ------------------------------------------------
 
-  /** The peer may ask for our log between its HS2 and our HS3, or once we wait for its ACCEPT; and only then. */
+  /**
+   * Whether the peer may request this node's establishment log now: after receiving this node's handshake payload, and
+   * before responding to it.
+   */
   get #servesLog(): boolean {
     return this.#options.initiator ? this.#stage === 'accept' : this.#stage === 'hs3';
   }
@@ -500,7 +517,7 @@ function bytesOf(frame: Frame): Uint8Array {
   return frame.bytes.slice();
 }
 
-/** Says which side must upgrade when there is no common version (MESH-11). */
+/** Returns a message that names the side that must upgrade when there is no common protocol version (MESH-11). */
 function versionAdvice(theirs: readonly number[]): string {
   const first = Math.max(...theirs) > PROTOCOL_VERSION ? 'this node' : 'the other agent';
   return `the peer speaks protocol version ${theirs.join(', ')}, this node ${PROTOCOL_VERSION}: upgrade ${first} first`;

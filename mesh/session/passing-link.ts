@@ -8,7 +8,7 @@ import { genesisPosition } from '#mesh/hcth/resume.ts';
 import type { PeerIdentity } from './host.ts';
 import { Link, type LinkStart } from './link.ts';
 
-/** A new one; `label` keeps its heads apart from others'. */
+/** Creates a temporary link. `label` keeps its chain heads distinct from those of other kinds of link. */
 export function passingLink(
   crypto: CryptoPort,
   self: Pick<PeerIdentity, 'aid' | 'boot'>,

@@ -1,7 +1,7 @@
 /**
- * The two directions of encryption of one session, with their re-keying: each direction re-keys itself
- * after a fixed number of records, and after every fifteenth frame that is a checkpoint, which is a quarter of an hour.
- * Both ends count the same frames, so no message is needed and no record is lost (docs/internals/decisions/0010).
+ * Encrypts and decrypts the frames of one session. Each direction re-keys itself after a fixed number of records, and
+ * after every fifteenth checkpoint frame (a quarter of an hour). Both ends count the same frames, so no message is
+ * needed and no record is lost (docs/internals/decisions/0010).
  */
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { TransportStates } from '#mesh/channel/handshake.ts';
@@ -20,7 +20,7 @@ export class SealedChannel {
     this.#states = states;
   }
 
-  /** Whether the hard limit of records is near: time for a whole new session. */
+  /** Whether either direction is near its hard limit of records, so that a new session is needed. */
   get isExhausted(): boolean {
     return this.#states.send.isExhausted || this.#states.receive.isExhausted;
   }
@@ -31,7 +31,7 @@ export class SealedChannel {
     this.#states.send.prepareSeal();
   }
 
-  /** A complete frame around the plaintext. */
+  /** Encrypts a plaintext and returns the complete frame. */
   seal(crypto: CryptoPort, fields: FrameFields, plaintext: Uint8Array): Uint8Array {
     const { send } = this.#states;
     const frame = sealRecord(crypto, send, fields, plaintext);
@@ -44,7 +44,7 @@ export class SealedChannel {
     return frame;
   }
 
-  /** The plaintext of a frame; `undefined` where it was not sealed as exactly this record. */
+  /** Decrypts a frame. Returns undefined if it does not authenticate as the next record. */
   open(frame: Frame): Uint8Array | undefined {
     const { receive } = this.#states;
     const opened = openRecord(receive, frame);

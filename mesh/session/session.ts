@@ -41,14 +41,16 @@ export class Session implements SessionHandle, OpeningPort {
   readonly id: number;
   readonly initiator: boolean;
   readonly remote: Address;
-  /** It runs inside a link to another member, so the runner does not know its id. */
+  /**
+   * Whether the session runs inside a link to another member, in which case the runner has no connection with its id.
+   */
   readonly isCarried: boolean;
   /** The key by which connection limits are counted. */
   readonly source: string;
   readonly openedAt: Millis;
-  /** Set once the handshake has proved it. */
+  /** The peer's identity, or null until the handshake has proved it. */
   peer: PeerIdentity | null = null;
-  /** What both sides agreed on; valid in state `open`. */
+  /** The peer's ACCEPT message, with the limits that it imposes on this node; null before the session opens. */
   accepted: Accept | null = null;
   readonly #host: SessionHost;
   readonly #reader: FrameReader;
@@ -72,7 +74,7 @@ export class Session implements SessionHandle, OpeningPort {
   /** The frame rate that the peer allows, from its ACCEPT. */
   #allowance: TokenBucket;
   #backlog = 0;
-  /** What the peer accepts as wire payload. */
+  /** The largest frame payload, in bytes on the wire, that the peer accepts. */
   #payloadBytesMax = PAYLOAD_BYTES_MAX_PRE_AUTH;
   #peerFrames = 0;
   #writtenAt: Millis = Number.NEGATIVE_INFINITY;
@@ -115,17 +117,17 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#state;
   }
 
-  /** How the initiator asked in; known to a responder once the HELLO came. */
+  /** The admission mode that the initiator requested. On a responder, it is valid once HELLO has arrived. */
   get mode(): HelloMode {
     return this.#opening.mode;
   }
 
-  /** The invitation that the initiator named, in mode 1. */
+  /** The id of the invitation that the initiator presented, in mode 1; otherwise null. */
   get tokenId(): Uint8Array | null {
     return this.#opening.tokenId;
   }
 
-  /** The highest mesh version the peer supports. Send it nothing newer. */
+  /** The highest mesh version that the peer supports. Nothing from a newer version may be sent to the peer. */
   get peerVersion(): number {
     return this.#opening.peerVersion;
   }
@@ -140,12 +142,12 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#backlog;
   }
 
-  /** The link this session works on; null before it is open. */
+  /** The link whose history this session continues; null before the session is open. */
   get link(): Link | null {
     return this.#link;
   }
 
-  /** Whether the link is signed and remembered: false in the lobby. */
+  /** Whether the link's history is signed and stored. False for a lobby link. */
   get recorded(): boolean {
     return this.#recorded;
   }
@@ -172,20 +174,24 @@ export class Session implements SessionHandle, OpeningPort {
       if (this.#isClosed()) return;
       isFresh = true;
     }
-    // Each frame has its own time: what is unfinished now began after the last one was complete.
+    // Restart the timer for each frame, because the incomplete frame began after the last complete frame ended.
     if (isFresh || !this.#reader.isPartial) this.#partialSince = NEVER;
     if (this.#reader.isPartial && this.#partialSince === NEVER) this.#partialSince = now;
   }
 
-  /** Bytes of a frame that is not complete. */
+  /** The number of buffered bytes of an incomplete frame. */
   get bytesHeld(): number {
     return this.#reader.bytesHeld;
   }
 
-  /** Put one message into this turn's frame. False when the session is not open or its queue is full. */
+  /**
+   * Queues a message for the frame of this event-loop turn. Returns false if the session is not open or too much data
+   * is unsent.
+   */
   send(message: SessionMessage, channel?: number): boolean {
     if (this.#state !== 'open') return false;
-    // Towards a peer that does not read: first gossip is dropped, then bulk has to wait, and at the limit it is closed.
+    // If the peer does not read, first gossip is dropped, then bulk data must wait, and at the limit the session is
+    // closed.
     if (message.kind === 'gossip' && this.#backlog > LIMITS.outboundBytesMax / 2) return false;
     if (message.kind === 'bulk-chunk' && this.#backlog > (LIMITS.outboundBytesMax * 3) / 4) return false;
     if (!this.#batch.add(message, channel)) {
@@ -204,7 +210,10 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#tooLarge();
   }
 
-  /** Put an answer into this turn's frame; as {@link call}. */
+  /**
+   * Adds an RPC response to the current frame. Returns 0, or the size of a response that was dropped as too large for
+   * the peer.
+   */
   answer<Response>(id: number, shape: Shape<Response>, answer: Response): number {
     if (!this.#batch.addResponse(id, shape, answer)) {
       this.#flushBatch();
@@ -213,7 +222,10 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#tooLarge();
   }
 
-  /** A message larger than a batch stands alone. */
+  /**
+   * Drops the pending batch if it is too large for the peer, and returns its size; otherwise returns 0. A message that
+   * large is always alone in its batch.
+   */
   #tooLarge(): number {
     const { bytes } = this.#batch;
     if (bytes + TAG_BYTES <= this.#payloadBytesMax) return 0;
@@ -232,13 +244,16 @@ export class Session implements SessionHandle, OpeningPort {
     return true;
   }
 
-  /** End of the turn: everything collected becomes one frame. */
+  /** Sends all queued messages as one frame. Called at the end of the event-loop turn. */
   flush(now: Millis): void {
     this.#now = now;
     if (this.#batch.size > 0) this.#flushBatch();
   }
 
-  /** Called once the output is written. Does work that would otherwise delay the next frame, while the peer is busy with this one. */
+  /**
+   * Does work that would otherwise delay the next frame, while the peer processes the frame just sent. Call once the
+   * output is written.
+   */
   afterWrite(): void {
     const isBusy = this.#now - this.#writtenAt < LIMITS.busyGapMsMax;
     this.#writtenAt = this.#now;
@@ -253,14 +268,17 @@ export class Session implements SessionHandle, OpeningPort {
     return this.#batch.size > 0;
   }
 
-  /** This node's event loop was late. The peer is often just as busy, and a retry would cost both a whole new handshake. */
+  /**
+   * Extends the handshake deadline after this node's event loop has stalled. The peer is often just as busy, and a
+   * retry would cost both sides a whole new handshake.
+   */
   stalled(lagMs: Millis): void {
     const graceMs = Math.min(2 * lagMs, this.#handshakeGraceMs);
     this.#handshakeGraceMs -= graceMs;
     this.#handshakeUntil += graceMs;
   }
 
-  /** Time passed. */
+  /** Enforces the session's deadlines, and sends a checkpoint if one is due. */
   tick(now: Millis): void {
     if (this.#state === 'closed') return;
     this.#now = now;
@@ -294,7 +312,7 @@ export class Session implements SessionHandle, OpeningPort {
     return earliest;
   }
 
-  /** Unsent bytes that the transport still holds. */
+  /** Records the unsent bytes that the transport still holds, and closes the session if they exceed the limit. */
   backlog(bytes: number): void {
     this.#backlog = bytes;
     if (bytes > LIMITS.outboundBytesMax)
@@ -305,19 +323,22 @@ export class Session implements SessionHandle, OpeningPort {
       });
   }
 
-  /** How long reading should pause so that the peer keeps to its rate; 0 for not at all (back-pressure, no break). */
+  /**
+   * Returns how long reading should pause to keep the peer within its rate limit, or 0 for no pause. This is
+   * back-pressure, and does not lower trust.
+   */
   pauseMs(now: Millis): Millis {
     return this.#state === 'open' ? Math.max(this.#frames.waitMs(now), this.#bytes.waitMs(now)) : 0;
   }
 
-  /** The peer's level changed: what it may send per frame and per second. */
+  /** Sets the peer's rate limit and largest frame payload, such as after its trust level has changed. */
   setLevel(rate: LevelRate, payloadBytesMax: number, now: Millis): void {
     this.#reader.payloadBytesMax = payloadBytesMax;
     this.#frames.resize(rate.framesPerSecond, rate.framesPerSecond * RATE_BURST_SECONDS, now);
     this.#bytes.resize(rate.bytesPerSecond, rate.bytesPerSecond * RATE_BURST_SECONDS, now);
   }
 
-  /** The node has decided about a peer whose verdict was `wait`. */
+  /** Continues a handshake whose verdict was `wait`, with the node's final verdict. */
   decide(verdict: PeerVerdict, now: Millis): void {
     this.#now = now;
     if (this.#state === 'opening') this.#opening.decide(verdict);
@@ -338,7 +359,9 @@ export class Session implements SessionHandle, OpeningPort {
     this.#end({ by: 'us', code, why: code }, true);
   }
 
-  /** Turn the peer away with a code: REJECT while opening, BYE afterwards. */
+  /**
+   * Refuses the peer and ends the session, sending the code in a REJECT during the handshake, and in a BYE afterwards.
+   */
   refuse(turned: Rejection): void {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') {
@@ -356,12 +379,15 @@ export class Session implements SessionHandle, OpeningPort {
     this.#end({ by: 'us', code: turned.code, why: turned.why }, true);
   }
 
-  /** The network closed the connection under us. */
+  /** Ends the session without sending anything, such as when the network has closed the connection. */
   disconnected(why: string): void {
     this.#end({ by: 'network', code: null, why }, false);
   }
 
-  /** What is to be written and whether to close; taken once per step. */
+  /**
+   * Returns and clears the pending output: the bytes to write, and whether to close the connection. Called once per
+   * step.
+   */
   takeOutput(): { readonly bytes: readonly Uint8Array[]; readonly close: boolean } {
     const out = { bytes: this.#out, close: this.#closeWanted };
     if (this.#out.length > 0) this.#out = [];
@@ -369,7 +395,10 @@ export class Session implements SessionHandle, OpeningPort {
     return out;
   }
 
-  /** Write one frame that is not chained. Returns its bytes: both HELLO frames are part of the prologue. */
+  /**
+   * Writes one handshake frame, which is not part of the hash chain. Returns its bytes, because both HELLO frames are
+   * part of the handshake's prologue.
+   */
   sendOpening(type: number, sequence: number, payload: Uint8Array, sealed: SealedChannel | null): Uint8Array {
     const fields = { type, flags: sealed === null ? 0 : FLAG.ENC, channel: CHANNEL.CONTROL, sequence };
     const frame =
@@ -380,12 +409,12 @@ export class Session implements SessionHandle, OpeningPort {
     return frame;
   }
 
-  /** Authenticated: larger frames are acceptable from now on. */
+  /** Raises the limit on incoming frame payloads, once the peer is authenticated. */
   raiseLimit(payloadBytesMax: number): void {
     this.#reader.payloadBytesMax = payloadBytesMax;
   }
 
-  /** Both sides accepted each other. */
+  /** Opens the session, once both sides have accepted each other. */
   open(peer: PeerIdentity, channel: SealedChannel, start: LinkStart, theirs: Accept): void {
     this.peer = peer;
     this.accepted = theirs;
@@ -445,8 +474,8 @@ export class Session implements SessionHandle, OpeningPort {
   }
 
   /**
-   * The responder may still refuse between sending its ACCEPT and receiving the initiator's, after a simultaneous dial or a timeout. That is a refusal, not a
-   * violation.
+   * Handles a REJECT that follows the responder's ACCEPT. The responder may still refuse before it receives the
+   * initiator's ACCEPT, after a simultaneous dial or a timeout, so this is not a protocol violation.
    */
   #onLateReject(frame: Frame, plaintext: Uint8Array): void {
     const wrong = checkHeader(frame, this.#opening.framesRead);
@@ -577,7 +606,7 @@ export class Session implements SessionHandle, OpeningPort {
   #partialMsMax(): Millis {
     if (this.#recorded && (this.#isDistant || this.#link?.isRemote === true)) return LIMITS.distantFrameMsMax;
     if (this.#reader.bytesHeld < HEADER_BYTES) return LIMITS.headerMsMax;
-    // 16 KiB/s of a large frame may take longer than the fixed time ("payload ≤ 10 s or ≥ 16 KiB/s").
+    // A large frame may take longer than the fixed time if it keeps the minimum rate of 16 KiB/s.
     return Math.max(LIMITS.payloadMsMax, (this.#reader.bytesHeld * 1_000) / LIMITS.payloadBytesPerSecondMin);
   }
 

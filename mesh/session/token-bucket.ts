@@ -29,13 +29,13 @@ export class TokenBucket {
     this.#level -= amount;
   }
 
-  /** How long until the level is positive again; 0 when it is. */
+  /** Returns how long it takes until the level is no longer negative, or 0 if it is not negative. */
   waitMs(now: Millis): Millis {
     this.#fill(now);
     return this.#level >= 0 ? 0 : Math.ceil((-this.#level * 1_000) / this.#perSecond);
   }
 
-  /** Change the rate; a raise gives the difference in burst at once. */
+  /** Changes the rate and the burst size. An increase of the burst size is available at once. */
   resize(perSecond: number, burst: number, now: Millis): void {
     this.#fill(now);
     this.#level = Math.min(burst, this.#level + Math.max(0, burst - this.#burst));
@@ -43,7 +43,7 @@ export class TokenBucket {
     this.#burst = burst;
   }
 
-  /** Whether it has been idle for long enough to be dropped. */
+  /** Whether the bucket has refilled completely, so that discarding it loses nothing. */
   isFull(now: Millis): boolean {
     this.#fill(now);
     return this.#level >= this.#burst;
