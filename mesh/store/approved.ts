@@ -1,6 +1,7 @@
 /**
- * Transactions that need approval. A high-risk request is too small to hold one, so the requester stages the transaction under a
- * lease, and the request names it by digest. Every node applies it when the certificate commits; a leader alone cannot.
+ * Transactions that need approval. A high-risk request is too small to hold a transaction, so the requester stages the
+ * transaction under a lease, and the request names it by digest. Every node applies the transaction when the
+ * certificate commits; a leader alone cannot apply it.
  */
 import { hex, textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -14,11 +15,11 @@ type Hash = Pick<CryptoPort, 'sha256'>;
 const APPROVED: Author = { id: '', trusted: true, voter: true, approved: true };
 const SUMMARY_BYTES_MAX = 200;
 
-/** Where a transaction waits for approval. */
+/** Returns the key under which a transaction is staged while it waits for approval. */
 export const stagedKey = (id: string): string => `store/staged/${id}`;
 const outcomeKey = (id: string): string => `store/approved/${id}`;
 
-/** Arguments of the `store-write` request: a summary for the approver, the staging id and the digest. */
+/** Returns the arguments of a `store-write` request: a summary for the approver, the staging id and the digest. */
 export function approvalWords(crypto: Hash, id: string, staged: Uint8Array): readonly string[] {
   const mutation = decodeMutation(staged);
   const writes = mutation?.kind === 'transaction' ? mutation.writes : [];
@@ -59,7 +60,7 @@ export function applyApproved(crypto: Hash, state: StoreState, words: readonly s
   };
   write({ kind: 'delete', key: staged.key });
   const outcome = state.apply(staged.value, APPROVED);
-  // Without the error's text, whose wording may differ between versions.
+  // Record an error's code without its text, whose wording may differ between versions.
   const recorded = 'code' in outcome ? [outcome.code] : [outcome.succeeded, outcome.revision, outcome.deleted];
   write({ kind: 'put', key: outcomeKey(id), value: utf8(JSON.stringify(recorded)), lease: staged.lease });
 }

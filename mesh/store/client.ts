@@ -1,6 +1,7 @@
 /**
- * A member's side of the store. It keeps one batch of writes and one round of reads in flight, and resends them across leader
- * changes. Requests that arrive meanwhile form the next batch, so one node's writes apply in the order they were made.
+ * A member's side of the store. It keeps one batch of writes and one round of reads in flight, and resends them across
+ * leader changes. Requests that arrive meanwhile form the next batch, so one node's writes apply in the order they were
+ * made.
  */
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { MUTATION_HEAD_BYTES } from './codec.ts';
@@ -9,7 +10,9 @@ import { STORE_LIMITS as LIMITS } from './limits.ts';
 import type { StoreMessage } from './messages.ts';
 import { type Batch, STORE_ERRORS, type StoreError } from './types.ts';
 
-/** A request fails after this many election timeouts, or after one if no quorum is reachable. */
+/**
+ * The number of election timeouts after which a request fails. If no quorum is reachable, it fails after one timeout.
+ */
 const TIMEOUT_ELECTIONS = 5;
 
 interface Waiting {
@@ -31,7 +34,7 @@ type ClientHost = Pick<StoreHost, 'self' | 'outage' | 'send' | 'reply'>;
 
 const UNSENT = { target: '', sentAt: 0, attempts: 0 };
 
-/** Answers every request exactly once. */
+/** Sends this node's store requests to the leader, and replies to every request exactly once. */
 export class StoreClient {
   readonly #host: ClientHost;
   #nonce: number;
@@ -77,7 +80,7 @@ export class StoreClient {
     }
     if (this.#write?.batch.nonce !== message.nonce) return;
     this.#write.refusal = message.reason;
-    // After several attempts, an earlier one may still commit.
+    // After several attempts, an earlier attempt may still commit.
     if (!message.forbidden || this.#write.attempts > 1) return;
     this.#fail(this.#write.requests, { code: STORE_ERRORS.forbidden, text: message.reason });
     this.#write = null;
@@ -106,7 +109,8 @@ export class StoreClient {
       };
       for (const [index, { id }] of write.requests.entries()) this.#host.reply(id, last.outcomes?.[index] ?? unknown);
     } else if (last !== undefined && last.sequence >= write.batch.sequence) {
-      // An abandoned batch took the sequence number, so no copy of this one can apply under it.
+      // An abandoned batch took this sequence number, so no copy of the current batch can apply under it. Resend with
+      // the next number.
       this.#write = { ...write, ...UNSENT, batch: { ...write.batch, sequence: last.sequence + 1 } };
     }
   }
@@ -185,7 +189,10 @@ export class StoreClient {
   }
 }
 
-/** Whether to send now: the leader has changed, or the last attempt may have been lost. */
+/**
+ * Records a new attempt and returns true if one is due, because the leader has changed or the last attempt may have
+ * been lost.
+ */
 function beginAttempt(flight: InFlight<unknown>, { leader, term, now, electionMs }: StoreView): boolean {
   const target = `${term} ${leader ?? ''}`;
   if (flight.target === target && now - flight.sentAt < electionMs / 4) return false;

@@ -21,9 +21,9 @@ const MUTATIONS = ['transaction', 'grant', 'revoke', 'dry-run'] as const;
 const CHECKS = ['revision', 'created', 'lease'] as const;
 const WRITES = ['put', 'delete', 'delete-prefix', 'rule', 'put-expiring'] as const;
 
-/** Longest node id. */
+/** The most bytes in a node id. */
 export const ID_BYTES_MAX = 64;
-/** Upper bound of the bytes around one mutation in a batch. */
+/** An upper bound for the encoding overhead of one mutation in a batch, in bytes. */
 export const MUTATION_HEAD_BYTES = 5;
 
 const scratch = new RmpWriter();

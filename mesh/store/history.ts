@@ -1,15 +1,24 @@
-/** Recent changes, shared by all watchers of a node. A watcher is only a revision number, so a slow one costs no memory. */
+/**
+ * Recent changes, shared by all watchers of a node. A watcher is only a revision number, so a slow watcher costs no
+ * memory.
+ */
 import { STORE_LIMITS as LIMITS } from './limits.ts';
 import { partitionPoint } from '#core/collections/sorted-list.ts';
 import type { AppliedChange } from './types.ts';
 
-/** Approximate heap cost of a change besides its key and value. Previous values are not counted: those of no earlier change fit into one store. */
+/**
+ * The approximate heap cost of a change besides its key and value. Previous values are not counted: each belongs either
+ * to an earlier change, or to the store as it was before the history began.
+ */
 const CHANGE_OVERHEAD_BYTES = 256;
 
 const sizeOf = ({ key, entry }: AppliedChange): number =>
   key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
 
-/** Not replicated: after a restart or a snapshot it begins at the snapshot's revision. */
+/**
+ * The recent changes of the store, for watchers. The history is not replicated: after a restart or a snapshot it begins
+ * at the snapshot's revision.
+ */
 export class History {
   #changes: AppliedChange[] = [];
   #bytes = 0;
@@ -19,7 +28,7 @@ export class History {
     this.#floor = revision;
   }
 
-  /** Every change after this revision is available. */
+  /** The revision after which every change is still available. */
   get floor(): number {
     return this.#floor;
   }
@@ -29,7 +38,7 @@ export class History {
     this.#bytes += sizeOf(change);
   }
 
-  /** Over the limit, drops the oldest quarter. */
+  /** Drops the oldest changes, down to three quarters of the size limit, if the history exceeds that limit. */
   trim(): void {
     if (this.#bytes <= LIMITS.historyBytesMax) return;
     let count = 0;

@@ -10,15 +10,15 @@ export type StoreRequest =
   /** `renew` is a lease of this node, or 0. The result has `succeeded: false` if that lease has ended. */
   | { readonly kind: 'read'; readonly renew: number };
 
-/** The node as it is during one step. */
+/** The node's state during one step, as the store needs it. */
 export interface StoreView {
   readonly now: Millis;
   readonly state: StoreState;
   readonly commitIndex: number;
   readonly term: number;
-  /** Null if there is no leader, no link to it, or the mesh version has no store yet. */
+  /** The leader's identity. Null if there is no leader, no link to it, or the mesh version has no store yet. */
   readonly leader: string | null;
-  /** This node leads and can append. */
+  /** Whether this node is the leader and can append entries. */
   readonly leads: boolean;
   /** The longest election timeout; all of the store's timeouts derive from it. */
   readonly electionMs: Millis;
@@ -26,19 +26,22 @@ export interface StoreView {
   readonly logBytes: number;
 }
 
-/** Links, log and rights of the node. */
+/** The store's access to its node's links, log and rights. */
 export interface StoreHost {
   readonly self: string;
-  /** Milliseconds on the node's clock for each real one; above 1 only in labs. */
+  /** The milliseconds that pass on the node's clock per real millisecond; above 1 only in tests. */
   readonly clockRate: number;
-  /** Null outside a mesh. */
+  /** Returns the node's current state, or null if the node is not in a mesh. */
   view(): StoreView | null;
-  /** Why waiting for a leader is pointless; undefined while a quorum is reachable. */
+  /** Returns why waiting for a leader is pointless, or undefined while a quorum is reachable. */
   outage(): StoreError | undefined;
-  /** `own` is a remote device, which writes only its own keys. */
+  /** Returns a member's write rights. `own` is for a remote device, which may write only its own keys. */
   rightsOf(member: string): 'none' | 'own' | 'member' | 'trusted';
   send(to: string, message: StoreMessage): void;
-  /** `done` is called once: after the entry is applied, or with the reason why it may not be. */
+  /**
+   * Proposes a log entry. `done` is called once: with undefined after the entry is applied, or with the reason why it
+   * may not be applied.
+   */
   append(kind: 'store' | 'checkpoint', body: Uint8Array, done: (failure: string | undefined) => void): void;
   /** Starts a Raft ReadIndex round, which ends in `StoreReplica.onLog`. */
   confirmLeadership(id: number): void;

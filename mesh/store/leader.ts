@@ -11,10 +11,13 @@ import type { AuthoredBatch, Batch, StoreEntry } from './types.ts';
 
 type Read = Extract<StoreMessage, { kind: 'read' }>;
 
-/** Upper bound of the bytes around a batch's mutations. */
+/** An upper bound for the encoding overhead of a batch besides its mutations, in bytes. */
 const BATCH_HEAD_BYTES = ID_BYTES_MAX + 32;
 
-/** Holds at most one waiting batch and one waiting read for each member. Members resend whatever it drops. */
+/**
+ * Serves the members' store requests on the leader. Holds at most one waiting batch and one waiting read for each
+ * member; members resend any request that is dropped.
+ */
 export class StoreLeader {
   readonly #host: StoreHost;
   readonly #batches = new Map<string, AuthoredBatch>();
@@ -24,7 +27,7 @@ export class StoreLeader {
   #round: { readonly id: number; readonly reads: ReadonlyMap<string, Read>; index?: number } | null = null;
   #rounds = 0;
   #leadership: { readonly term: number; readonly state: StoreState; readonly timers: LeaseTimers } | null = null;
-  /** Size of the log when a snapshot was last requested; 0 once it was taken. */
+  /** The size of the log when a snapshot was last requested; 0 once that snapshot has been taken. */
   #checkpointBytes = 0;
 
   constructor(host: StoreHost) {
@@ -51,7 +54,7 @@ export class StoreLeader {
     this.#reads.set(from, read);
   }
 
-  /** `index` is null if leadership could not be confirmed. */
+  /** Handles the result of a ReadIndex round. `index` is null if leadership could not be confirmed. */
   onReadIndex(id: number, index: number | null): void {
     if (this.#round?.id !== id) return;
     if (index === null) this.#round = null;
@@ -105,7 +108,7 @@ export class StoreLeader {
     this.#host.confirmLeadership(this.#rounds);
   }
 
-  /** In order of arrival, as many as fit into one entry. */
+  /** Removes and returns as many waiting batches as fit into one log entry, in order of arrival. */
   #takeBatches(state: StoreState): readonly AuthoredBatch[] {
     const batches: AuthoredBatch[] = [];
     let bytes = 0;
@@ -133,7 +136,10 @@ export class StoreLeader {
     });
   }
 
-  /** Regular snapshots come every so many entries, which is too seldom when entries are large. */
+  /**
+   * Requests a snapshot when the log has grown by enough bytes. Regular snapshots are taken by entry count, which is
+   * too seldom when entries are large.
+   */
   #maybeCheckpoint({ logBytes, state }: StoreView): void {
     if (logBytes - this.#checkpointBytes < Math.max(LIMITS.checkpointBytes, state.bytes)) return;
     this.#checkpointBytes = logBytes;

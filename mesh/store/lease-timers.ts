@@ -5,12 +5,12 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { StoreState } from './state.ts';
 
-/** Valid for one term of one leader. */
+/** The deadlines of all leases. An instance is valid for one term of one leader. */
 export class LeaseTimers {
   readonly #state: StoreState;
   readonly #clockRate: number;
   readonly #deadlines = new Map<number, Millis>();
-  /** Their expiry may already be in the log, so they cannot be renewed. */
+  /** The leases that cannot be renewed, because their expiry may already be in the log. */
   readonly #expiring = new Set<number>();
   #seenChanges = -1;
   #wakeAt: Millis = NEVER;
@@ -20,12 +20,12 @@ export class LeaseTimers {
     this.#clockRate = clockRate;
   }
 
-  /** No lease is due before this. */
+  /** The earliest time at which a lease can be due. */
   get wakeAt(): Millis {
     return this.#wakeAt;
   }
 
-  /** False if the lease has ended or belongs to another node. */
+  /** Restarts a lease's time to live. Returns false if the lease has ended or belongs to another node. */
   renew(id: number, holder: string, now: Millis): boolean {
     const lease = this.#state.leases.get(id);
     if (lease?.holder !== holder || this.#expiring.has(id)) return false;
@@ -33,7 +33,10 @@ export class LeaseTimers {
     return true;
   }
 
-  /** Starts timers for new leases and returns those that are due. One that is still there after `retryMs` is returned again. */
+  /**
+   * Starts timers for new leases, and returns the ids of the expired leases. An expired lease that still exists after
+   * `retryMs` is returned again.
+   */
   takeDue(now: Millis, retryMs: Millis): readonly number[] {
     const { leases, leaseChanges } = this.#state;
     if (now < this.#wakeAt && leaseChanges === this.#seenChanges) return [];

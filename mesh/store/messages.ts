@@ -4,7 +4,10 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { readBatch, readLeaseIds, writeBatch, writeLeaseIds } from './codec.ts';
 import type { Batch } from './types.ts';
 
-/** A write has no reply: its sender learns the result by applying the log. */
+/**
+ * A store message between a member and the leader. A successful write has no reply: its sender learns the result by
+ * applying the log.
+ */
 export type StoreMessage =
   | { readonly kind: 'write'; readonly batch: Batch }
   /** The leader could not commit the batch. With `forbidden`, resending is useless. */
@@ -41,7 +44,10 @@ export function encodeStoreMessage(message: StoreMessage): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if the body is not a store message. The result shares no memory with the body. */
+/**
+ * Decodes the body of a RAFT frame. Returns undefined if it is not a store message. The result shares no memory with
+ * the body.
+ */
 export function decodeStoreMessage(body: Uint8Array): StoreMessage | undefined {
   const reader = new RmpReader(body[1] === KINDS.write ? new Uint8Array(body) : body);
   const fields = reader.arrayHead();

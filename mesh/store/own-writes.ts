@@ -1,11 +1,14 @@
-/** What a remote device may write. The leader checks it before it appends, so every release applies the log alike. */
+/**
+ * Decides what a remote device may write. The leader checks this before it appends an entry, not on apply, so that
+ * every release applies the log alike.
+ */
 import { decodeMutation } from './codec.ts';
 import { STORE_LIMITS as LIMITS } from './limits.ts';
 import { chargeOf } from './rules.ts';
 import type { StoreState } from './state.ts';
 import type { Write } from './types.ts';
 
-/** Undefined if the device may make all of these mutations. */
+/** Returns why the remote device `id` may not make these mutations, or undefined if it may make all of them. */
 export function refusalOfRemote(state: StoreState, id: string, encoded: readonly Uint8Array[]): string | undefined {
   const mutations = encoded.flatMap((bytes) => decodeMutation(bytes) ?? []);
   const writes = mutations.flatMap((mutation) => (mutation.kind === 'transaction' ? mutation.writes : []));

@@ -37,7 +37,10 @@ export class StoreReplica {
     this.#client.request(id, request, now);
   }
 
-  /** The leader would refuse the whole batch, and with it a remote device's permitted writes. */
+  /**
+   * On a remote device, returns why a mutation is forbidden, or undefined. It is checked locally because the leader
+   * would refuse the whole batch, including the permitted writes.
+   */
   #refusalHere(mutation: Uint8Array): string | undefined {
     const { self } = this.#host;
     const view = this.#host.rightsOf(self) === 'own' ? this.#host.view() : null;
@@ -51,7 +54,10 @@ export class StoreReplica {
     else if (from === this.#host.view()?.leader) this.#client.onReply(message);
   }
 
-  /** The log may have a new commit index or leader, and answers to ReadIndex rounds. */
+  /**
+   * Notifies the store that the log may have a new commit index or leader, and passes on the results of ReadIndex
+   * rounds.
+   */
   onLog(answers: readonly { readonly kind: string; readonly id?: number; readonly index?: number }[]): void {
     this.#hasWork = true;
     for (const { kind, id = 0, index = null } of answers)

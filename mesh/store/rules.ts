@@ -3,7 +3,10 @@ import { STORE_LIMITS as LIMITS } from './limits.ts';
 import { type Author, type Entry, type Rule, STORE_ERRORS, type StoreError, type Writers } from './types.ts';
 import { keyBytes } from './validate.ts';
 
-/** Second key segments with a fixed rule, so that a feature's keys are protected from its first write: `config/approved/…`. */
+/**
+ * The second key segments that have a fixed write rule, as in `config/approved/…`, so that a feature's keys are
+ * protected from its first write.
+ */
 const BUILT_IN: readonly (readonly [string, Writers])[] = [
   ['approved/', 'approved'],
   ['voters/', 'voters'],
@@ -69,7 +72,7 @@ export function quotaOf(rules: readonly Rule[], prefix: string): number {
     : (rules.find((rule) => rule.prefix === prefix)?.quotaBytes ?? LIMITS.namespaceBytesMax);
 }
 
-/** The rules with one set, replaced or removed. */
+/** Returns the rules with the rule for one prefix added, replaced or removed. */
 export function withRule(rules: readonly Rule[], { prefix, writers, quotaBytes }: Rule): readonly Rule[] {
   const others = rules.filter((rule) => rule.prefix !== prefix);
   return writers === 'members' && quotaBytes === null ? others : [...others, { prefix, writers, quotaBytes }];

@@ -9,7 +9,7 @@ import type { Entry } from './types.ts';
 
 const FORMAT = 1;
 
-/** Empty for a store that was never written to. */
+/** Encodes the store for a snapshot. Returns no bytes for a store that was never written to. */
 export function encodeStore(state: StoreState): Uint8Array {
   const { revision, rules, leases, batches, entries } = state.image();
   if (revision === 0 && batches.length === 0) return new Uint8Array(0);
@@ -27,7 +27,7 @@ export function encodeStore(state: StoreState): Uint8Array {
     writer.int(sequence);
     writer.int(nonce);
   });
-  // Entries run to the end: there can be more of them than a list may hold.
+  // Entries have no count and run to the end of the data, because there can be more than a list may hold.
   for (const entry of entries) {
     writer.str(entry.key);
     writer.bin(entry.value);
@@ -38,7 +38,7 @@ export function encodeStore(state: StoreState): Uint8Array {
   return writer.written();
 }
 
-/** Undefined if the bytes are malformed or in a newer format. */
+/** Decodes the store's section of a snapshot. Returns undefined if the bytes are malformed or in a newer format. */
 export function decodeStore(bytes: Uint8Array): StoreState | undefined {
   if (bytes.length === 0) return new StoreState();
   const reader = new RmpReader(bytes);

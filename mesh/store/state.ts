@@ -23,7 +23,10 @@ import { ttlOf, validateMutation } from './validate.ts';
 /** A live lease. Its deadline is not replicated: the leader tracks it, and expires the lease with a log entry. */
 export interface LeaseRecord {
   readonly id: number;
-  /** Empty for the lease behind a `ttlMs`, which nobody renews and which ends with its last key. */
+  /**
+   * The member that holds the lease. Empty for the implicit lease of a put with `ttlMs`, which nobody renews and which
+   * ends with its last key.
+   */
   readonly holder: string;
   readonly ttlMs: Millis;
 }
@@ -33,7 +36,7 @@ export interface LastBatch {
   readonly author: string;
   readonly sequence: number;
   readonly nonce: number;
-  /** Snapshots do not carry outcomes. */
+  /** The outcome of each mutation in the batch. Absent after a restore, because snapshots do not carry outcomes. */
   readonly outcomes?: readonly Outcome[];
 }
 
@@ -46,7 +49,7 @@ export interface StoreImage {
   readonly entries: readonly Entry[];
 }
 
-/** The effect of a transaction before it is committed; undefined deletes the key. */
+/** The pending changes of a transaction, by key. An undefined value deletes the key. */
 type Draft = Map<string, Entry | undefined>;
 
 const TOO_MANY_LEASES: StoreError = {
@@ -55,7 +58,10 @@ const TOO_MANY_LEASES: StoreError = {
 };
 const EMPTY: StoreImage = { revision: 0, rules: [], leases: [], batches: [], entries: [] };
 
-/** Mutable. Callers must not modify the values that it returns. */
+/**
+ * The keys, leases and rules of the store. The state is mutable, and callers must not modify the values that it
+ * returns.
+ */
 export class StoreState {
   readonly history: History;
   #revision: number;
@@ -101,7 +107,7 @@ export class StoreState {
     return this.#leases;
   }
 
-  /** Rises whenever a lease begins or ends. */
+  /** A counter that rises whenever a lease begins or ends. */
   get leaseChanges(): number {
     return this.#leaseChanges;
   }
@@ -139,7 +145,7 @@ export class StoreState {
     { expired, batches }: StoreEntry,
     memberOf: (id: string) => { readonly voter: boolean } | undefined,
   ): void {
-    // Before the entry, so that a watcher that keeps up sees even a very large deletion.
+    // Trim before applying the entry, so that a watcher that keeps up sees even a very large deletion.
     this.history.trim();
     for (const lease of expired) this.#endLease(lease);
     for (const { author: id, trusted, sequence, nonce, mutations } of batches) {
@@ -215,7 +221,7 @@ export class StoreState {
         return { code: STORE_ERRORS.leaseEnded, text: `lease ${lease} has ended` };
       const revision = this.#revision + 1;
       const created = (draft.has(key) ? draft : this.#entries).get(key)?.created ?? revision;
-      // A copy: a view would keep the whole log entry in memory.
+      // Copy the value, because a view would keep the whole log entry in memory.
       draft.set(key, {
         key,
         value: new Uint8Array(write.value),
@@ -231,7 +237,7 @@ export class StoreState {
     return undefined;
   }
 
-  /** Counts a draft against the quotas, unless it would grow a prefix beyond its quota. */
+  /** Counts a draft against the quotas. Returns an error instead if the draft would grow a prefix beyond its quota. */
   #charge(draft: Draft, dryRun = false): StoreError | undefined {
     let growth: Map<string, number> | undefined;
     for (const [key, entry] of draft) {

@@ -10,7 +10,7 @@ export interface Entry<Value = Uint8Array> {
   readonly revision: number;
   /** Revision that created the key. For a lock, this is the fencing token. */
   readonly created: number;
-  /** The lease whose end deletes the key; 0 for none. */
+  /** The id of the lease whose end deletes the key; 0 for none. */
   readonly lease: number;
 }
 
@@ -19,33 +19,39 @@ export interface Change<Value = Uint8Array> {
   readonly key: string;
   readonly revision: number;
   readonly entry: Entry<Value> | null;
-  /** Set by a watch if further changes of this revision follow. */
+  /** True if the watch will deliver further changes with the same revision. */
   readonly hasMore?: true;
 }
 
-/** A change with what only the nodes that applied it know. Snapshots do not carry these fields. */
+/** A change with the fields that only the nodes that applied it have. Snapshots do not carry these fields. */
 export interface AppliedChange extends Change {
   readonly previous: Entry | null;
-  /** The member that sent it, as the leader authenticated it. Empty for an approved write and for the end of a lease. */
+  /**
+   * The member that sent the write, as the leader authenticated it. Empty for an approved write and for the end of a
+   * lease.
+   */
   readonly writer: string;
 }
 
 /** A precondition of a transaction. A missing key has `revision` and `created` 0. */
 export type Check =
   | { readonly kind: 'revision' | 'created'; readonly key: string; readonly equals: number }
-  /** The lease has not ended. */
+  /** Requires that the lease has not ended. */
   | { readonly kind: 'lease'; readonly lease: number };
 
-/** Who may write under a prefix. The position of each is its code in the log. */
+/** The groups that a rule can allow to write under a prefix. The position of each is its code in the log. */
 export const WRITERS = ['members', 'trusted', 'voters', 'owner', 'approved'] as const;
 
 /**
- * `trusted`: members that may start work on other nodes. `owner`: the node whose id is the key segment after the prefix.
- * `approved`: only an approved high-risk command.
+ * Who may write under a prefix. `trusted`: members that may start work on other nodes. `owner`: the node whose id is
+ * the key segment after the prefix. `approved`: only an approved high-risk command.
  */
 export type Writers = (typeof WRITERS)[number];
 
-/** Restricts a prefix. `members` without a quota restricts nothing, and so removes the rule. */
+/**
+ * The write rule and quota of a key prefix. Setting `members` without a quota restricts nothing, and so removes the
+ * rule.
+ */
 export interface Rule {
   readonly prefix: string;
   readonly writers: Writers;
@@ -54,7 +60,10 @@ export interface Rule {
 
 /** One step of a transaction. */
 export type Write<Value = Uint8Array> =
-  /** The key is deleted when `lease` ends, or after `ttlMs`. All puts of one transaction that have a `ttlMs` must have the same. */
+  /**
+   * Sets a key. The key is deleted when `lease` ends, or after `ttlMs`. Within one transaction, every `ttlMs` must have
+   * the same value.
+   */
   | {
       readonly kind: 'put';
       readonly key: string;
@@ -64,14 +73,16 @@ export type Write<Value = Uint8Array> =
     }
   | { readonly kind: 'delete'; readonly key: string }
   | { readonly kind: 'delete-prefix'; readonly prefix: string }
-  /** Needs approval. */
+  /** Sets the rule of a prefix. A transaction with such a write needs approval. */
   | ({ readonly kind: 'rule' } & Rule);
 
-/** If every check holds, all writes take effect under one revision; otherwise none does. */
+/** A store transaction. If every check holds, all writes take effect under one revision; otherwise none does. */
 export interface Transaction<Value = Uint8Array> {
   readonly checks?: readonly Check[];
   readonly writes: readonly Write<Value>[];
-  /** Reports what would happen, including refusals by rules and quotas, and changes nothing. */
+  /**
+   * If true, the transaction reports what would happen, including refusals by rules and quotas, and changes nothing.
+   */
   readonly dryRun?: boolean;
 }
 
@@ -83,9 +94,9 @@ export type Mutation =
 
 /** The result of a mutation that was not refused. */
 export interface Committed {
-  /** False if a check failed. */
+  /** Whether the mutation took effect. False if a check failed. */
   readonly succeeded: boolean;
-  /** The store's revision afterwards. */
+  /** The store's revision after the mutation. */
   readonly revision: number;
   /** Number of keys deleted. */
   readonly deleted: number;
@@ -108,10 +119,13 @@ export interface Author {
   readonly approved: boolean;
 }
 
-/** Encoded mutations of one member. A batch applies only if `sequence` follows that member's last, so resending is safe. */
+/**
+ * The encoded mutations of one member. A batch applies only if `sequence` follows that of the member's last batch, so
+ * resending is safe.
+ */
 export interface Batch {
   readonly sequence: number;
-  /** Tells apart two batches with one sequence number, such as before and after a restart. */
+  /** A number that distinguishes two batches with the same sequence number, such as before and after a restart. */
   readonly nonce: number;
   readonly mutations: readonly Uint8Array[];
 }

@@ -13,7 +13,7 @@ export function tooLarge(what: string, bytes: number, bytesMax: number): StoreEr
   return { code: STORE_ERRORS.tooLarge, text: `${what} has ${bytes} bytes; the limit is ${bytesMax}` };
 }
 
-/** Length in UTF-8. */
+/** Returns the length of a key in UTF-8 bytes. */
 export function keyBytes(key: string): number {
   return PRINTABLE_ASCII.test(key) ? key.length : utf8(key).length;
 }
