@@ -6,19 +6,22 @@ export const BULK_ID_BYTES = 16;
 export const BULK_KEY_BYTES = 32;
 const LENGTH_BYTES = 4;
 
-/** Whether these are faster than ChaCha20 and BLAKE2b, as they are with the processor's instructions. */
+/** Whether a node's processor accelerates AES and SHA-256, which makes them faster than ChaCha20 and BLAKE2b. */
 export interface Acceleration {
   readonly aes: boolean;
   readonly sha256: boolean;
 }
 
-/** From the node that wants to receive. The id and the key are random, and open one connection. */
+/**
+ * A request for a bulk channel, sent by the node that will receive the data. The id and the key are random, and valid
+ * for one connection.
+ */
 export interface BulkRequest extends Acceleration {
   readonly id: Uint8Array;
   readonly key: Uint8Array;
 }
 
-/** Has what both ends accelerate. */
+/** The response to a bulk channel request: the port to dial, and the algorithms that both ends accelerate. */
 export interface BulkResponse extends Acceleration {
   readonly port: number;
 }
@@ -61,7 +64,7 @@ export const BULK_RESPONSE_CODEC: Shape<BulkResponse> = {
   },
 };
 
-/** Precedes each block. */
+/** Returns the four-byte length header that precedes a block on the wire. */
 export function blockHeader({ length }: Uint8Array): Uint8Array {
   const header = new Uint8Array(LENGTH_BYTES);
   new DataView(header.buffer).setUint32(0, length);
@@ -72,9 +75,9 @@ export function blockHeader({ length }: Uint8Array): Uint8Array {
 export class BlockReader {
   readonly #header = new Uint8Array(LENGTH_BYTES);
   readonly #allocate: (length: number) => Uint8Array;
-  /** The header, or the block that it announced. */
+  /** The buffer being filled: the header, or the block that the last header announced. */
   #target: Uint8Array = this.#header;
-  /** Always less than the target's length. */
+  /** The number of bytes of `#target` that are filled. Always less than its length. */
   #filled = 0;
 
   constructor(allocate: (length: number) => Uint8Array) {
@@ -85,7 +88,10 @@ export class BlockReader {
     return this.#target.subarray(this.#filled);
   }
 
-  /** `count` bytes were written to `space()`. Returns the block that they complete, if any. */
+  /**
+   * Records that `count` bytes were written to `space()`. Returns the block that they complete, if any, or `invalid`
+   * for a header with an illegal length.
+   */
   advance(count: number): Uint8Array | 'invalid' | undefined {
     this.#filled += count;
     const target = this.#target;

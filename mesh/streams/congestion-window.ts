@@ -6,16 +6,27 @@ import type { Millis } from '#core/time/time.ts';
 import { PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_BYTES_MAX_NEWCOMER, PAYLOAD_BYTES_MAX_STRANGER } from '#mesh/wire/limits.ts';
 import { BULK_LIMITS, STREAM_LIMITS as LIMITS } from './limits.ts';
 
-/** Room in a frame for the headers of the call and the segment. */
+/** The bytes reserved in a frame for the headers of the call and the segment. */
 const HEADER_BYTES = 256;
 const INITIAL_BYTES = 2 * LIMITS.inFlightBytesMin;
-/** The lowest round trip is forgotten after one to two such periods, because the path can change. */
+/**
+ * The period over which the lowest round trip is measured. It is forgotten after one to two periods, because the path
+ * can change.
+ */
 const BASE_PERIOD_MS = 30_000;
-/** The same for the highest speed, which a radio link can lose at any moment. */
+/**
+ * The period over which the highest speed is measured. It is short, because a radio link can lose speed at any moment.
+ */
 const SPEED_PERIOD_MS = 2_000;
-/** A longer path gets more segments, so that the time to send one does not look like a queue. */
+/**
+ * The round-trip time per segment of the window. A longer path gets more and smaller segments, so that the time to send
+ * one does not look like queueing delay.
+ */
 const PATH_MS_PER_SEGMENT = 100;
-/** On a shorter path, a window that is sent in one frame leaves the link idle only briefly. */
+/**
+ * The shortest round trip at which segments are paced. On a shorter path, a window that is sent in one frame leaves the
+ * link idle only briefly.
+ */
 const PACED_PATH_MS_MIN = 20;
 const JITTER_SAMPLES = 6;
 
@@ -26,16 +37,19 @@ export class CongestionWindow {
   #baseMs = Infinity;
   #recentBaseMs = Infinity;
   #periodEnd = 0;
-  /** The lowest round trip on this link. Unlike the base, it never rises with our own queue. */
+  /** The lowest round trip on this link. Unlike `#baseMs`, it never rises with this node's own queue. */
   #pathMs = Infinity;
   #lastRttsMs: readonly Millis[] = [];
-  /** The link carries at least this many bytes per millisecond, because it carried one segment that fast. */
+  /** A lower bound for the link's speed in bytes per millisecond, from the fastest recent segment. */
   #speed = 0;
   #recentSpeed = 0;
   #speedPeriodEnd = 0;
   #hasBulkChannel = false;
 
-  /** The largest block that the link carries without a long queue, if any. */
+  /**
+   * The largest bulk block that the link carries without a long queue. Undefined if there is no bulk channel or the
+   * link is too slow for blocks.
+   */
   get blockBytes(): number | undefined {
     if (!this.#hasBulkChannel) return undefined;
     const bytesWithoutQueue = Math.max(this.#bytes, this.#speed * LIMITS.queueDelayMsMax);
@@ -60,7 +74,10 @@ export class CongestionWindow {
     return this.#hasBulkChannel ? BULK_LIMITS.inFlightBytesMax : LIMITS.inFlightBytesMax;
   }
 
-  /** A long, slow path is filled only by segments that each take longer to send than a LAN may queue. */
+  /**
+   * The queueing delay above which the window shrinks. It is higher on a long, slow path, which is filled only by
+   * segments that each take longer to send than the delay allowed on a LAN.
+   */
   get #delayMsMax(): Millis {
     return Math.min(LIMITS.longQueueDelayMsMax, Math.max(LIMITS.queueDelayMsMax, 2 * this.#pathMs));
   }
@@ -71,8 +88,9 @@ export class CongestionWindow {
   }
 
   /**
-   * The pause after a segment. Segments that are sent at once share a frame, and are acknowledged together when all of it
-   * has arrived. A whole window would end up in one frame, and the link would be idle for a round trip after each.
+   * Returns how long to pause after sending a segment. Segments that are sent at once share a frame, and are
+   * acknowledged together when all of it has arrived. Without pauses a whole window would go into one frame, and the
+   * link would be idle for a round trip after each frame.
    */
   pauseMsAfter(bytes: number): Millis {
     // The first round trip must not include the time to send a whole window.
@@ -88,7 +106,8 @@ export class CongestionWindow {
   delivered(bytes: number, sentAt: Millis, now: Millis): void {
     const rttMs = now - sentAt;
     if (now >= this.#periodEnd) {
-      // Only a small window measures the path and not our own queue.
+      // Let the base delay rise only while the window is small, when round trips measure the path and not this node's
+      // own queue.
       if (this.#bytes <= INITIAL_BYTES) this.#baseMs = this.#recentBaseMs;
       this.#recentBaseMs = Infinity;
       this.#periodEnd = now + BASE_PERIOD_MS;
@@ -98,7 +117,8 @@ export class CongestionWindow {
     this.#pathMs = Math.min(this.#pathMs, rttMs);
     const delayMs = this.#withoutJitter(rttMs) - this.#baseMs;
     this.#noteSpeed(bytes / Math.max(rttMs, 1), now);
-    // So little cannot queue on this link, so the delay comes from a busy processor. Smaller segments would only cost that more time.
+    // A window this small cannot queue on this link, so any delay then comes from a busy processor. Smaller segments
+    // would only cost more processor time.
     const harmless = Math.min(this.#bytes, (this.#speed * LIMITS.queueDelayMsMax) / 2);
     // On a long path the signal comes late, and full steps would make the window swing.
     const isNearLimit = this.#delayMsMax > LIMITS.queueDelayMsMax && rttMs - this.#baseMs > this.#delayMsMax / 16;
@@ -109,7 +129,10 @@ export class CongestionWindow {
     this.#inFlight -= bytes;
   }
 
-  /** A queue delays every segment. A radio or a busy device delays only some. */
+  /**
+   * Returns a round trip without jitter: on a long path, the lowest of the latest samples. A queue delays every
+   * segment, whereas a radio or a busy device delays only some.
+   */
   #withoutJitter(rttMs: Millis): Millis {
     if (this.#pathMs < PATH_MS_PER_SEGMENT) return rttMs;
     this.#lastRttsMs = [...this.#lastRttsMs, rttMs].slice(-JITTER_SAMPLES);
@@ -126,7 +149,7 @@ export class CongestionWindow {
     this.#speed = Math.max(this.#speed, speed);
   }
 
-  /** The link failed; the next one may have another speed and frame size. */
+  /** Resets the window after a link failure, because the next link may have a different speed and frame size. */
   lost(bytes: number): void {
     this.#inFlight -= bytes;
     this.#bytes = INITIAL_BYTES;
@@ -134,7 +157,7 @@ export class CongestionWindow {
     this.#frameBytes = PAYLOAD_BYTES_MAX_MEMBER;
   }
 
-  /** The peer accepts no frame with `dataBytes` of data: use the next smaller frame size. */
+  /** Switches to the next smaller frame size, after a segment with `dataBytes` of data was too large for the peer. */
   tooLarge(bytes: number, dataBytes: number): void {
     this.#inFlight -= bytes;
     const wasForBulkChannel = dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_MEMBER;

@@ -15,16 +15,18 @@ export type CloseReason = 'finished' | 'cancelled' | 'dropped' | 'busy' | 'timeo
 export interface StreamState {
   readonly id: number;
   readonly peer: string;
-  /** The call that carries the client's segments. */
+  /** The RPC method that carries the client's segments. */
   readonly method: string;
   readonly isClient: boolean;
   readonly outgoing: SendBuffer;
   readonly incoming: ReceiveBuffer;
-  /** Whether the server is known to have the stream. Until then nothing is sent twice, so a handler runs at most once. */
+  /**
+   * Whether the server is known to have the stream. Until then nothing is sent twice, so a handler runs at most once.
+   */
   isEstablished: boolean;
-  /** Either end is a remote device. */
+  /** Whether either end is a remote device. */
   readonly isRemote: boolean;
-  /** The offsets received and acknowledged together, and when they last grew. */
+  /** The sum of the received offset and the acknowledged offset. `progressAt` is when that sum last grew. */
   transferredBytes: number;
   progressAt: Millis;
   heardAt: Millis;
@@ -40,7 +42,7 @@ interface Peer {
   readonly ready: Set<StreamState>;
   readonly window: CongestionWindow;
   retryAt: Millis;
-  /** The end of the pause after the last segment. */
+  /** The earliest time at which the next segment may be sent, after the pacing pause. */
   sendAt: Millis;
   usedAt: Millis;
 }
@@ -59,7 +61,7 @@ interface Hooks {
   /** Whether this node or the peer is a remote device. */
   isRemote(peer: string): boolean;
   hasChannel(peer: string): boolean;
-  /** The peer has acknowledged the whole message. */
+  /** Called when the peer has acknowledged a whole message. */
   onDelivered(peer: string, message: Uint8Array): void;
 }
 
@@ -77,7 +79,7 @@ export class Multiplexer {
   #nextId: number;
   #servedCount = 0;
   #sweepAt: Millis = NEVER;
-  /** The first `sendAt` that a stream waits for. */
+  /** The earliest time at which a pacing pause ends for a peer with a waiting stream. */
   #sendAt: Millis = NEVER;
 
   /** `firstId` must be random, so that peers do not confuse streams from before and after a restart. */
@@ -91,13 +93,13 @@ export class Multiplexer {
     return Math.min(this.#sweepAt, this.#sendAt);
   }
 
-  /** The server learns of the stream with its first message. */
+  /** Opens a stream to a peer. Nothing is sent yet: the server learns of the stream with its first message. */
   open(peer: string, method: string, now: Millis): StreamState {
     this.#nextId += 1;
     return this.#add(peer, method, this.#nextId, true, now);
   }
 
-  /** The size into which a byte stream is best split now. */
+  /** Returns the message size into which a byte stream should be split now. */
   chunkBytesOf(stream: StreamState): number {
     if (stream.isRemote) return LIMITS.remoteChunkBytes;
     if (!stream.outgoing.hasGrownCredit) return LIMITS.chunkBytes;
@@ -109,7 +111,7 @@ export class Multiplexer {
     this.#schedule(stream);
   }
 
-  /** `trailer` must fit the smallest frame. */
+  /** Ends this side's direction of a stream. `trailer` must fit the smallest frame. */
   end(stream: StreamState, trailer: Uint8Array = EMPTY): void {
     stream.outgoing.push(SEGMENT.END, trailer);
     if (!stream.isClient) stream.incoming.discard();
@@ -129,7 +131,7 @@ export class Multiplexer {
     this.#close(stream, 'cancelled');
   }
 
-  /** `method` is null for a segment from a stream's server. */
+  /** Handles a received segment and returns its receipt. `method` is null for a segment from a stream's server. */
   receive(from: string, method: string | null, segment: Segment, now: Millis): Receipt {
     const peer = this.#peers.get(from);
     let stream = (method === null ? peer?.opened : peer?.served)?.get(segment.stream);
@@ -143,7 +145,7 @@ export class Multiplexer {
       if (this.#servedCount >= LIMITS.streamsMax || (peer?.served.size ?? 0) >= LIMITS.streamsPerPeerMax) return 'busy';
       stream = this.#add(from, method, segment.stream, false, now);
     }
-    // Access was checked for the method that the segment came under.
+    // Access was checked only for the method in which the segment arrived, so that must be the stream's method.
     if (method !== null && method !== stream.method) return 'unknown';
     if (segment.kind === SEGMENT.CANCEL || !stream.incoming.accept(segment)) {
       this.#close(stream, segment.kind === SEGMENT.CANCEL ? 'dropped' : 'violation');
@@ -168,7 +170,7 @@ export class Multiplexer {
       this.#peer(stream.peer, now).retryAt = now + LIMITS.retryMs;
       this.#sweepAt = Math.min(this.#sweepAt, now + LIMITS.retryMs);
     }
-    // The segment may have carried credit.
+    // The lost segment may have carried credit, so send the credit again.
     if (outcome === 'link-failed' || outcome === 'too-large') stream.isProbeDue = true;
     this.#schedule(stream);
     if (epoch !== stream.outgoing.epoch) return;
@@ -176,7 +178,10 @@ export class Multiplexer {
     else if (typeof outcome !== 'number' || outcome < endOf(segment)) stream.outgoing.rewind();
   }
 
-  /** A link to the peer has opened: resume at once, and find out which streams it lost in a restart. */
+  /**
+   * Resumes sending when a link to the peer opens, and probes each stream to find those that the peer lost in a
+   * restart.
+   */
   linked(aid: string, now: Millis): void {
     const peer = this.#peers.get(aid);
     if (peer === undefined) return;
@@ -216,7 +221,7 @@ export class Multiplexer {
     return out;
   }
 
-  /** Streams that are new, or may have become readable, writable or closed. */
+  /** Returns and clears the list of streams that are new, or may have become readable, writable or closed. */
   takeChanged(): readonly StreamState[] {
     const changed = [...this.#changed];
     this.#changed.clear();

@@ -9,7 +9,10 @@ export interface CreditPool {
   free: number;
 }
 
-/** No sender splits a message into smaller parts; accepting them would let the bookkeeping outgrow the data. */
+/**
+ * The smallest allowed part of a split message. No sender uses smaller parts, and accepting them would let the
+ * bookkeeping outgrow the data.
+ */
 const PART_BYTES_MIN = 1_024;
 
 export class ReceiveBuffer {
@@ -36,7 +39,7 @@ export class ReceiveBuffer {
     return this.#received - this.#consumed;
   }
 
-  /** The data of the END, once that has arrived. Earlier messages may still be unread. */
+  /** The data of the END segment, or undefined before it arrives. Earlier messages may still be unread. */
   get trailer(): Uint8Array | undefined {
     return this.#trailer;
   }
@@ -45,13 +48,16 @@ export class ReceiveBuffer {
     return this.#trailer === undefined && this.#consumed + this.#window - this.#granted >= this.#window / 4;
   }
 
-  /** The limit to send to the peer. */
+  /** Grants credit, and returns the new offset limit to send to the peer. */
   grant(): number {
     this.#granted = this.#consumed + this.#window;
     return this.#granted;
   }
 
-  /** Ignores duplicates and segments after a gap. Returns false if the sender broke a limit. */
+  /**
+   * Buffers the next segment, ignoring duplicates and segments after a gap. Returns false if the sender exceeded a
+   * limit.
+   */
   accept(segment: Segment): boolean {
     const { kind, offset, data } = segment;
     if (kind === SEGMENT.CREDIT || offset !== this.#received || this.#trailer !== undefined) return true;
@@ -95,7 +101,10 @@ export class ReceiveBuffer {
     this.#isReleased = true;
   }
 
-  /** Only bulk data grows the window: long-lived streams of small messages would otherwise use up the pool. */
+  /**
+   * Grows the credit window after a large fragment is read. Small fragments do not grow it, because long-lived streams
+   * of small messages would use up the pool.
+   */
   #grow(bytes: number): void {
     if (this.#isReleased || bytes < LIMITS.inFlightBytesMin / 2) return;
     // The emptier the pool, the smaller the windows, which leaves some credit for later streams.

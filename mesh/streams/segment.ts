@@ -2,7 +2,7 @@
 import type { Shape } from '#core/msgpack/shape.ts';
 
 export const SEGMENT = {
-  /** No data: carries credit, or probes an idle stream. */
+  /** A segment without data, which carries credit or probes an idle stream. */
   CREDIT: 0,
   /** Part of a message that continues in the next segment. */
   PART: 1,
@@ -15,11 +15,14 @@ export const SEGMENT = {
 } as const;
 
 export interface Segment {
-  /** Chosen by the client. */
+  /** The stream's id, chosen by the client. */
   readonly stream: number;
   readonly kind: number;
   readonly offset: number;
-  /** For the opposite direction: the offset received so far, and the offset at which credit ends. */
+  /**
+   * The offset that the sender has received so far in the opposite direction. `limit` is the offset at which that
+   * direction's credit ends.
+   */
   readonly received: number;
   readonly limit: number;
   readonly data: Uint8Array;
@@ -28,7 +31,9 @@ export interface Segment {
 /** The offset received so far, or why the stream does not exist. */
 export type Receipt = number | 'unknown' | 'busy';
 
-/** Each message takes this many offsets beyond its length, so that credit also bounds the number of small messages. */
+/**
+ * The offsets that each message consumes beyond its length, so that credit also bounds the number of small messages.
+ */
 export const MESSAGE_OVERHEAD = 256;
 
 export function endOf({ kind, offset, data }: Pick<Segment, 'kind' | 'offset' | 'data'>): number {

@@ -20,7 +20,7 @@ export class SendBuffer {
     this.#onDelivered = onDelivered;
   }
 
-  /** Counts rewinds. The outcome of a segment from an earlier epoch causes no further rewind. */
+  /** The number of rewinds so far. The outcome of a segment from an earlier epoch causes no further rewind. */
   get epoch(): number {
     return this.#epoch;
   }
@@ -42,7 +42,10 @@ export class SendBuffer {
     return this.#written - this.#next >= LIMITS.unsentBytesMax;
   }
 
-  /** The reader consumes much data. Otherwise a block would overshoot its credit by too much. */
+  /**
+   * Whether the reader has granted enough credit for bulk blocks. With less credit, a block would overshoot the limit
+   * by too much.
+   */
   get hasGrownCredit(): boolean {
     return this.#limit >= LIMITS.creditBytesMax;
   }
@@ -55,12 +58,15 @@ export class SendBuffer {
     this.#isEnded = kind === SEGMENT.END;
   }
 
-  /** The next fragment, if credit allows one. It may end beyond the limit, which avoids splitting messages there. */
+  /**
+   * Returns the next fragment to send, if credit allows. It may end beyond the credit limit, which avoids splitting
+   * messages there.
+   */
   take(segmentBytesMax: number): Fragment | undefined {
     const message = this.#messages[this.#cursor];
     if (message === undefined || (this.#next >= this.#limit && message.kind !== SEGMENT.END)) return undefined;
     const start = this.#next - message.offset;
-    // A lost opening is never repeated, so it must fit a frame of the link.
+    // A stream's first segment is never resent, so it must fit a frame of the link.
     const bytesMax = this.#next === 0 ? Math.min(segmentBytesMax, LIMITS.chunkBytes) : segmentBytesMax;
     const isLast = message.data.length - start <= bytesMax;
     const fragment = {
@@ -88,7 +94,7 @@ export class SendBuffer {
     if (offset > this.#next) this.rewind();
   }
 
-  /** Resume at the acknowledged offset. */
+  /** Moves back to the acknowledged offset, so that all unacknowledged data is sent again. */
   rewind(): void {
     this.#next = this.#acknowledged;
     this.#cursor = 0;
