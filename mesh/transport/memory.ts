@@ -17,10 +17,10 @@ import type {
 
 type Accept = (connection: Connection) => void;
 
-/** Machines that can reach each other. */
+/** An in-memory network of machines that can reach each other. */
 export interface MemoryNetwork {
   machine(host: string): Transport;
-  /** Break every connection between the two, as a pulled cable and a time-out would. */
+  /** Breaks every connection between two machines, as a pulled cable and a timeout would. */
   sever(a: string, b: string): void;
 }
 
@@ -92,8 +92,8 @@ function nameOf(address: Address): string {
 }
 
 /**
- * One end.
- * Invariants: `#inbox` holds what the other end wrote and this end has not taken; `closed` is delivered once and last.
+ * One end of an in-memory connection. Invariants: `#inbox` holds the bytes that the other end wrote and that are not
+ * yet delivered; `closed` is delivered once and last.
  */
 class MemoryConnection implements Connection {
   readonly local: Address;
@@ -107,7 +107,7 @@ class MemoryConnection implements Connection {
   #scheduled = false;
   #mustDrain = false;
   #writeEnded = false;
-  /** Set when nothing more will arrive; delivered once the inbox is empty. */
+  /** The reason for closing, set when nothing more will arrive. It is delivered once the inbox is empty. */
   #ending: CloseReason | undefined;
   #closed = false;
 
@@ -117,7 +117,7 @@ class MemoryConnection implements Connection {
     this.outgoing = outgoing;
   }
 
-  /** Whether the last event has been delivered or nobody will ever ask for it. */
+  /** Whether the `closed` event has been delivered. */
   get isClosed(): boolean {
     return this.#closed;
   }
@@ -126,7 +126,7 @@ class MemoryConnection implements Connection {
     return this.#peer?.unread ?? 0;
   }
 
-  /** Bytes that have arrived and wait. */
+  /** The number of bytes that have arrived but are not yet delivered. */
   get unread(): number {
     return this.#inboxBytes;
   }
@@ -172,7 +172,7 @@ class MemoryConnection implements Connection {
     this.cut('local');
   }
 
-  /** Both ends break. */
+  /** Closes both ends as broken, dropping their undelivered bytes. */
   sever(): void {
     this.#peer?.cut('broken');
     this.cut('broken');
@@ -185,13 +185,13 @@ class MemoryConnection implements Connection {
     this.#schedule();
   }
 
-  /** No more bytes will come; close once what came has been delivered. */
+  /** Closes this end once the bytes that have already arrived are delivered. */
   finish(reason: CloseReason): void {
     this.#ending ??= reason;
     this.#schedule();
   }
 
-  /** Close without delivering what came. */
+  /** Closes this end, dropping the bytes that are not yet delivered. */
   cut(reason: CloseReason): void {
     this.#drop();
     this.finish(reason);

@@ -14,7 +14,7 @@ export interface ProbeOptions {
   readonly greetingMs?: number;
   /** Sends a reply to the greeting, which may be empty, and waits for the server to close. */
   readonly farewell?: { readonly reply: (greeting: string) => string; readonly waitMs: number };
-  /** TCP by default. */
+  /** The transport to dial with. Default: TCP. */
   readonly transport?: Transport;
 }
 
@@ -40,13 +40,16 @@ export function probePort(address: Address, options: ProbeOptions): Promise<Prob
   });
 }
 
-/** Null for an open port. */
+/** Returns a short description of why a probe failed, or null if the port is open. */
 export function describeFailure(result: ProbeResult): string | null {
   if (result.kind === 'open') return null;
   return result.kind === 'unreachable' ? result.code : result.kind === 'refused' ? 'connection refused' : 'timeout';
 }
 
-/** Calls `done` once the connection is closed. */
+/**
+ * Reads the server's first bytes and closes the connection. Calls `done` with those bytes once the connection is
+ * closed.
+ */
 function readGreeting(
   connection: Connection,
   { greetingMs = 0, farewell }: ProbeOptions,

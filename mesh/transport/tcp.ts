@@ -18,7 +18,9 @@ import type {
   Transport,
 } from './transport.ts';
 
-/** The operating system's TCP; `from` is the address to dial from, the system's choice where absent. */
+/**
+ * Creates the TCP transport. `from` is the local address to dial from; if it is absent, the operating system chooses.
+ */
 export function createTcpTransport({ from }: { readonly from?: string } = {}): Transport {
   return {
     listen: listenTcp,
@@ -56,7 +58,10 @@ function addressOf(server: Server, asked: Address): Address {
   return bound === null || typeof bound === 'string' ? asked : { host: bound.address, port: bound.port };
 }
 
-/** The port is free one turn after closing; Node's own callback would wait for every accepted connection to end too. */
+/**
+ * Closes the server, and resolves one event-loop turn later, when the port is free. Node's own callback would also wait
+ * for every accepted connection to end.
+ */
 function closed(server: Server): Promise<void> {
   server.close();
   return new Promise((resolve) => setImmediate(resolve));
@@ -91,7 +96,9 @@ function dialTcp(address: Address, from: string | undefined, events: DialEvents)
   };
 }
 
-/** A name may have several addresses, and Node would give up each after 250 ms. */
+/**
+ * Dials a host name. A name may have several addresses, and Node's own `connect` would give up on each after 250 ms.
+ */
 function dialName({ host, port }: Address, events: DialEvents): Dialling {
   const cancelled = new AbortController();
   let settled = false;
@@ -110,7 +117,7 @@ function dialName({ host, port }: Address, events: DialEvents): Dialling {
   };
 }
 
-/** Invariant: `closed` is delivered exactly once, after the last bytes. */
+/** A connection over a TCP socket. Invariant: `closed` is delivered exactly once, after the last bytes. */
 class TcpConnection implements Connection {
   readonly remote: Address;
   readonly local: Address;
@@ -125,7 +132,7 @@ class TcpConnection implements Connection {
   constructor(socket: Socket, outgoing: boolean) {
     this.#socket = socket;
     this.outgoing = outgoing;
-    // Kept now: Node forgets them when the socket closes.
+    // Save the addresses now, because Node clears them when the socket closes.
     this.remote = { host: plain(socket.remoteAddress), port: socket.remotePort ?? 0 };
     this.local = { host: plain(socket.localAddress), port: socket.localPort ?? 0 };
     socket.pause();
@@ -149,7 +156,8 @@ class TcpConnection implements Connection {
     this.#events = events;
     this.#socket.on('data', (chunk: Uint8Array) => {
       const began = performance.now();
-      // Pass a plain array. Each frame takes several views of it, which cost a third of a view of a Buffer.
+      // Pass a plain Uint8Array. Each frame takes several views of the chunk, and these cost a third as much as views
+      // of a Buffer.
       events.bytes(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
       this.#busyMs += performance.now() - began;
       if (this.#busyMs >= READ_SLICE_MS) this.#yield();
@@ -199,7 +207,10 @@ class TcpConnection implements Connection {
     this.#socket.destroy();
   }
 
-  /** Node reads up to 2 MiB from one socket before it looks at another, which would let one sender delay all others. */
+  /**
+   * Pauses reading until the next event-loop turn. Node reads up to 2 MiB from one socket before it serves another,
+   * which would let one sender delay all other connections.
+   */
   #yield(): void {
     this.#busyMs = 0;
     this.#socket.pause();
@@ -216,7 +227,10 @@ class TcpConnection implements Connection {
   }
 }
 
-/** `::ffff:10.0.0.1` is written `10.0.0.1`, so that one machine has one name whatever the listener's family. */
+/**
+ * Converts an IPv4-mapped address such as `::ffff:10.0.0.1` to `10.0.0.1`, so that a machine has the same address on
+ * IPv4 and IPv6 listeners.
+ */
 function plain(address: string | undefined): string {
   return address?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
 }

@@ -5,13 +5,16 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Address, BulkAcceptor, BulkCredentials, BulkReadEvents } from './transport.ts';
 
 const HANDSHAKE_RECORD = 0x16;
-/** A pre-shared key works only with the suites that use SHA-256. */
+/** The AES cipher suite. A pre-shared key works only with the suites that use SHA-256. */
 const AES = 'TLS_AES_128_GCM_SHA256';
 const CHACHA = 'TLS_CHACHA20_POLY1305_SHA256';
 
 export const isTlsHello = (chunk: Uint8Array): boolean => chunk[0] === HANDSHAKE_RECORD;
 
-/** The receiver dials, because Node reads into the caller's buffers only on a TLS socket that it has connected itself. */
+/**
+ * Opens the receiving end of a bulk connection, and returns a function that closes it. The receiver dials, because Node
+ * reads into the caller's buffers only on a TLS socket that it has connected itself.
+ */
 export function dialBulk(
   address: Address,
   from: string | undefined,
@@ -35,7 +38,10 @@ export function dialBulk(
   return () => void socket.destroy();
 }
 
-/** `hello` was already read from the socket. */
+/**
+ * Runs the TLS handshake on an accepted socket, to make it the sending end of a bulk connection. `hello` is the chunk
+ * that was already read from the socket.
+ */
 export function acceptBulk(socket: Socket, hello: Uint8Array, acceptor: BulkAcceptor): void {
   let identity = '';
   const server = process.getBuiltinModule('node:tls').createServer({

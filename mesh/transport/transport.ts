@@ -3,7 +3,7 @@
  * conformance suite.
  */
 
-/** Where a connection leads. */
+/** The host and port of one end of a connection. */
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -11,63 +11,68 @@ export interface Address {
 
 /** Why a connection ended, seen from this side. */
 export type CloseReason =
-  /** This side closed it. */
+  /** This side closed the connection. */
   | 'local'
-  /** The other side closed it in order. */
+  /** The other side closed the connection gracefully. */
   | 'remote'
-  /** The network broke it (reset, unreachable, time-out of the operating system). */
+  /** The network broke the connection (reset, unreachable, or a timeout of the operating system). */
   | 'broken';
 
-/** What a connection reports; set once, right after the connection is received. */
+/** The event callbacks of a connection. They are set once, right after the connection is accepted or established. */
 export interface ConnectionEvents {
-  /** The next bytes of the stream; the chunk belongs to the receiver. */
+  /** Called with the next bytes of the stream. The receiver owns the chunk. */
   bytes(chunk: Uint8Array): void;
-  /** The write buffer has emptied after {@link Connection.write} returned false. */
+  /** Called when the write buffer has emptied after {@link Connection.write} returned false. */
   drained(): void;
-  /** The last event of a connection, exactly once. */
+  /** Called exactly once, as the last event of a connection. */
   closed(reason: CloseReason): void;
 }
 
 export interface Connection {
   readonly remote: Address;
   readonly local: Address;
-  /** Whether this side dialled it. */
+  /** Whether this side dialled the connection. */
   readonly outgoing: boolean;
   /** The bytes written but not yet accepted by the system, used to detect a slow consumer. */
   readonly writableLength: number;
-  /** Begin to deliver events. Nothing is lost that arrived before. */
+  /** Starts delivering events. Data that arrived earlier is not lost. */
   listen(events: ConnectionEvents): void;
-  /** Send bytes; false asks to wait for `drained`. The bytes must not be changed afterwards. Ignored once closed. */
+  /**
+   * Sends bytes, which must not be changed afterwards. Returns false if the caller should wait for `drained`. Does
+   * nothing once the connection is closed.
+   */
   write(bytes: Uint8Array): boolean;
-  /** The listener holds no view of this received chunk any more. */
+  /** Allows a received chunk's memory to be freed. Call only when no view of the chunk is still in use. */
   release?(chunk: Uint8Array): void;
-  /** Turns an accepted connection, whose first chunk was `hello`, into a bulk connection. No more `bytes` follow. */
+  /**
+   * Turns an accepted connection, whose first chunk was `hello`, into a bulk connection. No more `bytes` events follow.
+   */
   acceptBulk?(hello: Uint8Array, acceptor: BulkAcceptor): void;
   /** Pauses and resumes `bytes` events, for back-pressure. */
   pause(): void;
   resume(): void;
-  /** Send what has been written, then close. */
+  /** Sends the data that has been written, then closes the connection. */
   end(): void;
-  /** Close at once; what has not been sent is dropped. */
+  /** Closes the connection at once, dropping unsent data. */
   destroy(): void;
 }
 
 export interface Listener {
   readonly address: Address;
-  /** Stop accepting; existing connections stay. Resolves when the port is free. */
+  /** Stops accepting connections; existing connections stay open. Resolves when the port is free. */
   close(): Promise<void>;
 }
 
-/** An attempt under way. */
+/** A connection attempt in progress. */
 export interface Dialling {
-  /** Give up; `failed` is not called any more. */
+  /** Cancels the attempt. `failed` is not called afterwards. */
   cancel(): void;
 }
 
-/** The result of dialling; exactly one of the two is called, later than the call to `dial`. */
+/** The callbacks of a dial. Exactly one of the two is called, after `dial` has returned. */
 export interface DialEvents {
   connected(connection: Connection): void;
-  /** `why` is the system's code (`ECONNREFUSED`, `EHOSTUNREACH`, `ETIMEDOUT`, …). */
+  /** Called if the dial fails. `why` is the system's error code (`ECONNREFUSED`, `EHOSTUNREACH`, `ETIMEDOUT`, …). */
   failed(why: string): void;
 }
 
@@ -75,7 +80,10 @@ export interface Transport {
   /** Listens on a port (0 for any). Throws RN-MESH-003 if that fails. */
   listen(address: Address, accept: (connection: Connection) => void): Promise<Listener>;
   dial(address: Address, events: DialEvents): Dialling;
-  /** Opens an encrypted connection that only receives, and returns the function that closes it. Only TCP has it. */
+  /**
+   * Opens an encrypted connection that only receives, and returns a function that closes it. Only the TCP transport
+   * provides this.
+   */
   readonly dialBulk?:
     | ((address: Address, credentials: BulkCredentials, events: BulkReadEvents) => () => void)
     | undefined;
@@ -84,15 +92,15 @@ export interface Transport {
 export interface BulkCredentials {
   readonly identity: string;
   readonly key: Uint8Array;
-  /** Otherwise ChaCha20. */
+  /** Whether to encrypt with AES. If false, ChaCha20 is used. */
   readonly aes: boolean;
 }
 
 export interface BulkReadEvents {
-  /** Where the next bytes go; never empty. */
+  /** Returns the buffer into which the next bytes are read. It is never empty. */
   readonly space: () => Uint8Array;
   readonly filled: (count: number) => void;
-  /** Also if the connection could not be made. */
+  /** Called when the connection has closed, or could not be established. */
   readonly closed: () => void;
 }
 
@@ -106,6 +114,6 @@ export interface BulkWriter {
 
 export interface BulkAcceptor {
   readonly keyOf: (identity: string) => Uint8Array | undefined;
-  /** The other end has proved that it has the identity's key. */
+  /** Called once the other end has proved that it has the identity's key. */
   readonly opened: (identity: string, writer: BulkWriter) => void;
 }
