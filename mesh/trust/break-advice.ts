@@ -1,4 +1,4 @@
-/** What an owner should do about a break of each class, in one or two sentences. Null: nothing. */
+/** The advice shown to the owner for each class of break, or null if no action is needed. */
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 
 export const BREAK_ADVICE: Readonly<Record<BreakClass, string | null>> = {

@@ -3,12 +3,15 @@ import type { Millis } from '#core/time/time.ts';
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 
 export type TrustEvent =
-  /** Slots with a fresh checkpoint and no break, and the frames counted in each (at most 8). */
+  /**
+   * Slots that earned trust, because each had a fresh checkpoint and no break. `frames` is the number of frames counted
+   * in each slot (at most 8).
+   */
   | { readonly kind: 'credited'; readonly slots: number; readonly frames: number; readonly slotMs: Millis }
-  /** Linked, but nothing was earned. */
+  /** A span in which the peer was linked, but earned no trust. */
   | { readonly kind: 'connected'; readonly ms: Millis }
   | { readonly kind: 'absent'; readonly ms: Millis }
-  /** `at` (wall clock) and `why` are only for display. */
+  /** A proven irregularity in the peer's history. `at` (wall clock) and `why` are only for display. */
   | { readonly kind: 'break'; readonly class: BreakClass; readonly at: Millis; readonly why: string }
   /** The owner has resolved a freeze or an identity conflict. */
   | { readonly kind: 'settled'; readonly at: Millis };

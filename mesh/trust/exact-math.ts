@@ -1,16 +1,19 @@
 /**
- * The three functions that the score needs, computed so that every machine gets the same bits: only + − × ÷ on doubles,
- * which ECMAScript defines exactly, and an integer square root. `Math.exp` and friends are left to the implementation by
- * the language and must not decide who may do what (docs/internals/decisions/0006).
+ * The three mathematical functions that the trust score needs, computed so that every machine gets the same bits. They
+ * use only + − × ÷ on doubles, which ECMAScript defines exactly, and an integer square root. The results of `Math.exp`
+ * and similar functions depend on the implementation, so they must not decide rights (docs/internals/decisions/0006).
  */
 import { assert } from '#core/errors/assert.ts';
 
 const LN2 = 0.693_147_180_559_945_3;
-/** Below e^-40 nothing is left of a score in ten-thousandths. */
+/** The exponent above which e^(−x) is treated as 0, because it no longer affects a score in ten-thousandths. */
 const EXPONENT_MAX = 40;
 const TAYLOR_TERMS = 12;
 
-/** e^(−x) for x ≥ 0: halve the argument until a short Taylor series suffices, then square back. */
+/**
+ * Returns e^(−x) for x ≥ 0. Halves the argument until a short Taylor series suffices, then squares the result as many
+ * times.
+ */
 export function expNegative(x: number): number {
   assert(x >= 0, 'the exponent is not negative');
   if (x > EXPONENT_MAX) return 0;
@@ -30,7 +33,7 @@ export function expNegative(x: number): number {
   return sum;
 }
 
-/** `value` after `elapsed` with this half-life, rounded to an integer. */
+/** Returns `value` after exponential decay over `elapsed` with this half-life, rounded to an integer. */
 export function decayed(value: number, elapsed: number, halfLife: number): number {
   if (elapsed <= 0 || value === 0) return value;
   return Math.round(value * expNegative((elapsed / halfLife) * LN2));

@@ -1,6 +1,6 @@
 /**
- * A trust score in plain sentences: what happened, what it changed, and the number after it, oldest first. Computed by the
- * same fold as the score itself, so the last step always names the number that is shown elsewhere.
+ * Explains a trust score in plain sentences: each event, its effect and the score after it, oldest first. The
+ * explanation uses the same fold as the score itself, so its last step always gives the score that is shown elsewhere.
  */
 import type { Millis } from '#core/time/time.ts';
 import { BREAK_RULES, type BreakClass } from '#mesh/hcth/breaks.ts';
@@ -18,24 +18,27 @@ import { spanText } from './span-text.ts';
 /** An event and its effect on the score. */
 export interface TrustStep {
   readonly kind: TrustEvent['kind'];
-  /** The observer's running time since first contact when the event began and ended; equal for what takes no time. */
+  /**
+   * The observer's running time since first contact when the event began. `untilMs` is the same for its end, and equal
+   * for an instantaneous event.
+   */
   readonly fromMs: Millis;
   readonly untilMs: Millis;
-  /** Wall clock, of breaks and settlements; the others have none that could be relied on. */
+  /** The wall-clock time of a break or a resolution. Null for other events, which have no reliable wall-clock time. */
   readonly at: Millis | null;
   readonly class: BreakClass | null;
-  /** What happened, without the numbers beside it. */
+  /** A description of the event, without the scores. */
   readonly text: string;
-  /** Score before and after, 0 … 1. */
+  /** The score before the event, from 0 to 1. `after` is the score after it. */
   readonly before: number;
   readonly after: number;
   readonly levelBefore: TrustLevel;
   readonly levelAfter: TrustLevel;
-  /** What the owner should do about it; null for nothing. */
+  /** What the owner should do about the event; null if nothing. */
   readonly next: string | null;
 }
 
-/** Every event of a history as a step. */
+/** Returns every event of a history with its effect on the score. */
 export function trustSteps(history: TrustHistory, profile: TrustProfile): readonly TrustStep[] {
   let state = history.base;
   return history.events.map((event) => {
@@ -57,7 +60,10 @@ export function trustSteps(history: TrustHistory, profile: TrustProfile): readon
   });
 }
 
-/** The sentences; one per event, one before and three after. */
+/**
+ * Returns the explanation of a trust history: an opening sentence, one sentence per event, and three sentences on the
+ * result.
+ */
 export function explainTrust(history: TrustHistory, profile: TrustProfile): readonly string[] {
   const steps = trustSteps(history, profile).map(
     ({ fromMs, text, before, after, levelBefore, levelAfter }) =>
@@ -66,14 +72,14 @@ export function explainTrust(history: TrustHistory, profile: TrustProfile): read
   return [explainBeginning(history, profile), ...steps, ...explainResult(history, profile)];
 }
 
-/** Where the listed events begin. */
+/** Returns a sentence that gives the trust score before the first listed event. */
 export function explainBeginning({ base }: TrustHistory, profile: TrustProfile): string {
   return base.elapsedMs === 0
     ? 'At first contact trust is 0.0000.'
     : `The first ${spanText(base.elapsedMs)} are summarised: trust was ${number(scoreOf(base, profile))}.`;
 }
 
-/** The score's components, the score, and the rights that it gives. */
+/** Returns three sentences: the score's components, the score, and the rights that it gives. */
 export function explainResult(history: TrustHistory, profile: TrustProfile): readonly string[] {
   let state = history.base;
   for (const event of history.events) state = applyEvent(state, event, profile);

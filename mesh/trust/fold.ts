@@ -1,7 +1,6 @@
 /**
- * One step of the trust score: what an event does to a peer's standing. All quantities are
- * integers, and decay is applied only where an event ends a span, so a run of slots gives the same state whether it is
- * folded at once or slot by slot.
+ * Applies one event to a peer's trust state. All quantities are integers, and decay is applied only where an event ends
+ * a span, so a run of slots gives the same state whether it is applied at once or slot by slot.
  */
 import type { Millis } from '#core/time/time.ts';
 import {
@@ -20,9 +19,9 @@ import { TRUST_LIMITS as LIMITS } from './limits.ts';
 import type { TrustProfile } from './profiles.ts';
 import { scoreOf } from './score.ts';
 
-/** Breaks of one class within the present window. */
+/** The number of breaks of one class within the current time window. */
 export interface BreakWindow {
-  /** Observer's running time when the window was opened by its first break. */
+  /** The observer's running time at the window's first break. */
   readonly openedAt: Millis;
   readonly count: number;
 }
@@ -31,15 +30,15 @@ export type Standing = 'clear' | 'frozen' | 'contested' | 'convicted';
 
 /** Everything that the score and later events depend on. */
 export interface TrustState {
-  /** ℓ in thousandths of a frame, before decay by the present absence. */
+  /** The length credit ℓ in thousandths of a frame, before decay for the current absence. */
   readonly lengthMilli: number;
-  /** A, before decay by the present absence. */
+  /** The time credit A, before decay for the current absence. */
   readonly timeMs: Millis;
-  /** D in millionths as of the last break … */
+  /** The debt D in millionths, as of the last break that added debt. */
   readonly debtMicros: number;
-  /** … and the credited time since, over which it decays. */
+  /** The credited time since `debtMicros` was set, over which the debt decays. */
   readonly creditedSinceDebtMs: Millis;
-  /** Length of the present absence; 0 after any credited slot. */
+  /** The length of the peer's current absence; 0 after any credited slot. */
   readonly absentMs: Millis;
   /** Observer's running time since first contact. */
   readonly elapsedMs: Millis;
@@ -47,7 +46,7 @@ export interface TrustState {
   readonly level: TrustLevel;
   readonly violations: BreakWindow;
   readonly losses: BreakWindow;
-  /** Breaks ever, by class. */
+  /** The total number of breaks, by class. */
   readonly counts: Readonly<Partial<Record<BreakClass, number>>>;
 }
 
@@ -129,7 +128,10 @@ function punish(state: TrustState, breakClass: BreakClass): TrustState {
   };
 }
 
-/** The first few declared losses of a window are free, then each costs, up to a limit per window. */
+/**
+ * Returns the debt for the `count`-th declared loss in a window. The first few losses are free; then each adds debt, up
+ * to a limit per window.
+ */
 function lossDebtMicros(count: number): number {
   const charged = count - HCTH_LIMITS.declaredLossesFree;
   const each = BREAK_RULES.B1.debtMicros;
@@ -148,12 +150,12 @@ function worse(present: Standing, change: BreakStanding): Standing {
   return STANDINGS.indexOf(next) > STANDINGS.indexOf(present) ? next : present;
 }
 
-/** D now: decayed over the credited time since the last break. */
+/** Returns the current debt D in millionths, decayed over the credited time since the last break. */
 export function presentDebtMicros(state: Pick<TrustState, 'debtMicros' | 'creditedSinceDebtMs'>): number {
   return decayed(state.debtMicros, state.creditedSinceDebtMs, LIMITS.debtHalfLifeMs);
 }
 
-/** ℓ and A now: decayed by the absence beyond its grace. */
+/** Returns the current length credit ℓ and time credit A, decayed for any absence beyond the grace period. */
 export function presentCredits(state: Pick<TrustState, 'lengthMilli' | 'timeMs' | 'absentMs'>): {
   readonly lengthMilli: number;
   readonly timeMs: Millis;

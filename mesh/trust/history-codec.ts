@@ -1,9 +1,12 @@
 /**
- * Histories as text lines: one event each, a letter and its numbers. The same lines are stored, exported and read by
- * people and by the offline checker; there is no second form that could say something else.
+ * Encodes trust histories as text, with one event per line: a letter and its numbers. The same lines are stored,
+ * exported, and read by people and by the offline checker, so no second format can disagree with them.
  *
- *   c SLOTS FRAMES [SLOT-MS]   credited        n MS   connected without credit        a MS   absent
- *   b CLASS AT WHY…            break           s AT   settled
+ * - `c SLOTS FRAMES [SLOT-MS]`: credited
+ * - `n MS`: connected without credit
+ * - `a MS`: absent
+ * - `b CLASS AT WHY…`: break
+ * - `s AT`: settled
  */
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { BREAK_CLASSES, type BreakClass } from '#mesh/hcth/breaks.ts';
@@ -17,7 +20,7 @@ import { TRUST_LIMITS as LIMITS } from './limits.ts';
 
 const STANDINGS = ['clear', 'frozen', 'contested', 'convicted'] as const;
 const NUMBER_MAX = Number.MAX_SAFE_INTEGER;
-/** Length of one line: a break with its reason. */
+/** The longest valid line, which is a break with its reason. */
 const LINE_CHARACTERS_MAX = 64 + LIMITS.whyCharactersMax;
 
 export function eventLine(event: TrustEvent): string {
@@ -37,7 +40,7 @@ export function eventLine(event: TrustEvent): string {
   }
 }
 
-/** The event of a line; `undefined` where it is none. */
+/** Parses one line of a history. Returns undefined if the line is not a valid event. */
 export function parseEventLine(line: string): TrustEvent | undefined {
   if (line.length > LINE_CHARACTERS_MAX) return undefined;
   const [letter, first = '', second = '', ...rest] = line.split(' ');
@@ -75,12 +78,12 @@ export function parseEventLine(line: string): TrustEvent | undefined {
   }
 }
 
-/** Bytes for a peer record. */
+/** Encodes a trust history for a stored peer record. */
 export function encodeHistory(history: TrustHistory): Uint8Array {
   return encodeFields({ v: 1, b: encodeState(history.base), e: utf8(history.events.map(eventLine).join('\n')) });
 }
 
-/** Read back what {@link encodeHistory} wrote. */
+/** Decodes the output of {@link encodeHistory}. Returns undefined if it is malformed. */
 export function decodeHistory(bytes: Uint8Array): TrustHistory | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);
@@ -90,7 +93,7 @@ export function decodeHistory(bytes: Uint8Array): TrustHistory | undefined {
   return fields.sound && base !== undefined && events !== undefined ? { base, events } : undefined;
 }
 
-/** All events of the lines, or `undefined` when one of them is none or there are too many. */
+/** Parses the lines of a history. Returns undefined if any line is invalid or there are too many. */
 export function parseEventLines(lines: readonly string[]): readonly TrustEvent[] | undefined {
   if (lines.length > LIMITS.historyEventsMax) return undefined;
   const events: TrustEvent[] = [];
@@ -102,7 +105,7 @@ export function parseEventLines(lines: readonly string[]): readonly TrustEvent[]
   return events;
 }
 
-/** A state as a map of integers. */
+/** Converts a trust state to a map that RMP can encode. */
 export function encodeState(state: TrustState): RmpInput & { readonly [key: string]: RmpInput | undefined } {
   return {
     lengthMilli: state.lengthMilli,
@@ -119,7 +122,7 @@ export function encodeState(state: TrustState): RmpInput & { readonly [key: stri
   };
 }
 
-/** The state of such a map. */
+/** Reads a trust state from the map that {@link encodeState} makes. Returns undefined if the map is malformed. */
 export function decodeState(fields: Fields): TrustState | undefined {
   const level = fields.integer('level', 0, 4);
   const state: TrustState = {

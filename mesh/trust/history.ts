@@ -1,8 +1,8 @@
 /**
  * The history from which a peer's trust follows: runs of credited slots, of time without credit and of absence, and the
- * breaks between them. Compact, bounded, and complete: score and level are a pure fold over it, so
- * anybody holding the history computes the same number. Time here is the observer's own running time; while the observer
- * is off, nothing passes.
+ * breaks between them. The history is bounded but complete: score and level are a pure fold over it, so anybody who has
+ * it computes the same score. Times are the observer's own running time, which does not advance while the observer is
+ * off.
  */
 import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { TrustEvent } from './event.ts';
@@ -10,7 +10,7 @@ import { applyEvent, NEW_STATE, presentDebtMicros, type TrustState } from './fol
 import { TRUST_LIMITS as LIMITS } from './limits.ts';
 import type { TrustProfile } from './profiles.ts';
 
-/** `base` is the state before `events`, which is `NEW_STATE` for a new history. */
+/** A peer's trust history. `base` is the state before `events`, which is `NEW_STATE` for a new history. */
 export interface TrustHistory {
   readonly base: TrustState;
   readonly events: readonly TrustEvent[];
@@ -19,7 +19,10 @@ export interface TrustHistory {
 /** The history at first contact. */
 export const NEW_HISTORY: TrustHistory = { base: NEW_STATE, events: [] };
 
-/** The history with one more event; equal runs grow instead of repeating, and the older half is folded away at the bound. */
+/**
+ * Returns the history with one more event, which is merged into the last event if they are of the same run. At the size
+ * limit, the older half of the events is folded into the base.
+ */
 export function appendEvent(history: TrustHistory, event: TrustEvent, profile: TrustProfile): TrustHistory {
   const last = history.events.at(-1);
   const merged = last === undefined ? undefined : mergedRun(last, event);
@@ -27,18 +30,22 @@ export function appendEvent(history: TrustHistory, event: TrustEvent, profile: T
   if (events.length <= LIMITS.historyEventsMax) return { base: history.base, events };
   const keep = Math.floor(LIMITS.historyEventsMax / 2);
   const base = foldEvents(history.base, events.slice(0, -keep), profile);
-  // The base does not record that its breaks were settled, so that event is kept. On a clear standing it changes no score.
+  // The base does not record that its breaks were resolved, so the `settled` event is kept. With a clear standing it
+  // changes no score.
   const newest = events.slice(0, -keep).findLast(changesSuspension);
   const settled = newest?.kind === 'settled' && base.standing === 'clear' ? [newest] : [];
   return { base, events: [...settled, ...events.slice(-keep)] };
 }
 
-/** Serious breaks that leave the standing clear. */
+/** The break classes that suspend a peer's rights although its standing stays `clear`. */
 const SUSPENDING_BREAKS: readonly BreakClass[] = ['SELF', 'SENT'];
-/** A break that has been folded into the base suspends while this much debt is left. */
+/** The least remaining debt at which a suspending break that was folded into the base still suspends the peer. */
 const SUSPENDING_DEBT_MICROS = 250_000;
 
-/** The newest serious break that left the standing clear and that the owner has not settled. */
+/**
+ * Returns the class of the newest suspending break (SELF or SENT) that the owner has not resolved, or null if there is
+ * none.
+ */
 export function unsettledBreak({ base, events }: TrustHistory): BreakClass | null {
   const newest = events.findLast(changesSuspension);
   if (newest !== undefined) return newest.kind === 'break' ? newest.class : null;

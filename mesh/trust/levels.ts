@@ -4,13 +4,16 @@
  */
 import type { Score } from './score.ts';
 
-/** T0 stranger … T4 core. */
+/** A trust level, from 0 (T0, stranger) to 4 (T4, core). */
 export type TrustLevel = 0 | 1 | 2 | 3 | 4;
 
 export const LEVEL_SCORE_MIN: readonly [Score, Score, Score, Score, Score] = [0, 500, 3_000, 6_000, 8_500];
-/** How far below its threshold a level is kept … */
+/** How far the score may fall below a level's threshold before the level is lost. */
 export const LEVEL_HYSTERESIS: Score = 500;
-/** … but T1 is left at half its threshold, since 0.05 below 0.05 would keep it for ever. */
+/**
+ * The score below which level T1 is lost: half its threshold, because the usual hysteresis of 0.05 would keep T1
+ * forever.
+ */
 export const LEVEL_ONE_KEPT: Score = 250;
 
 /** All levels, lowest first. */
@@ -24,14 +27,14 @@ export const LEVEL_NAMES: readonly [string, string, string, string, string] = [
   'core',
 ];
 
-/** The level that a score gives by itself. */
+/** Returns the level that a score gives without hysteresis. */
 export function bareLevel(score: Score): TrustLevel {
   let level: TrustLevel = 0;
   for (const candidate of TRUST_LEVELS) if (score >= LEVEL_SCORE_MIN[candidate]) level = candidate;
   return level;
 }
 
-/** The level after the score has changed. */
+/** Returns a peer's new level after its score has changed, applying hysteresis if its standing is clear. */
 export function nextLevel(
   present: TrustLevel,
   score: Score,

@@ -2,22 +2,22 @@
 import { DAY, MINUTE } from '#core/time/time.ts';
 
 export const TRUST_LIMITS = {
-  /** τ: the interval in which credit is earned. */
+  /** The length of a slot (τ), the interval in which trust credit is earned. */
   slotMs: MINUTE,
-  /** Most time that one slot can count for. */
+  /** The most time credit that one slot can earn. */
   slotMsMax: 1.5 * MINUTE,
-  /** Frames of one slot that count; more earn nothing. */
+  /** The most frames in one slot that earn trust credit. */
   slotFramesMax: 8,
-  /** Credits are capped at this multiple of their scale, so that long-standing trust can still be lost. */
+  /** The multiple of their scale at which trust credits are capped, so that long-standing trust can still be lost. */
   capScales: 4,
   /** Half-life of debt, in credited time. */
   debtHalfLifeMs: 7 * DAY,
-  /** Absence that costs no trust. */
+  /** The longest absence that costs no trust. */
   absenceGraceMs: 7 * DAY,
   /** Half-life of credits during absence beyond the grace period. */
   absenceHalfLifeMs: 30 * DAY,
-  /** Events of one history; above it the older half is folded into the base. */
+  /** The most events in one trust history; beyond this limit the older half is folded into a summary. */
   historyEventsMax: 512,
-  /** Characters of the reason kept with a break. */
+  /** The most characters of the reason that is kept with a break. */
   whyCharactersMax: 160,
 } as const;

@@ -14,11 +14,11 @@ export interface TrustReading {
   readonly score: Score;
   readonly level: TrustLevel;
   readonly standing: Standing;
-  /** ℓ in frames. */
+  /** The length credit ℓ, in frames. */
   readonly lengthCredit: number;
-  /** A. */
+  /** The time credit A, earned by being linked with fresh checkpoints. */
   readonly timeCreditMs: Millis;
-  /** D. */
+  /** The debt D from breaks, which lowers the score. */
   readonly debt: number;
   readonly breaks: Readonly<Partial<Record<BreakClass, number>>>;
 }
@@ -53,7 +53,7 @@ export class PeerTrust {
     return this.#state.standing;
   }
 
-  /** What in this history suspends the peer's rights from admission; null for nothing. */
+  /** The cause in this history that suspends the peer's rights from admission, or null if there is none. */
   get suspension(): SuspensionCause | null {
     const { standing } = this.#state;
     if (standing === 'contested') return 'identity-conflict';
@@ -61,14 +61,14 @@ export class PeerTrust {
     return standing === 'clear' && this.#unsettled === null ? null : 'chain-break';
   }
 
-  /** The history has nothing worse than lost connections and restarts. */
+  /** Whether the history has no break worse than lost connections and restarts. */
   get isClean(): boolean {
     const counts: Readonly<Record<string, number>> = this.#state.counts;
     for (const name in counts) if (name !== 'B0' && name !== 'B1' && counts[name] !== 0) return false;
     return true;
   }
 
-  /** Take in one event; returns whether the level changed. */
+  /** Adds an event to the history. Returns whether the trust level changed. */
   record(event: TrustEvent): boolean {
     const before = this.#state.level;
     this.#history = appendEvent(this.#history, event, this.profile);

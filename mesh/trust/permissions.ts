@@ -1,11 +1,11 @@
 /**
- * What each trust level permits, as data. A level is a ceiling; the role given at admission is
- * another, and the effective right is the smaller of the two.
+ * What each trust level permits, as data. The trust level and the role given at admission each limit a peer's rights,
+ * and the lower limit applies.
  */
 import type { TrustLevel } from './levels.ts';
 import type { Score } from './score.ts';
 
-/** Something that a peer may or may not do here. */
+/** An action that a trust level can permit a peer on this node. */
 export type TrustAction =
   | 'heartbeat'
   | 'status'
@@ -27,7 +27,7 @@ export type TrustAction =
   | 'gateway'
   | 'sign-images';
 
-/** What one level may send, and what it may do. */
+/** The rate limits and permitted actions of one trust level. */
 export interface LevelPermissions {
   readonly level: TrustLevel;
   readonly framesPerSecondMax: number;
@@ -71,7 +71,10 @@ export function permits(level: TrustLevel, action: TrustAction): boolean {
   return PERMITTED[level]?.has(action) === true;
 }
 
-/** Approve, admit, revoke: T4 always; below it a voter whose score reaches θ_eff of the mesh's age (young-mesh.ts). */
+/**
+ * Whether a peer may approve, admit and revoke: always at T4, and otherwise if it is a voter whose score reaches θ_eff
+ * for the mesh's age (young-mesh.ts).
+ */
 export function mayApprove(
   peer: { readonly level: TrustLevel; readonly score: Score; readonly voter: boolean },
   thetaEffective: Score,

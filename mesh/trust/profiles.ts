@@ -1,6 +1,6 @@
 /**
- * The three profiles of trust: how many frames (Λ) and how much time (Θ) make about two thirds of each
- * factor. Fixed in the genesis of a mesh.
+ * The three trust profiles. Each sets how many frames (Λ) and how much time (Θ) bring the score's two factors to about
+ * two thirds. A mesh's profile is fixed in its genesis.
  */
 import { DAY, HOUR, MINUTE, type Millis } from '#core/time/time.ts';
 
@@ -8,9 +8,9 @@ export type TrustProfileName = 'lab' | 'home' | 'fleet';
 
 export interface TrustProfile {
   readonly name: TrustProfileName;
-  /** Λ, in frames. */
+  /** The length scale Λ: the counted frames at which the score's length factor reaches about two thirds. */
   readonly lengthScale: number;
-  /** Θ. */
+  /** The time scale Θ: the credited time at which the score's time factor reaches about two thirds. */
   readonly timeScaleMs: Millis;
 }
 

@@ -7,15 +7,17 @@ import { LEVEL_PERMISSIONS, type TrustAction } from './permissions.ts';
 export type Access = 'member' | 'read' | 'work' | 'site';
 
 export interface Rights {
-  /** Makes read-only queries. */
+  /** Whether the member may make read-only queries. */
   readonly read: boolean;
-  /** Runs ordinary tasks and holds data. */
+  /** Whether the member may run ordinary tasks and hold data. */
   readonly host: boolean;
-  /** Runs the work that is meant for it. A remote device has no other everyday right. */
+  /**
+   * Whether the member may run work that is assigned specifically to it. A remote device has no other everyday right.
+   */
   readonly own: boolean;
-  /** Starts ordinary work on other members. */
+  /** Whether the member may start ordinary work on other members. */
   readonly work: boolean;
-  /** Has no limit on frames or bytes per second. */
+  /** Whether the member is exempt from the limits on frames and bytes per second. */
   readonly fullSpeed: boolean;
   readonly receivesPrompts: boolean;
   readonly receivesAudio: boolean;
@@ -25,15 +27,21 @@ export interface Rights {
 /** Why rights from admission are suspended. */
 export type SuspensionCause = 'token-reused' | 'identity-conflict' | 'chain-break' | 'quarantine';
 
-/** What one node knows about a member when it decides that member's rights. */
+/** The inputs from which one node determines a member's rights. */
 export interface RightsBasis {
   readonly admission: AdmissionKind;
   readonly grants: readonly Grant[];
   readonly policy: RightsPolicy;
   readonly suspended: SuspensionCause | null;
-  /** Sentinel has quarantined it. It loses earned rights too, but keeps its link speed, so that the log and the operator still reach it. */
+  /**
+   * Whether Sentinel has quarantined the member. The member then loses earned rights too, but keeps its link speed, so
+   * that the log and the operator still reach it.
+   */
   readonly isRestricted?: boolean;
-  /** An admin has marked it as a device at another site. No admission, grant or trust level widens its rights. */
+  /**
+   * Whether an admin has marked the member as a device at another site. No admission, grant or trust level widens such
+   * a device's rights.
+   */
   readonly isRemote?: boolean;
   /** The trust level, raised to T2 for a voter. */
   readonly level: TrustLevel;
@@ -95,7 +103,10 @@ export function rightsFrom({
   };
 }
 
-/** A remote device passes `read` here. The agent then serves it only the methods that are declared for it. */
+/**
+ * Whether these rights allow calling a method that needs `access`. A remote device passes the check for `read`; the
+ * agent then serves it only the methods that are declared for remote devices.
+ */
 export function hasAccess(rights: Rights, access: Access, isVoter: boolean): boolean {
   if (access === 'member') return true;
   return access === 'read' ? rights.read || rights.own : rights.work || (access === 'site' && isVoter);

@@ -1,6 +1,6 @@
 /**
- * The trust score: `C · sqrt(S_len · S_time)`, as an integer number of ten-thousandths, rounded down.
- * What decides is that integer, never a floating-point number.
+ * Computes the trust score, `C · sqrt(S_len · S_time)`, as an integer number of ten-thousandths, rounded down.
+ * Decisions use that integer, never a floating-point number.
  */
 import type { Millis } from '#core/time/time.ts';
 import { decayed, expNegative, integerSquareRoot } from './exact-math.ts';
@@ -11,9 +11,9 @@ declare const scoreBrand: unique symbol;
 /** A score in ten-thousandths: 0 … 10 000. */
 export type Score = number & { readonly [scoreBrand]?: never };
 
-/** One, in {@link Score}s. */
+/** The highest {@link Score}, which stands for 1.0. */
 export const SCORE_ONE: Score = 10_000;
-/** A contested identity never scores above this. */
+/** The highest score of an identity that is in an identity conflict. */
 export const SCORE_CONTESTED_MAX: Score = 2_900;
 
 export interface Scored {
@@ -35,7 +35,9 @@ export function scoreOf(state: Scored, profile: TrustProfile): Score {
   return state.standing === 'contested' ? Math.min(SCORE_CONTESTED_MAX, score) : score;
 }
 
-/** The score of a peer that has been perfectly continuous for so long: the curve of T-4, used by T-16. */
+/**
+ * Returns the score of a peer that has earned full credit in every slot for `ageMs`: the curve of T-4, used by T-16.
+ */
 export function perfectScore(ageMs: Millis, profile: TrustProfile): Score {
   const slots = Math.floor(Math.max(0, ageMs) / LIMITS.slotMs);
   const length = Math.min(LIMITS.capScales, (slots * LIMITS.slotFramesMax) / profile.lengthScale);
@@ -43,7 +45,10 @@ export function perfectScore(ageMs: Millis, profile: TrustProfile): Score {
   return combined(length, time, 0);
 }
 
-/** exp(−D)·sqrt((1−exp(−a))·(1−exp(−b))), with the first factor inside the root so that one integer root rounds it all. */
+/**
+ * Returns the score exp(−D)·sqrt((1−exp(−a))·(1−exp(−b))) for scaled credits `a` and `b` and debt D. The first factor
+ * is moved inside the root, so that one integer square root does all the rounding.
+ */
 function combined(a: number, b: number, debt: number): Score {
   const product = (1 - expNegative(a)) * (1 - expNegative(b)) * expNegative(2 * debt);
   return integerSquareRoot(Math.floor(product * SCORE_ONE * SCORE_ONE));

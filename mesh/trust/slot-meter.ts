@@ -1,13 +1,16 @@
 /**
- * Turns what happens on a link into the events of a trust history: counts frames, notes fresh checkpoints and breaks, and
- * settles each slot when it is over. Slots lie on a fixed grid of the observer's monotonic clock, so a
- * peer cannot choose where they begin.
+ * Turns activity on a link into the events of a trust history: counts frames, records fresh checkpoints and breaks, and
+ * emits an event for each slot when it is over. Slots lie on a fixed grid of the observer's monotonic clock, so a peer
+ * cannot choose where they begin.
  */
 import { NEVER, type Millis } from '#core/time/time.ts';
 import type { TrustEvent } from './event.ts';
 import { TRUST_LIMITS as LIMITS } from './limits.ts';
 
-/** Owned by the record of one peer; lives as long as the observer runs. */
+/**
+ * Measures one peer's activity per slot. It belongs to that peer's record, and is not persisted across the observer's
+ * restarts.
+ */
 export class SlotMeter {
   readonly #origin: Millis;
   #slot = 0;
@@ -17,43 +20,43 @@ export class SlotMeter {
   #linked = false;
   #linkedInSlot = false;
 
-  /** `now` is on the observer's monotonic clock. */
+  /** Starts the grid of slots at `now`, a time on the observer's monotonic clock. */
   constructor(now: Millis) {
     this.#origin = now;
   }
 
-  /** When `advance` has the next slot to settle. */
+  /** When the current slot ends and `advance` is next needed; NEVER if the peer has had no link in this slot. */
   get wakeAt(): Millis {
     return this.#linked || this.#linkedInSlot ? this.#origin + (this.#slot + 1) * LIMITS.slotMs : NEVER;
   }
 
-  /** Slot number at an instant: what challenges and checkpoints are counted by. */
+  /** Returns the number of the slot that contains `now`. Challenges and checkpoints are counted by slot. */
   slotAt(now: Millis): number {
     return Math.max(this.#slot, Math.floor((now - this.#origin) / LIMITS.slotMs));
   }
 
-  /** A link opened or closed. Call `advance` first. */
+  /** Records that a link to the peer has opened or closed. Call `advance` first. */
   setLinked(linked: boolean): void {
     this.#linked = linked;
     if (linked) this.#linkedInSlot = true;
   }
 
-  /** Chained frames arrived. */
+  /** Counts hash-chained frames received from the peer. */
   onFrames(count: number): void {
     this.#frames += count;
   }
 
-  /** A valid checkpoint arrived; only a fresh one credits the slot. */
+  /** Records a valid checkpoint. The slot earns credit only if the checkpoint is fresh. */
   onCheckpoint(fresh: boolean): void {
     if (fresh) this.#fresh = true;
   }
 
-  /** A break was recorded: this slot earns nothing. */
+  /** Records a break, so that the current slot earns no credit. */
   onBreak(): void {
     this.#broken = true;
   }
 
-  /** Settle all slots that are over. Call on every wake-up and before every other call that follows one. */
+  /** Returns the events for all slots that have ended. Call on every wake-up, before any other method. */
   advance(now: Millis): readonly TrustEvent[] {
     const present = Math.floor((now - this.#origin) / LIMITS.slotMs);
     if (present <= this.#slot) return [];

@@ -1,4 +1,7 @@
-/** A span of time with its two largest units, for sentences that must not lose an hour in a week: `6 d 23 h`. */
+/**
+ * Formats a span of time with its two largest units, such as `6 d 23 h`, for sentences in which rounding to one unit
+ * would mislead.
+ */
 import { DAY, HOUR, MINUTE, SECOND, type Millis } from '#core/time/time.ts';
 
 const UNITS: readonly (readonly [string, Millis])[] = [
@@ -8,7 +11,7 @@ const UNITS: readonly (readonly [string, Millis])[] = [
   ['s', SECOND],
 ];
 
-/** `16 h 40 min`, `1 min`, `0 s`. */
+/** Formats a span of time with at most two units, such as `16 h 40 min`, `1 min` or `0 s`. */
 export function spanText(ms: Millis): string {
   const parts: string[] = [];
   let rest = ms;

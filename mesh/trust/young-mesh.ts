@@ -6,7 +6,7 @@ import type { Millis } from '#core/time/time.ts';
 import type { TrustProfile } from './profiles.ts';
 import { perfectScore, type Score } from './score.ts';
 
-/** The threshold in a mesh of some age. */
+/** The score that a voter needs to approve, once the mesh is old enough for members to have earned it. */
 export const APPROVE_SCORE_MIN: Score = 6_000;
 
 export function thetaEffective(meshAgeMs: Millis, profile: TrustProfile): Score {

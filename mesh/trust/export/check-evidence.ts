@@ -1,6 +1,7 @@
 /**
- * Verifies the signed evidence in an export. Each party's boot events, checkpoints and positions are checked for order and scope, then against the other's:
- * checkpoints acknowledge the opposite direction, so both histories must agree wherever they cover the same position.
+ * Verifies the signed evidence in a trust export. Each party's boot events, checkpoints and positions are checked for
+ * order and scope, then against the other party's: checkpoints acknowledge the opposite direction, so both histories
+ * must agree wherever they cover the same position.
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
@@ -14,7 +15,7 @@ import { decodeStatement } from '#mesh/hcth/statement-log.ts';
 import type { Position } from '#mesh/wire/message.ts';
 import type { ItemPath, PartyPart } from './read-export.ts';
 
-/** What is wrong with an item. */
+/** An invalid item of a trust export: its path, and what is wrong with it. */
 export interface Finding {
   readonly at: ItemPath;
   readonly why: string;
@@ -26,7 +27,10 @@ export interface Party {
   readonly established: Established;
 }
 
-/** The first proof that does not prove that the peer contradicted itself. */
+/**
+ * Returns a finding for the first proof that does not prove that the peer contradicted itself, or undefined if all
+ * proofs are valid.
+ */
 export function checkProofs(crypto: CryptoPort, peer: Party, proofs: readonly Uint8Array[]): Finding | undefined {
   for (const [index, bytes] of proofs.entries()) {
     const bad = (why: string): Finding => ({ at: ['proofs', index], why });
@@ -75,7 +79,10 @@ function openParty(crypto: CryptoPort, party: Party, other: Party): OpenedParty 
   return { ...party, boot: boot ?? null, checkpoints, finding };
 }
 
-/** The checkpoints of one direction continue each other. */
+/**
+ * Checks that each of a party's checkpoints is consistent with the previous checkpoint. Returns the first problem, or
+ * undefined.
+ */
 function checkDirection({ name, checkpoints }: OpenedParty): Finding | undefined {
   for (const [index, next] of checkpoints.entries()) {
     const before = checkpoints[index - 1];
@@ -107,7 +114,10 @@ function checkDirection({ name, checkpoints }: OpenedParty): Finding | undefined
   return undefined;
 }
 
-/** Boot event and position belong to the newest checkpoint. */
+/**
+ * Checks that a party's boot event and position are consistent with its newest checkpoint. Returns the first problem,
+ * or undefined.
+ */
 function checkScope({ name, boot, checkpoints, part: { position } }: OpenedParty): Finding | undefined {
   const newest = checkpoints.at(-1);
   if (newest === undefined) return undefined;
@@ -137,7 +147,10 @@ function checkScope({ name, boot, checkpoints, part: { position } }: OpenedParty
     : undefined;
 }
 
-/** Checks that the newest statement is the party's, is no later than its boot event, and follows that event if it is the first. */
+/**
+ * Checks that a party's newest statement is signed by that party, is from no later incarnation than its boot event, and
+ * follows that event if it is the first statement.
+ */
 function checkStatement(crypto: CryptoPort, { name, part, established, boot }: OpenedParty): Finding | undefined {
   const { statement: object } = part;
   if (object === null) return undefined;

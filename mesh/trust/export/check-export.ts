@@ -25,9 +25,9 @@ export type ExportVerdict =
       readonly level: TrustLevel;
       readonly observer: string;
       readonly peer: string;
-      /** Lines of the history. */
+      /** The number of events in the history. */
       readonly events: number;
-      /** Rotations, boot events, statements, checkpoints and proofs whose signatures were verified. */
+      /** The numbers of rotations, boot events, statements, checkpoints and proofs whose signatures were verified. */
       readonly verified: {
         readonly rotations: number;
         readonly boots: number;
@@ -39,7 +39,7 @@ export type ExportVerdict =
     }
   | { readonly kind: 'refused'; readonly fault: ExportFault; readonly at: ItemPath; readonly why: string };
 
-/** Check a parsed JSON document. */
+/** Verifies a trust export that has been parsed from JSON. Returns the recomputed score, or the first invalid item. */
 export function checkTrustExport(crypto: CryptoPort, json: unknown): ExportVerdict {
   const refused = (fault: ExportFault, { at, why }: Finding): ExportVerdict => ({ kind: 'refused', fault, at, why });
   const reading = readExport(json);
@@ -92,7 +92,7 @@ function numbers(score: Score, level: number, standing: string): string {
   return `trust ${scoreNumber(score).toFixed(4)}, level T${level}, ${standing}`;
 }
 
-/** Notes on claims that the document does not prove. */
+/** Returns a note if the document claims a conviction without containing a proof. */
 function wordOnly(standing: string, proofs: number): readonly string[] {
   return standing === 'convicted' && proofs === 0
     ? ["It is convicted, but the document contains no proof; this is only the observer's claim."]
@@ -116,7 +116,10 @@ function openParty(crypto: CryptoPort, parts: ExportParts, name: 'observer' | 'p
   return { name, part, established };
 }
 
-/** The first event whose head does not follow from the heads before it. */
+/**
+ * Returns a finding for the first event whose hash does not follow from the chain before it, or undefined if the chain
+ * is intact.
+ */
 function checkHistory(crypto: CryptoPort, parts: ExportParts, observer: Party, peer: Party): Finding | undefined {
   let head = historyGenesis(crypto, observer.established.aid, peer.established.aid, parts.base);
   for (const [index, event] of parts.events.entries()) {

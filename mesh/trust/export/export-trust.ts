@@ -1,6 +1,7 @@
 /**
- * The trust export: one JSON document from which anybody can recompute a score without the mesh. It holds the history as a hash chain, the result, what both parties have signed of their common chain, and
- * the observer's signature over all of it. Integers and texts only, so that the document has exactly one encoding to sign.
+ * Builds the trust export: one JSON document from which anybody can recompute a score without the mesh. It holds the
+ * history as a hash chain, the result, what both parties have signed of their common chain, and the observer's
+ * signature over all of this. It contains only integers and strings, so that it has exactly one encoding to sign.
  */
 import { hex } from '#core/bytes/bytes.ts';
 import type { CryptoPort, SignKey } from '#core/crypto/crypto.ts';
@@ -22,13 +23,16 @@ import type { JsonDocument } from './plain-document.ts';
 /** The signed objects of one party. */
 export interface ExportParty {
   readonly established: Established;
-  /** Its newest boot event that the observer knows. */
+  /** The party's newest boot event that the observer has, or null. */
   readonly boot: SignedObject | null;
-  /** Its newest statement that the observer knows: a root over all its links. */
+  /**
+   * The party's newest statement that the observer has, or null. Such a statement signs a root hash over all the
+   * party's links.
+   */
   readonly statement: SignedObject | null;
-  /** Its newest checkpoints to the other, oldest first. */
+  /** The party's newest checkpoints for the other party, oldest first. */
   readonly checkpoints: readonly SignedObject[];
-  /** The position of its direction of the link, as the observer knows it. */
+  /** The position of the party's sending chain, as the observer has recorded it; null if unknown. */
   readonly position: Position | null;
 }
 

@@ -13,12 +13,15 @@ import { encodeState } from '../history-codec.ts';
 const GENESIS = labelled('HCTH1:hist');
 const LINK = new Uint8Array([1]);
 
-/** h₀ = SHA-256("HCTH1:hist" 00 ‖ AID of the observer ‖ AID of the peer ‖ RMP of the base). */
+/**
+ * Returns the first head of a history's hash chain: h₀ = SHA-256("HCTH1:hist" 00 ‖ AID of the observer ‖ AID of the
+ * peer ‖ RMP of the base).
+ */
 export function historyGenesis(crypto: CryptoPort, observer: Aid, peer: Aid, base: TrustState): Uint8Array {
   return crypto.sha256(GENESIS, observer, peer, encodeRmp(encodeState(base)));
 }
 
-/** hₙ = SHA-256(01 ‖ hₙ₋₁ ‖ line). */
+/** Returns the head of a history's hash chain after one more line: hₙ = SHA-256(01 ‖ hₙ₋₁ ‖ line). */
 export function historyHead(crypto: CryptoPort, before: Uint8Array, line: string): Uint8Array {
   return crypto.sha256(LINK, before, utf8(line));
 }

@@ -1,15 +1,18 @@
 /** Restricts untrusted JSON to values with exactly one encoding: strings, integers, arrays and objects with plain keys, all bounded. */
 import type { RmpInput } from '#core/msgpack/value.ts';
 
-/** Plain JSON: texts, integers, arrays, objects. */
+/** A JSON object that contains only strings, integers, arrays and objects. */
 export type JsonDocument = { readonly [key: string]: RmpInput | undefined };
 
 const DEPTH_MAX = 8;
 const NODES_MAX = 2_048;
-/** A proof of full length in hexadecimal. */
+/** The longest string in a document: enough for the largest proof in hexadecimal. */
 const TEXT_CHARACTERS_MAX = 65_536;
 
-/** The document as encodable values; `undefined` for floats, foreign types, forbidden keys, too much or too deep. */
+/**
+ * Converts parsed JSON to values that RMP can encode. Returns undefined if it has floats, other types or forbidden
+ * keys, or is too large or too deep.
+ */
 export function plainDocument(json: unknown): { readonly [key: string]: RmpInput } | undefined {
   const budget = { nodes: NODES_MAX };
   const value = plainValue(json, DEPTH_MAX, budget);

@@ -14,7 +14,7 @@ import { TRUST_LIMITS as LIMITS } from '../limits.ts';
 import { TRUST_PROFILES, type TrustProfile } from '../profiles.ts';
 import { plainDocument } from './plain-document.ts';
 
-/** Where in the document: keys and indices from the top, `['peer', 'checkpoints', 1]`. */
+/** The path of an item in the document: keys and indices from the top, such as `['peer', 'checkpoints', 1]`. */
 export type ItemPath = readonly (string | number)[];
 
 /** The observer's or the peer's part of the document. */
@@ -28,7 +28,7 @@ export interface PartyPart {
   readonly position: Position | null;
 }
 
-/** A document that has the right shape. */
+/** The typed parts of a well-formed trust export, not yet verified. */
 export interface ExportParts {
   readonly at: Millis;
   readonly observer: PartyPart;
@@ -203,7 +203,7 @@ function readHex(notes: Notes, at: ItemPath, text: string, byteCount: number): U
   return new Uint8Array(byteCount);
 }
 
-/** One spelling, so that one document has one signature. */
+/** Decodes hexadecimal text, refusing upper case, so that a document has only one spelling and one signature. */
 function lowerHex(text: string): Uint8Array | undefined {
   return /[A-F]/.test(text) ? undefined : fromHex(text);
 }
