@@ -1,4 +1,4 @@
-/** The other end of `BatchWriter`: which messages a frame holds, and where. */
+/** Finds the messages in a frame that `BatchWriter` wrote. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { type Refused, refused } from './decoded.ts';
 import type { Frame } from './header.ts';
@@ -6,8 +6,9 @@ import { BATCH_ENTRIES_MAX } from './limits.ts';
 import { CHANNEL_MAX, FLAG, isOpeningType, isPermittedType, messageTypeName } from './message-type.ts';
 
 /**
- * Locates the messages in an authenticated frame's plaintext. It is reused for every frame, because an object or view per message would cost more than reading
- * most of them. Ignorable types are included; the session counts and drops them.
+ * Locates the messages in an authenticated frame's plaintext. One reader is reused for every frame, because an object
+ * or view per message would cost more than reading most messages. Ignorable types are included; the session counts and
+ * drops them.
  */
 export class BatchReader {
   #count = 0;
@@ -28,17 +29,17 @@ export class BatchReader {
     return this.#channels[index] ?? 0;
   }
 
-  /** Where the payload of a message begins in the plaintext. */
+  /** Returns the offset in the plaintext at which a message's payload begins. */
   startAt(index: number): number {
     return this.#starts[index] ?? 0;
   }
 
-  /** Where it ends. */
+  /** Returns the offset in the plaintext at which a message's payload ends. */
   endAt(index: number): number {
     return this.#ends[index] ?? 0;
   }
 
-  /** Indexes a frame. A malformed one yields a refusal and no messages. */
+  /** Indexes the messages of a frame. For a malformed frame, returns a refusal and indexes no messages. */
   read(frame: Pick<Frame, 'type' | 'channel' | 'flags'>, plaintext: Uint8Array): Refused | undefined {
     this.#count = 0;
     if ((frame.flags & FLAG.BATCH) === 0) {

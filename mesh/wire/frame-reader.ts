@@ -1,8 +1,8 @@
 /**
- * Cutting a byte stream into frames. Magic, version and length are checked as soon as their bytes are
- * there, before anything behind them is kept; the checksum when the frame is complete. Everything here is attacker-
- * controlled on the path, so no refusal of this file says anything about the peer's identity.
- * Must never allocate what a length field merely claims.
+ * Splits a byte stream into frames. Magic, version and length are checked as soon as their bytes arrive, before
+ * anything after them is buffered; the checksum is checked when the frame is complete. An attacker on the path controls
+ * all of this input, so a refusal here is no evidence against the peer. The reader must never allocate memory merely
+ * because a length field claims it.
  */
 import { type Refused, refused } from './decoded.ts';
 import { type Checksum, FRAME_VERSION, type Frame, MAGIC } from './header.ts';
@@ -16,15 +16,17 @@ import { HEADER_BYTES, HEADER_BYTES_COVERED, PAYLOAD_BYTES_MAX_MEMBER, PAYLOAD_B
  * new buffer for each would dominate a fast link's allocations.
  */
 export class FrameReader {
-  /** Largest wire payload accepted from now on; the session raises it as the peer earns more (limits.ts). */
+  /**
+   * The largest frame payload that is accepted, in bytes. The session raises it as the peer gains trust (limits.ts).
+   */
   payloadBytesMax: number;
   readonly #checksum: Checksum;
-  /** Bytes of an incomplete frame, and how many of them are filled. */
+  /** The buffer of an incomplete frame. `#heldBytes` is the number of its bytes that are filled. */
   #held: Uint8Array = EMPTY;
   #heldBytes = 0;
-  /** A large frame was handed out of `#held` and nothing is held any more. */
+  /** The buffer of the last large frame that was returned, kept for reuse. */
   #spent: Uint8Array = EMPTY;
-  /** The chunk being cut, and where. */
+  /** The chunk that is being split into frames. `#at` is the offset of its first unread byte. */
   #chunk: Uint8Array = EMPTY;
   #at = 0;
   #refusal: Refused | undefined;
@@ -34,7 +36,7 @@ export class FrameReader {
     this.payloadBytesMax = payloadBytesMax;
   }
 
-  /** Whether a frame has begun and is not complete: its deadline is running. */
+  /** Whether a frame has begun but is not complete, in which case its deadline is running. */
   get isPartial(): boolean {
     return this.#heldBytes + this.#chunk.length - this.#at > 0;
   }
@@ -44,7 +46,7 @@ export class FrameReader {
     return this.#heldBytes + this.#chunk.length - this.#at;
   }
 
-  /** Give the next piece of the stream; call {@link next} until it answers undefined before the following one. */
+  /** Adds the next chunk of the stream. Call {@link next} until it returns undefined before pushing another chunk. */
   push(chunk: Uint8Array): void {
     if (this.#at < this.#chunk.length) this.#hold(this.#chunk.length - this.#at);
     this.#chunk = chunk;
@@ -68,7 +70,7 @@ export class FrameReader {
     return frame;
   }
 
-  /** The caller may free a chunk that is used up. */
+  /** Drops the reference to a chunk that is used up, so that the caller may free it. */
   #dropChunk(): undefined {
     this.#chunk = EMPTY;
     this.#at = 0;
@@ -78,7 +80,10 @@ export class FrameReader {
     return index < this.#heldBytes ? this.#held[index] : this.#chunk[this.#at + index - this.#heldBytes];
   }
 
-  /** The four bytes at an index; undefined while one of them is missing. */
+  /**
+   * Returns the big-endian 32-bit integer at an offset of the current frame, or undefined until all four bytes have
+   * arrived.
+   */
   #number(index: number): number | undefined {
     if (this.bytesHeld < index + 4) return undefined;
     if (this.#heldBytes === 0) return uint32At(this.#chunk, this.#at + index);
@@ -87,7 +92,10 @@ export class FrameReader {
     return value;
   }
 
-  /** Refuse as early as the bytes allow: a foreign protocol shows itself in its first byte. */
+  /**
+   * Checks the magic, version and length of a frame as soon as their bytes arrive, so that another protocol is refused
+   * at its first byte.
+   */
   #refuseStart(length: number | undefined): Refused | undefined {
     const first = this.#byte(0);
     const second = this.#byte(1);
@@ -103,7 +111,7 @@ export class FrameReader {
     return undefined;
   }
 
-  /** Move bytes from the chunk to the held buffer, which at most doubles. */
+  /** Moves bytes from the current chunk to the buffer of the incomplete frame, growing that buffer if needed. */
   #hold(byteCount: number): void {
     if (byteCount === 0) return;
     const end = this.#heldBytes + byteCount;
@@ -117,7 +125,10 @@ export class FrameReader {
     this.#at += byteCount;
   }
 
-  /** A buffer for at least `byteCount` bytes: the one that a large frame has left, or a new one that is at most twice as large as the last. */
+  /**
+   * Returns a buffer of at least `byteCount` bytes: the last large frame's buffer if it is reusable, otherwise a new
+   * buffer of `byteCount` bytes or up to twice the current size.
+   */
   #room(byteCount: number): Uint8Array {
     const spent = this.#spent;
     if (spent.length >= byteCount && byteCount > REUSED_BYTES_MIN) {
@@ -159,7 +170,7 @@ export class FrameReader {
       flags: bytes[4] ?? 0,
       channel: bytes[5] ?? 0,
       reserved: ((bytes[6] ?? 0) << 8) | (bytes[7] ?? 0),
-      // A sequence of 2^53 or more is no longer exact here, but never equal to an expected one either.
+      // A sequence number of 2^53 or more is not exact here, but it never equals an expected sequence number either.
       sequence: uint32At(bytes, 8) * 0x1_0000_0000 + uint32At(bytes, 12),
     };
   }
@@ -172,7 +183,7 @@ function uint32At(bytes: Uint8Array, at: number): number {
 }
 
 const EMPTY = new Uint8Array(0);
-/** Frames up to here are never in a buffer that is used again. */
+/** The frame size up to which a frame is never returned in a buffer that is reused. */
 const REUSED_BYTES_MIN = HEADER_BYTES + PAYLOAD_BYTES_MAX_PRE_AUTH;
-/** A larger buffer is not kept: an idle link holds at most this. */
+/** The largest buffer that is kept for reuse, which bounds the memory that an idle link holds. */
 const REUSED_BYTES_MAX = HEADER_BYTES + PAYLOAD_BYTES_MAX_MEMBER;

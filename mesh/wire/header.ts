@@ -5,14 +5,14 @@ import { type Refused, refused } from './decoded.ts';
 import { HEADER_BYTES, HEADER_BYTES_COVERED } from './limits.ts';
 import { CHANNEL_MAX, FLAGS_KNOWN, isPermittedType, messageTypeName } from './message-type.ts';
 
-/** "RN". */
+/** The first two bytes of every frame: "RN" in ASCII. */
 export const MAGIC = 0x524e;
 export const FRAME_VERSION = 1;
 
-/** The checksum half of {@link CryptoPort}. */
+/** The checksum function of {@link CryptoPort}. */
 export type Checksum = Pick<CryptoPort, 'crc32'>;
 
-/** What a sender chooses about a frame. */
+/** The header fields that a frame's sender chooses. */
 export interface FrameFields {
   readonly type: number;
   readonly flags: number;
@@ -20,19 +20,21 @@ export interface FrameFields {
   readonly sequence: number;
 }
 
-/** A frame as it came, its checksum verified; nothing else is known about it yet. */
+/** A received frame. Its checksum is verified, but it is not yet authenticated. */
 export interface Frame extends FrameFields {
   readonly kind: 'frame';
-  /** Header and payload as they came. */
+  /** The whole frame as received: header and payload. */
   readonly bytes: Uint8Array;
   /** The 20 header bytes that are authenticated and chained. */
   readonly covered: Uint8Array;
-  /** What travelled: ciphertext and tag when the flag ENC is set. */
+  /** The payload as received: ciphertext and tag if the flag ENC is set. */
   readonly payload: Uint8Array;
   readonly reserved: number;
 }
 
-/** Write bytes 0 to 19 of a header at the start of `target`; the checksum follows by {@link writeChecksum}. */
+/**
+ * Writes bytes 0 to 19 of a frame header at the start of `target`. {@link writeChecksum} adds the checksum afterwards.
+ */
 export function writeHeader(target: Uint8Array, fields: FrameFields, payloadBytes: number): void {
   assert(target.length >= HEADER_BYTES_COVERED, 'a header covers 20 bytes before its checksum');
   const { sequence } = fields;
@@ -65,7 +67,7 @@ export function writeChecksum(checksum: Checksum, frame: Uint8Array): void {
   writeUint32(frame, HEADER_BYTES_COVERED, crc);
 }
 
-/** A complete frame around a payload that is ready to travel. */
+/** Returns a complete frame, with header and checksum, around a payload that is sent as it is. */
 export function encodeFrame(checksum: Checksum, fields: FrameFields, payload: Uint8Array): Uint8Array {
   const frame = new Uint8Array(HEADER_BYTES + payload.length);
   writeHeader(frame, fields, payload.length);
@@ -75,8 +77,8 @@ export function encodeFrame(checksum: Checksum, fields: FrameFields, payload: Ui
 }
 
 /**
- * The checks behind authentication, in the order of W-8 and W-9: type, flags, reserved bits, channel, sequence. Undefined means
- * all is well; a refusal is a protocol violation by the authenticated peer.
+ * Checks an authenticated frame's header in the order of W-8 and W-9: type, flags, reserved bits, channel, sequence.
+ * Returns undefined if the header is valid; a refusal is a protocol violation by the authenticated peer.
  */
 export function checkHeader(frame: Frame, sequenceExpected: number): Refused | undefined {
   if (!isPermittedType(frame.type))

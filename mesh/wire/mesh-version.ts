@@ -9,12 +9,15 @@ export const MESH_VERSION = 2;
 /** The highest version that HELLO, a genesis or a log entry can name. */
 export const MESH_VERSION_MAX = 256;
 
-/** The low byte of HELLO's feature field holds the version minus one, because version 1 agents send zero there. */
+/**
+ * Encodes a mesh version for the low byte of HELLO's feature field. The byte holds the version minus one, because
+ * version 1 agents send zero there.
+ */
 export function helloFeatures(version: number): number {
   return version - 1;
 }
 
-/** The bit of HELLO's feature field by which an agent says that it takes part in relaying. */
+/** The bit of HELLO's feature field that shows that an agent supports relaying. */
 export const FEATURE_RELAY = 0x100;
 
 /** The highest mesh version that the sender of a HELLO supports. */

@@ -37,10 +37,13 @@ export const MESSAGE_TYPE = {
 /** The number of a known message type. */
 export type MessageType = (typeof MESSAGE_TYPE)[keyof typeof MESSAGE_TYPE];
 
-/** Types from here on may be ignored by agents that do not know them. They are still chained and counted. */
+/**
+ * The lowest message type that an agent may ignore if it does not recognize it. Ignored messages are still chained and
+ * counted.
+ */
 export const MESSAGE_TYPE_IGNORABLE_MIN = 0x80;
 
-/** Channels: which queue and which part of the node a message belongs to. */
+/** The channel numbers. A message's channel identifies its queue and the part of the node that it belongs to. */
 export const CHANNEL = { CONTROL: 0, RAFT: 1, GOSSIP: 2, RPC: 3, BULK: 4, PLUGIN: 5 } as const;
 
 export type Channel = (typeof CHANNEL)[keyof typeof CHANNEL];
@@ -52,7 +55,7 @@ export const FLAG = { ENC: 1, BATCH: 2 } as const;
 export const FLAGS_KNOWN = FLAG.ENC | FLAG.BATCH;
 
 const names = new Map<number, string>(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type, name]));
-/** A lookup table, because this is checked for every message. */
+/** Whether each message type may appear in a frame. It is a lookup table, because it is checked for every message. */
 const permitted: readonly boolean[] = Array.from(
   { length: 0x100 },
   (_, type) => type >= MESSAGE_TYPE_IGNORABLE_MIN || names.has(type),
@@ -68,12 +71,12 @@ export function isOpeningType(type: number): boolean {
   return type >= MESSAGE_TYPE.HELLO && type <= MESSAGE_TYPE.REJECT;
 }
 
-/** Name for logs and events: `PING`, or `0x91` for a type without one. */
+/** Returns a message type's name for logs and events, such as `PING`, or `0x91` for a type without a name. */
 export function messageTypeName(type: number): string {
   return names.get(type) ?? `0x${type.toString(16).padStart(2, '0')}`;
 }
 
-/** The channel on which a type travels unless its sender has reason to choose another. */
+/** Returns the default channel of a message type. */
 export function channelOf(type: number): Channel {
   if (type === MESSAGE_TYPE.RAFT) return CHANNEL.RAFT;
   if (type === MESSAGE_TYPE.GOSSIP) return CHANNEL.GOSSIP;

@@ -1,11 +1,11 @@
 /**
- * Every message of version 1 as typed data. Machines see only these, never bytes: a value of one
- * of these types has passed all checks of form and size, and nothing else. Whether what it says is true (signatures,
- * sequence, permission) is for the layers above. Byte strings are views into the received record; do not write to them.
+ * Every message of version 1 as typed data. The protocol machines see only these types, never bytes. A value of these
+ * types has passed the checks of format and size only; signatures, sequence and permissions are checked by higher
+ * layers. Byte strings are views into the received record; do not write to them.
  */
 import type { FarewellCode, RefusalCode } from './refusal.ts';
 
-/** A signed object as it travels: verify the bytes first, decode `body` only then. `sig` has 64 bytes. */
+/** A signed object as sent on the wire. Verify the 64-byte `sig` before decoding `body`. */
 export interface SignedBytes {
   readonly body: Uint8Array;
   readonly sig: Uint8Array;
@@ -14,24 +14,27 @@ export interface SignedBytes {
 /** The admission mode: 0 as a member, 1 with a token, 2 by manual approval. */
 export type HelloMode = 0 | 1 | 2;
 
-/** First frame in each direction, in plaintext; both are part of the handshake's prologue. */
+/** The first frame in each direction, in plaintext. Both HELLO frames are part of the handshake's prologue. */
 export interface Hello {
   readonly kind: 'hello';
-  /** False: the initiator's, with all versions it speaks. True: the responder's, with exactly the one chosen. */
+  /**
+   * False in the initiator's HELLO, which lists all protocol versions that it supports. True in the responder's, which
+   * lists only the chosen version.
+   */
   readonly answer: boolean;
   readonly versions: readonly number[];
-  /** First 8 bytes of the mesh id; all zero for "whichever mesh you are in" (mode 2 only). */
+  /** The first 8 bytes of the mesh id. All zeros means any mesh (mode 2 only). */
   readonly meshTag: Uint8Array;
   readonly mode: HelloMode;
-  /** 8 bytes, in mode 1 only. */
+  /** The invitation's 8-byte id, in the initiator's HELLO in mode 1; otherwise null. */
   readonly tokenId: Uint8Array | null;
-  /** Feature bits; all zero in version 1, unknown bits are ignored. */
+  /** The feature bits (mesh-version.ts). Version 1 agents send zero, and unknown bits are ignored. */
   readonly features: number;
-  /** 16 bytes. */
+  /** 16 random bytes, new for each handshake. */
   readonly random: Uint8Array;
 }
 
-/** A place in one direction of a link's history. `nonce` 16 bytes, `head` 32 bytes. */
+/** A position in one direction of a link's hash chain. `nonce` has 16 bytes, and `head` has 32. */
 export interface Position {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
@@ -39,11 +42,11 @@ export interface Position {
   readonly head: Uint8Array;
 }
 
-/** What both sides compare before a link continues. */
+/** One side's record of the shared history, which both sides compare before a link resumes. */
 export interface ResumeBlock {
-  /** My newest checkpoint to you, signed by me. */
+  /** The sender's newest checkpoint for the receiver, signed by the sender. */
   readonly ownCheckpoint: SignedBytes | null;
-  /** Your newest checkpoint that I hold, signed by you. */
+  /** The receiver's newest checkpoint that the sender holds, signed by the receiver. */
   readonly peerCheckpoint: SignedBytes | null;
   /** The sender's send position. */
   readonly sent: Position;
@@ -51,7 +54,10 @@ export interface ResumeBlock {
   readonly received: Position | null;
 }
 
-/** The establishment log inside a handshake payload: inline when short, else a digest of its newest event. */
+/**
+ * The establishment log inside a handshake payload: the events themselves if the log is short, otherwise a digest of
+ * its newest event.
+ */
 export type EstablishmentPart =
   | { readonly kind: 'events'; readonly events: readonly SignedBytes[] }
   | { readonly kind: 'digest'; readonly digest: Uint8Array; readonly count: number };
@@ -61,56 +67,62 @@ export interface HandshakePayload {
   readonly kind: 'handshake-payload';
   readonly establishment: EstablishmentPart;
   readonly boot: SignedBytes;
-  /** Ed25519("HCTH1:bind" 00 ‖ role ‖ h); 64 bytes. */
+  /** The sender's 64-byte signature that binds its identity to this handshake: Ed25519("HCTH1:bind" 00 ‖ role ‖ h). */
   readonly binding: Uint8Array;
   readonly resume: ResumeBlock | null;
   readonly ledger: { readonly term: number; readonly commit: number };
   /** Proof of hardware binding, opaque here. */
   readonly hardwareQuote: Uint8Array | null;
-  /** Membership record, opaque here: a member whose ledger is behind can still verify this one. */
+  /** The sender's encoded membership record, with which a member whose ledger is behind can still verify the sender. */
   readonly record: Uint8Array | null;
   /** The sender's host name, for admission. A member's name comes from the ledger. */
   readonly name?: string;
-  /** The receiver's address as the sender sees it. Optional. */
+  /** The receiver's address as the sender sees it, used to detect relays. */
   readonly seenAt?: string;
-  /** The owner's resolution that the sender is the original. It is sent here because a copy of the sole voter holds the links that would deliver it. */
+  /**
+   * The owner's resolution that the sender is the original, not the copy. It is sent in the handshake because a copy of
+   * the sole voter holds the links that would otherwise deliver it.
+   */
   readonly settlement?: SignedBytes;
 }
 
 /** What the receiver of a resume block decided. */
 export type ResumeVerdict = 'first-contact' | 'continue' | 'restart' | 'fast-forward';
 
-/** Ends the handshake: the peer is accepted with this role and these limits. */
+/** The message that completes a handshake: the peer is accepted with this role and these limits. */
 export interface Accept {
   readonly kind: 'accept';
-  /** 32 bytes; null when this side is not (yet) in a mesh. */
+  /** The sender's 32-byte mesh id; null if the sender is not in a mesh. */
   readonly meshId: Uint8Array | null;
   readonly level: 0 | 1 | 2 | 3 | 4;
-  /** `member`, `voter`, `observer`, `lobby`, … */
+  /** The role in which the peer is accepted, such as `member`, `voter`, `observer` or `lobby`. */
   readonly role: string;
   readonly verdict: ResumeVerdict;
-  /** Only from the responder, which learns the initiator's identity after sending its handshake payload. */
+  /**
+   * The responder's resume block; null from the initiator. The responder sends it here because it learns the
+   * initiator's identity only after sending its handshake payload.
+   */
   readonly resume: ResumeBlock | null;
   readonly limits: {
     readonly payloadBytesMax: number;
     readonly framesPerSecond: number;
     readonly bytesPerSecond: number;
   };
-  /** Genesis and signed membership record for a joiner; opaque here. */
+  /** The encoded genesis and signed membership record for a joining node; otherwise null. */
   readonly proof: Uint8Array | null;
 }
 
-/** Ends the attempt. */
+/** The message that refuses a handshake. */
 export interface Reject {
   readonly kind: 'reject';
   readonly code: RefusalCode;
-  /** The receiver's own signatures that show why (R2). */
+  /** Signed objects that justify the refusal, such as the receiver's own signatures (R2). */
   readonly evidence: readonly SignedBytes[];
-  /** Earliest useful next attempt; null for "this will not change by waiting". */
+  /** The time to wait before a retry, in milliseconds; null if the sender suggests none. */
   readonly retryAfterMs: number | null;
 }
 
-/** Ends a session; carries a last checkpoint where there is one. */
+/** The message that ends a session. It carries a final checkpoint if there is one. */
 export interface Bye {
   readonly kind: 'bye';
   readonly code: RefusalCode | FarewellCode;
@@ -124,20 +136,23 @@ export interface Ping {
   readonly challenge: Uint8Array;
 }
 
-/** Answer to a PING: its number and challenge. */
+/** The response to a PING, which echoes its id and challenge. */
 export interface Pong {
   readonly kind: 'pong';
   readonly id: number;
   readonly challenge: Uint8Array;
 }
 
-/** A signed checkpoint; its body belongs to mesh/hcth. */
+/** A message with a signed checkpoint, whose body is defined in mesh/hcth. */
 export interface Ckpt {
   readonly kind: 'ckpt';
   readonly checkpoint: SignedBytes;
 }
 
-/** "What I sent after `from` up to `to` is lost; the chain goes on from `head`". `head` has 32 bytes. */
+/**
+ * Declares that the sender's frames after `from` up to `to` were lost, and that its hash chain continues from `head`
+ * (32 bytes).
+ */
 export interface Void {
   readonly kind: 'void';
   readonly from: number;
@@ -145,23 +160,23 @@ export interface Void {
   readonly head: Uint8Array;
 }
 
-/** Which label a piece of evidence was signed under. */
+/** The kind of a signed object in an EVIDENCE message, which determines the label under which it was signed. */
 export type EvidenceKind = 'icp' | 'rot' | 'boot' | 'stm' | 'ck';
 
-/** The receiver's own signatures, shown to it (H-10), or a proof of equivocation. */
+/** A message that presents the receiver's own signatures to it (H-10), or a proof of equivocation. */
 export interface Evidence {
   readonly kind: 'evidence';
   readonly items: readonly { readonly of: EvidenceKind; readonly object: SignedBytes }[];
 }
 
-/** Asks for establishment events of an identity, from an index on. `aid` has 32 bytes. */
+/** A request for an identity's establishment (key) events, from index `from` on. `aid` has 32 bytes. */
 export interface EstFetch {
   readonly kind: 'est-fetch';
   readonly aid: Uint8Array;
   readonly from: number;
 }
 
-/** Establishment events of an identity. */
+/** A message with an identity's establishment (key) events, starting at index `from`. */
 export interface Est {
   readonly kind: 'est';
   readonly aid: Uint8Array;
@@ -169,13 +184,13 @@ export interface Est {
   readonly events: readonly SignedBytes[];
 }
 
-/** Ledger replication; the body belongs to mesh/consensus. */
+/** A log replication message, whose body is defined in mesh/consensus. */
 export interface Raft {
   readonly kind: 'raft';
   readonly body: Uint8Array;
 }
 
-/** What a gossip body is about; the numbers are the protocol. */
+/** The gossip topics, which identify the kind of a gossip body. The numbers are part of the wire protocol. */
 export const GOSSIP_TOPIC = {
   MEMBERSHIP: 1,
   STATEMENT: 2,
@@ -196,7 +211,10 @@ export const GOSSIP_TOPIC = {
   CIRCUIT: 18,
 } as const;
 
-/** News about `origin` (32 bytes); of two bodies on one topic the larger serial is newer. Unknown topics are dropped, not refused. */
+/**
+ * A gossip message about the identity `origin` (32 bytes). Of two bodies on one topic, the one with the larger serial
+ * is newer. Unknown topics are dropped, not refused.
+ */
 export interface Gossip {
   readonly kind: 'gossip';
   readonly topic: number;
@@ -205,25 +223,25 @@ export interface Gossip {
   readonly body: Uint8Array;
 }
 
-/** A call. Delivery is at most once, so calls that change something carry an idempotency key (16 bytes). */
+/** An RPC request. Delivery is at most once, so requests that change something carry an idempotency key (16 bytes). */
 export interface Req {
   readonly kind: 'req';
   readonly id: number;
   readonly key: Uint8Array | null;
   readonly method: string;
-  /** How long the caller waits; 0 for "as long as the link lives". */
+  /** How long the caller waits for the response; 0 means for as long as the link stays open. */
   readonly timeoutMs: number;
   readonly body: Uint8Array;
 }
 
-/** The result of a call. */
+/** The successful response to an RPC request. */
 export interface Res {
   readonly kind: 'res';
   readonly id: number;
   readonly body: Uint8Array;
 }
 
-/** A call failed: a stable code and a sentence. */
+/** The error response to an RPC request: a stable code and a message. */
 export interface Err {
   readonly kind: 'err';
   readonly id: number;
@@ -231,17 +249,17 @@ export interface Err {
   readonly text: string;
 }
 
-/** The caller no longer waits. */
+/** Cancels an RPC request, because the caller no longer waits for its response. */
 export interface Cancel {
   readonly kind: 'cancel';
   readonly id: number;
 }
 
-/** A transfer described before it starts: one 32-byte SHA-256 digest per chunk, in order. */
+/** Announces a bulk transfer before it starts, with one 32-byte SHA-256 digest per chunk, in order. */
 export interface BulkOffer {
   readonly kind: 'bulk-offer';
   readonly id: number;
-  /** What it is for, e.g. `file`. */
+  /** The kind of transfer, such as `file`. */
   readonly purpose: string;
   readonly bytes: number;
   readonly chunkBytes: number;
@@ -255,7 +273,7 @@ export interface BulkChunk {
   readonly data: Uint8Array;
 }
 
-/** What the receiver of a transfer wants: the next chunk index, nothing more, or to stop. */
+/** The receiver's response in a bulk transfer: it wants the chunk `next`, has all chunks, or refuses the transfer. */
 export interface BulkAck {
   readonly kind: 'bulk-ack';
   readonly id: number;
@@ -263,7 +281,7 @@ export interface BulkAck {
   readonly next: number;
 }
 
-/** An applicant's details, for the user who approves it. `capabilities` is opaque here. */
+/** An applicant's details, for the user who approves it. `capabilities` is encoded, and not decoded at this layer. */
 export interface AdmitReq {
   readonly kind: 'admit-req';
   readonly name: string;
@@ -289,7 +307,7 @@ export interface Welcome {
   readonly record: Uint8Array;
 }
 
-/** Sentinel reports; opaque here. */
+/** A Sentinel report, whose body is not decoded at this layer. */
 export interface Sentinel {
   readonly kind: 'sentinel';
   readonly body: Uint8Array;
@@ -324,5 +342,8 @@ export type SessionMessage =
   | Welcome
   | Sentinel;
 
-/** Everything with a codec of its own (HS1–HS3 carry Noise messages, whose payload is {@link HandshakePayload}). */
+/**
+ * Every message that has its own codec. HS1–HS3 are not included: they carry Noise messages, whose payload is {@link
+ * HandshakePayload}.
+ */
 export type Message = OpeningMessage | SessionMessage;

@@ -1,7 +1,7 @@
 /**
- * The refusal codes: the one list of reasons for which a connection, a frame or a request is turned
- * away. A code travels in REJECT and BYE and appears in the event stream; codes are API, texts are not.
- * Must never contain anything that depends on the peer's bytes: the texts are shown to people.
+ * The refusal codes: all reasons for which a connection, a frame or a request is refused. A code is sent in REJECT and
+ * BYE and appears in the event stream; the codes are API, but their texts are not. The texts are shown to people, so
+ * they must never contain anything that depends on the peer's bytes.
  */
 
 const texts = {
@@ -41,10 +41,10 @@ const texts = {
   STATE_DEGRADED: "this node's stored state is damaged; it makes no decisions until it has caught up",
 } as const;
 
-/** A reason for turning something away; stable across versions. */
+/** The code of a reason for refusing a connection, a frame or a request. Codes are stable across versions. */
 export type RefusalCode = keyof typeof texts;
 
-/** Why a BYE was sent when nothing was wrong. */
+/** The code of a BYE that closes a session gracefully, without an error. */
 export type FarewellCode = 'SHUTDOWN' | 'LEAVE' | 'RENEW';
 
 const farewells: Readonly<Record<FarewellCode, string>> = {
@@ -56,7 +56,7 @@ const farewells: Readonly<Record<FarewellCode, string>> = {
 /** All refusal codes (W-17). */
 export const refusalCodes: readonly RefusalCode[] = Object.keys(texts).filter(isRefusalCode);
 
-/** One plain sentence, without particulars. */
+/** Returns a general one-sentence description of a refusal or BYE code. */
 export function refusalText(code: RefusalCode | FarewellCode): string {
   return isRefusalCode(code) ? texts[code] : farewells[code];
 }
@@ -65,7 +65,7 @@ export function isRefusalCode(code: string): code is RefusalCode {
   return Object.hasOwn(texts, code);
 }
 
-/** Whether a text from the wire is an orderly farewell. */
+/** Whether a code from the wire stands for a graceful close. */
 export function isFarewellCode(code: string): code is FarewellCode {
   return Object.hasOwn(farewells, code);
 }

@@ -1,15 +1,13 @@
-/**
- * RPC methods between members. The name travels with each request; both ends know the codecs.
- */
+/** Defines RPC methods between members. Each request carries the method's name; both ends already have its codecs. */
 import { BYTES, type Shape } from '#core/msgpack/shape.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 
-/** A name with its request and response codecs. Create it once and reuse it. */
+/** An RPC method: a name with its request and response codecs. Create it once and reuse it. */
 export class RpcMethod<Request, Response> {
   readonly name: string;
   readonly request: Shape<Request>;
   readonly response: Shape<Response>;
-  /** The name as it travels. */
+  /** The method's name, already encoded as an RMP string. */
   readonly spelled: Uint8Array;
 
   constructor(name: string, request: Shape<Request>, response: Shape<Response>) {
@@ -22,7 +20,7 @@ export class RpcMethod<Request, Response> {
   }
 }
 
-/** A method with opaque payloads. */
+/** Returns an RPC method whose request and response are raw bytes. */
 export function bytesMethod(name: string): RpcMethod<Uint8Array, Uint8Array> {
   return new RpcMethod(name, BYTES, BYTES);
 }

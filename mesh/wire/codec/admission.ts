@@ -1,5 +1,6 @@
 /**
- * ADMIT_REQ, ADMIT_STATUS and WELCOME: the conversation of the lobby. Maps: rare, and likely to grow.
+ * Encodes ADMIT_REQ, ADMIT_STATUS and WELCOME, the messages between a voter and a machine that waits for approval. They
+ * are maps, because they are rare and may gain fields.
  */
 import { binField, intField, strField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -12,7 +13,7 @@ import { DIGEST_BYTES } from './handshake-payload.ts';
 
 const states: readonly AdmitStatus['state'][] = ['waiting', 'approved', 'denied', 'expired'];
 
-/** The payload of an ADMIT_REQ frame. */
+/** Encodes the payload of an ADMIT_REQ frame. */
 export function encodeAdmitReq(message: AdmitReq): Uint8Array {
   return encodeRmp({ cap: message.capabilities, n: message.name, rl: message.role });
 }
@@ -21,7 +22,7 @@ export function decodeAdmitReq(payload: Uint8Array): Decoded<AdmitReq> {
   return decodeDocument(reqForm, payload);
 }
 
-/** The payload of an ADMIT_STATUS frame. */
+/** Encodes the payload of an ADMIT_STATUS frame. */
 export function encodeAdmitStatus(message: AdmitStatus): Uint8Array {
   return encodeRmp({ rm: message.remainingMs ?? undefined, st: message.state, why: message.reason ?? undefined });
 }
@@ -30,7 +31,7 @@ export function decodeAdmitStatus(payload: Uint8Array): Decoded<AdmitStatus> {
   return decodeDocument(statusForm, payload);
 }
 
-/** The payload of a WELCOME frame. */
+/** Encodes the payload of a WELCOME frame. */
 export function encodeWelcome(message: Welcome): Uint8Array {
   return encodeRmp({ gn: message.genesis, id: message.meshId, rec: message.record, rl: message.role });
 }

@@ -1,7 +1,7 @@
 /**
- * BATCH: all messages of one event-loop turn in one frame, because one seal, one chain step and one
- * write cost nearly the same for one message as for a hundred. A frame of one message goes out plain.
- * The header's type and channel are those of the first message.
+ * Batches all messages of one event-loop turn into one frame, because one encryption, one chain step and one write cost
+ * nearly the same for one message as for a hundred. A single message is sent without the batch wrapper. The header's
+ * type and channel are those of the first message.
  */
 import { assert } from '#core/errors/assert.ts';
 import type { Shape } from '#core/msgpack/shape.ts';
@@ -21,43 +21,48 @@ export interface Batch {
   readonly payload: Uint8Array;
 }
 
-/** Room for the array head in front, which is only known at the end. */
+/** The bytes reserved at the front of the buffer for the array header, whose count is known only at the end. */
 const HEAD_BYTES = 3;
-/** A turn of an idle link fits: heartbeat, checkpoint. */
+/** The initial size of the buffer, which fits an idle link's heartbeat and checkpoint. */
 const BATCH_BYTES_START = 1_024;
-/** Room for the head of an entry: array, type, channel, bin 32. */
+/** The most bytes of an entry's header: array, type, channel, bin 32. */
 const ENTRY_HEAD_BYTES = 1 + 2 + 1 + 5;
 
 /**
- * Collects messages into one reused buffer.
- * Invariants: the buffer holds HEAD_BYTES of room, then `entries` finished entries; a payload handed out is valid until
- * the next {@link add}.
+ * Collects messages into one reused buffer. Invariants: the buffer holds HEAD_BYTES of reserved space, then `entries`
+ * finished entries; a returned payload is valid until the next {@link add}.
  */
 export class BatchWriter {
-  /** Grows to what the busiest turn needed, and is then reused: most links never need more than this. */
+  /** The reused buffer. It grows to the size of the largest batch; most links never exceed the initial size. */
   readonly #body = new RmpWriter(BATCH_BYTES_START);
   #bytesMax: number;
   #entries = 0;
-  /** Bytes of finished entries, the room in front included. */
+  /** The bytes of the finished entries, including the reserved space at the front. */
   #end = 0;
-  /** Size of the newest message: the next one is probably like it, and is then written where it stays. */
+  /**
+   * The size of the last message, used as a guess for the next message's length prefix, so that its bytes rarely have
+   * to move.
+   */
   #guess = 0;
   /** The size of the last call or response body. */
   #bodyGuess = 0;
   #first: { readonly type: number; readonly channel: number; readonly start: number } | undefined;
 
-  /** @param bytesMax what the receiver accepts as wire payload, less the tag; never more than BATCH_BYTES_MAX is collected */
+  /**
+   * @param bytesMax the largest payload that the receiver accepts, less the authentication tag. It is capped at
+   * BATCH_BYTES_MAX.
+   */
   constructor(bytesMax: number = BATCH_BYTES_MAX) {
     this.#bytesMax = Math.min(bytesMax, BATCH_BYTES_MAX);
   }
 
-  /** The receiver has said what it accepts; nothing is collected yet. */
+  /** Sets the size limit to what the receiver accepts. The batch must be empty. */
   limitTo(bytesMax: number): void {
     assert(this.#entries === 0, 'the limit of a batch is set between batches');
     this.#bytesMax = Math.min(bytesMax, BATCH_BYTES_MAX);
   }
 
-  /** Messages collected. */
+  /** The number of messages in the batch. */
   get size(): number {
     return this.#entries;
   }
@@ -67,8 +72,9 @@ export class BatchWriter {
   }
 
   /**
-   * Add a message; false when the batch is full, and nothing was added: take it and add again. A message larger than a
-   * whole batch is taken alone. The channel is the usual one of its type unless another is wanted.
+   * Adds a message. Returns false, adding nothing, if the batch is full: the caller must then {@link take} the batch
+   * and add the message again. An empty batch accepts a message of any size. `wanted` overrides the usual channel of
+   * the message's type.
    */
   add(message: SessionMessage, wanted?: number): boolean {
     const type = typeOf(message);
@@ -88,7 +94,7 @@ export class BatchWriter {
     return this.#close(MESSAGE_TYPE.REQ, CHANNEL.RPC, start);
   }
 
-  /** The same for an answer. */
+  /** Like {@link addCall}, for an RPC response. */
   addResponse<Response>(id: number, shape: Shape<Response>, answer: Response): boolean {
     const start = this.#open(MESSAGE_TYPE.RES, CHANNEL.RPC);
     if (start === undefined) return false;
@@ -97,7 +103,7 @@ export class BatchWriter {
     return this.#close(MESSAGE_TYPE.RES, CHANNEL.RPC, start);
   }
 
-  /** What was collected, as one payload; undefined when there is nothing. */
+  /** Returns the collected messages as one payload and empties the batch. Returns undefined if the batch is empty. */
   take(): Batch | undefined {
     const first = this.#first;
     if (first === undefined) return undefined;
@@ -107,13 +113,16 @@ export class BatchWriter {
     this.#first = undefined;
     this.#body.reset(this.#end);
     if (count === 1) return { type, channel, flags: 0, payload: this.#body.written(first.start) };
-    // The shortest head differs in size, so it is written right before the first entry.
+    // The canonical array header has one or three bytes, so it is written to end right before the first entry.
     const start = count < 16 ? HEAD_BYTES - 1 : 0;
     this.#body.patch(start, count < 16 ? Uint8Array.of(0x90 | count) : Uint8Array.of(0xdc, count >> 8, count & 0xff));
     return { type, channel, flags: FLAG.BATCH, payload: this.#body.written(start) };
   }
 
-  /** Begin an entry; where its payload begins, undefined when no entry more is allowed. */
+  /**
+   * Begins an entry, and returns the offset of its payload. Returns undefined if the batch has the most entries
+   * allowed.
+   */
   #open(type: number, channel: number): number | undefined {
     if (this.#entries === BATCH_ENTRIES_MAX) return undefined;
     const body = this.#body;
@@ -130,7 +139,7 @@ export class BatchWriter {
     return body.openBin(this.#guess);
   }
 
-  /** A value as the bin in which it travels. */
+  /** Writes a request or response value, wrapped in a `bin`. */
   #writeBody<Value>(shape: Shape<Value>, value: Value): void {
     const body = this.#body;
     const guess = this.#bodyGuess;
@@ -140,7 +149,7 @@ export class BatchWriter {
     body.closeBin(start, guess);
   }
 
-  /** End the entry whose payload begins at `opened`; false when it does not fit, and is gone. */
+  /** Finishes the entry whose payload begins at `opened`. If the entry does not fit, removes it and returns false. */
   #close(type: number, channel: number, opened: number): boolean {
     const body = this.#body;
     const size = body.length - opened;

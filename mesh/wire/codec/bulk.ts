@@ -1,5 +1,6 @@
 /**
- * Bulk transfers: BULK_OFFER, BULK_CHUNK, BULK_ACK (no fragmentation, chunks under a manifest instead).
+ * Encodes BULK_OFFER, BULK_CHUNK and BULK_ACK. A bulk transfer is not fragmented; it is sent as chunks that an offer
+ * describes.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
@@ -12,7 +13,7 @@ import { complete } from './positional.ts';
 /** States of a BULK_ACK in the order of their numbers on the wire. */
 const ackStates: readonly BulkAck['state'][] = ['want', 'done', 'refused'];
 
-/** `[id, purpose, bytes, chunkBytes, digests]`. */
+/** Writes a BULK_OFFER as `[id, purpose, bytes, chunkBytes, digests]`. */
 export function writeBulkOffer(writer: RmpWriter, message: BulkOffer): void {
   writer.arrayHead(5);
   writer.int(message.id);
@@ -22,7 +23,7 @@ export function writeBulkOffer(writer: RmpWriter, message: BulkOffer): void {
   writer.bin(message.digests);
 }
 
-/** Decode a BULK_OFFER; the number of digests must fit the sizes. */
+/** Decodes a BULK_OFFER. The number of digests must match the number of chunks. */
 export function decodeBulkOffer(payload: Uint8Array): Decoded<BulkOffer> {
   const reader = new RmpReader(payload);
   return complete('BULK_OFFER', reader, readOffer(reader));
@@ -47,7 +48,7 @@ function readOffer(reader: RmpReader): BulkOffer | undefined {
   return fits ? { kind: 'bulk-offer', id, purpose, bytes, chunkBytes, digests } : undefined;
 }
 
-/** `[id, index, data]`. */
+/** Writes a BULK_CHUNK as `[id, index, data]`. */
 export function writeBulkChunk(writer: RmpWriter, message: BulkChunk): void {
   writer.arrayHead(3);
   writer.int(message.id);
@@ -68,7 +69,7 @@ export function decodeBulkChunk(payload: Uint8Array): Decoded<BulkChunk> {
   );
 }
 
-/** `[id, state, next]`. */
+/** Writes a BULK_ACK as `[id, state, next]`. */
 export function writeBulkAck(writer: RmpWriter, message: BulkAck): void {
   writer.arrayHead(3);
   writer.int(message.id);

@@ -9,7 +9,7 @@ import { complete, writeBinOrNil } from './positional.ts';
 
 export const IDEMPOTENCY_KEY_BYTES = 16;
 
-/** `[id, key | nil, method, timeout, body]`. */
+/** Writes a REQ as `[id, key | nil, method, timeout, body]`. */
 export function writeReq(writer: RmpWriter, message: Req): void {
   writer.arrayHead(5);
   writer.int(message.id);
@@ -38,7 +38,7 @@ export interface ReqInPlace {
   readonly end: number;
 }
 
-/** Reads a REQ. `likely` is the caller's previous method, which avoids allocating the name. */
+/** Reads a REQ in place. `likely` is the peer's previous method, which avoids allocating the name if it repeats. */
 export function readReq(reader: RmpReader, likely?: KnownText): ReqInPlace | undefined {
   if (reader.arrayHead() !== 5) return undefined;
   const id = reader.uint();
@@ -64,14 +64,14 @@ export function reqOf({ id, key, method, timeoutMs, start, end }: ReqInPlace, re
   return { kind: 'req', id, key, method, timeoutMs, body: record.subarray(start, end) };
 }
 
-/** `[id, body]`. */
+/** Writes a RES as `[id, body]`. */
 export function writeRes(writer: RmpWriter, message: Res): void {
   writer.arrayHead(2);
   writer.int(message.id);
   writer.bin(message.body);
 }
 
-/** The same up to the body. */
+/** Writes a RES up to its body. */
 export function writeResHead(writer: RmpWriter, id: number): void {
   writer.arrayHead(2);
   writer.int(id);
@@ -102,7 +102,7 @@ export function resOf({ id, start, end }: ResInPlace, record: Uint8Array): Res {
   return { kind: 'res', id, body: record.subarray(start, end) };
 }
 
-/** `[id, code, text]`. */
+/** Writes an ERR as `[id, code, text]`. */
 export function writeErr(writer: RmpWriter, message: Err): void {
   writer.arrayHead(3);
   writer.int(message.id);
@@ -122,7 +122,7 @@ export function decodeErr(payload: Uint8Array): Decoded<Err> {
   );
 }
 
-/** `[id]`. */
+/** Writes a CANCEL as `[id]`. */
 export function writeCancel(writer: RmpWriter, message: Cancel): void {
   writer.arrayHead(1);
   writer.int(message.id);
@@ -134,7 +134,7 @@ export function decodeCancel(payload: Uint8Array): Decoded<Cancel> {
   return complete('CANCEL', reader, id === undefined ? undefined : { kind: 'cancel', id });
 }
 
-/** `[topic, origin, serial, body]`. */
+/** Writes a GOSSIP as `[topic, origin, serial, body]`. */
 export function writeGossip(writer: RmpWriter, message: Gossip): void {
   writer.arrayHead(4);
   writer.int(message.topic);

@@ -1,19 +1,17 @@
-/**
- * Decoding of messages that are maps: the scanner and msgpackr, then a map with no fields but the known ones.
- */
+/** Decodes the messages that are RMP maps, and refuses unknown fields. */
 import { hasOnly, mapOf } from '#core/msgpack/fields.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
 import type { RmpMap, RmpMode } from '#core/msgpack/value.ts';
 import { type Decoded, decoded } from '../decoded.ts';
 import { malformed } from './positional.ts';
 
-/** How one kind of document is read. */
+/** Describes how to decode one kind of map message. */
 export interface DocumentCodec<T> {
   readonly name: string;
-  /** All fields there are; null tolerates unknown ones (HELLO, so that a newer agent can still be answered). */
+  /** The allowed field names. Null allows unknown fields, as for HELLO, so that a newer agent still gets a response. */
   readonly fields: readonly string[] | null;
   readonly mode: RmpMode;
-  /** The typed message, or `undefined` where a field is missing, of another type or out of bounds. */
+  /** Returns the typed message, or undefined if a field is missing, of the wrong type or out of bounds. */
   readonly read: (map: RmpMap) => T | undefined;
 }
 

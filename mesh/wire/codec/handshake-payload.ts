@@ -13,7 +13,7 @@ export const DIGEST_BYTES = 32;
 export const NONCE_BYTES = 16;
 const INCARNATION_MAX = 0xffff_ffff;
 
-/** The plaintext payload of HS2 or HS3. */
+/** Encodes the payload of the handshake message HS2 or HS3, before encryption. */
 export function encodeHandshakePayload(payload: HandshakePayload): Uint8Array {
   const { establishment } = payload;
   return encodeRmp({
@@ -99,8 +99,10 @@ function establishmentOf(value: RmpValue | undefined): EstablishmentPart | undef
   return digest === undefined || count === undefined ? undefined : { kind: 'digest', digest, count };
 }
 
-// A resume block is [own checkpoint | nil, peer checkpoint | nil, sent, received | nil].
-/** A resume block as an RMP value; ACCEPT carries one too. */
+/**
+ * Converts a resume block, which ACCEPT also carries, to the RMP value `[own checkpoint | nil, peer checkpoint | nil,
+ * sent, received | nil]`.
+ */
 export function resumeInput(resume: ResumeBlock): RmpInput {
   return [
     resume.ownCheckpoint === null ? null : signed(resume.ownCheckpoint),

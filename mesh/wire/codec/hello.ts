@@ -1,6 +1,6 @@
 /**
- * HELLO is plaintext from an unauthenticated peer, so it is kept small. The initiator offers a list of versions and the responder answers with one
- * number, which also distinguishes the two.
+ * Encodes HELLO, which is plaintext from an unauthenticated peer and is therefore kept small. The initiator offers a
+ * list of versions and the responder returns one number, which also distinguishes the two messages.
  */
 import { binField, intField, intOf, listField } from '#core/msgpack/fields.ts';
 import { encodeRmp } from '#core/msgpack/encode.ts';
@@ -11,12 +11,12 @@ import type { Hello, HelloMode } from '../message.ts';
 import { type DocumentCodec, decodeDocument } from './document.ts';
 
 export const MESH_TAG_BYTES = 8;
-/** Bytes of a token's public name. */
+/** The length in bytes of an invitation's public id. */
 export const TOKEN_ID_BYTES = 8;
 export const HELLO_RANDOM_BYTES = 16;
 const VERSION_MAX = 255;
 
-/** The payload of a HELLO frame. */
+/** Encodes the payload of a HELLO frame. */
 export function encodeHello(hello: Hello): Uint8Array {
   return encodeRmp({
     fb: hello.features,

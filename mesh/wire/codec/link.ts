@@ -1,6 +1,6 @@
 /**
- * Messages that keep a link and its history: PING, PONG, CKPT, VOID, EVIDENCE, EST_FETCH, EST.
- * All by position; the two heartbeats are among the hottest messages there are.
+ * Encodes the messages that maintain a link and its history: PING, PONG, CKPT, VOID, EVIDENCE, EST_FETCH and EST. All
+ * are arrays by position, because PING and PONG are among the most frequent messages.
  */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
@@ -15,7 +15,7 @@ export const CHALLENGE_BYTES = 16;
 /** Evidence kinds in the order of their numbers on the wire. */
 const evidenceKinds: readonly EvidenceKind[] = ['icp', 'rot', 'boot', 'stm', 'ck'];
 
-/** `[id, challenge]`. */
+/** Writes a PING or PONG as `[id, challenge]`. */
 export function writeHeartbeat(writer: RmpWriter, message: Ping | Pong): void {
   writer.arrayHead(2);
   writer.int(message.id);
@@ -41,7 +41,7 @@ function readHeartbeat(reader: RmpReader): { id: number; challenge: Uint8Array }
   return id === undefined || challenge === undefined ? undefined : { id, challenge };
 }
 
-/** `[body, sig]`. */
+/** Writes a CKPT as `[body, sig]`. */
 export function writeCkpt(writer: RmpWriter, message: Ckpt): void {
   writeSigned(writer, message.checkpoint);
 }
@@ -52,7 +52,7 @@ export function decodeCkpt(payload: Uint8Array): Decoded<Ckpt> {
   return complete('CKPT', reader, checkpoint && { kind: 'ckpt', checkpoint });
 }
 
-/** `[r, s, head_s]`. */
+/** Writes a VOID as `[from, to, head]`. */
 export function writeVoid(writer: RmpWriter, message: Void): void {
   writer.arrayHead(3);
   writer.int(message.from);
@@ -60,7 +60,7 @@ export function writeVoid(writer: RmpWriter, message: Void): void {
   writer.bin(message.head);
 }
 
-/** Decode a VOID; a range that goes backwards is malformed. */
+/** Decodes a VOID. A range that goes backwards is malformed. */
 export function decodeVoid(payload: Uint8Array): Decoded<Void> {
   const reader = new RmpReader(payload);
   return complete('VOID', reader, readVoid(reader));
@@ -76,7 +76,7 @@ function readVoid(reader: RmpReader): Void | undefined {
     : { kind: 'void', from, to, head };
 }
 
-/** `[[kind, body, sig], …]`. */
+/** Writes an EVIDENCE message as `[[kind, body, sig], …]`. */
 export function writeEvidence(writer: RmpWriter, message: Evidence): void {
   writer.arrayHead(message.items.length);
   for (const { of, object } of message.items) {
@@ -107,7 +107,7 @@ function readEvidence(reader: RmpReader): Evidence | undefined {
   return { kind: 'evidence', items };
 }
 
-/** `[aid, from]`. */
+/** Writes an EST_FETCH as `[aid, from]`. */
 export function writeEstFetch(writer: RmpWriter, message: EstFetch): void {
   writer.arrayHead(2);
   writer.bin(message.aid);
@@ -125,7 +125,7 @@ export function decodeEstFetch(payload: Uint8Array): Decoded<EstFetch> {
   );
 }
 
-/** `[aid, from, [[body, sig], …]]`. */
+/** Writes an EST as `[aid, from, [[body, sig], …]]`. */
 export function writeEst(writer: RmpWriter, message: Est): void {
   writer.arrayHead(3);
   writer.bin(message.aid);

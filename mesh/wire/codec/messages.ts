@@ -1,6 +1,6 @@
 /**
- * The one table from message types to their codecs; the compiler checks that none is missing. HS1–HS3 are not here:
- * they carry Noise messages, and what those carry is decoded by `codec/handshake-payload.ts`.
+ * Maps message types to their codecs; the compiler checks that none is missing. HS1–HS3 are not included: they carry
+ * Noise messages, whose payload `codec/handshake-payload.ts` decodes.
  */
 import { unreachable } from '#core/errors/assert.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -59,10 +59,10 @@ export function typeOf(message: Message): MessageType {
   return types[message.kind];
 }
 
-/** Reused by every call. */
+/** The writer that every encoding reuses. */
 const scratch = new RmpWriter(1_024);
 
-/** The payload of a message in a buffer of its own. */
+/** Encodes a message's payload into a new buffer. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = scratch.reset();
   writeMessage(writer, message);
@@ -153,7 +153,7 @@ const decoders: ReadonlyMap<number, (payload: Uint8Array) => Decoded<Message>> =
   [MESSAGE_TYPE.SENTINEL, call.decodeSentinel],
 ]);
 
-/** Decode a payload by its type; the caller has dropped ignorable types (0x80 and above) before. */
+/** Decodes a payload by its message type. The caller must already have dropped ignorable types (0x80 and above). */
 export function decodeMessage(type: number, payload: Uint8Array): Decoded<Message> {
   const decode = decoders.get(type);
   return decode === undefined

@@ -1,6 +1,6 @@
 /**
- * Small pieces that several codecs share: signed objects, optional values and names, written and read by position.
- * A reader answers `undefined` for anything that is not exactly in form.
+ * Helpers that several codecs share: signed objects, optional values and names, written and read by position. A reader
+ * returns undefined for anything that is malformed.
  */
 import { binOf, listOf, strOf } from '#core/msgpack/fields.ts';
 import type { RmpReader } from '#core/msgpack/reader.ts';
@@ -14,20 +14,20 @@ import { type RefusalCode, isRefusalCode } from '../refusal.ts';
 /** Bytes of an Ed25519 signature. */
 export const SIGNATURE_BYTES = 64;
 
-/** `[body, sig]`. */
+/** Writes a signed object as `[body, sig]`. */
 export function writeSigned(writer: RmpWriter, object: SignedBytes): void {
   writer.arrayHead(2);
   writer.bin(object.body);
   writer.bin(object.sig);
 }
 
-/** A bin or nil. */
+/** Writes bytes as a `bin`, or `nil` for null. */
 export function writeBinOrNil(writer: RmpWriter, bytes: Uint8Array | null): void {
   if (bytes === null) writer.nil();
   else writer.bin(bytes);
 }
 
-/** Reads `[body, sig]`. */
+/** Reads a signed object written as `[body, sig]`. Returns undefined if it is malformed. */
 export function readSigned(reader: RmpReader): SignedBytes | undefined {
   if (reader.arrayHead() !== 2) return undefined;
   const body = reader.bin();
@@ -52,7 +52,7 @@ export function writeSignedList(writer: RmpWriter, list: readonly SignedBytes[])
   for (const item of list) writeSigned(writer, item);
 }
 
-/** A decoded value as a signed object. */
+/** Converts a decoded `[body, sig]` value to a signed object. Returns undefined if it is malformed. */
 export function signedOf(value: RmpValue | undefined): SignedBytes | undefined {
   const list = listOf(value, 2);
   const body = binOf(list?.[0]);
@@ -60,7 +60,7 @@ export function signedOf(value: RmpValue | undefined): SignedBytes | undefined {
   return body === undefined || sig === undefined || body.length > SIGNED_BODY_BYTES_MAX ? undefined : { body, sig };
 }
 
-/** A decoded value as a list of signed objects. */
+/** Converts a decoded value to a list of at most `countMax` signed objects. Returns undefined if it is malformed. */
 export function signedListOf(value: RmpValue | undefined, countMax: number): readonly SignedBytes[] | undefined {
   const items = listOf(value, countMax)?.map(signedOf);
   return items?.every((item) => item !== undefined) === true ? items : undefined;
@@ -71,7 +71,10 @@ export function refusalCodeOf(value: RmpValue | undefined): RefusalCode | undefi
   return code !== undefined && isRefusalCode(code) ? code : undefined;
 }
 
-/** The end of every positional decoder: a complete message and nothing behind it, or a refusal that names the message. */
+/**
+ * Finishes a positional decoder. Returns the message if it was read and no bytes remain; otherwise returns a refusal
+ * that names the message type.
+ */
 export function complete<T extends Message>(name: string, reader: RmpReader, message: T | undefined): Decoded<T> {
   if (message === undefined) return malformed(name, `unexpected value at byte ${String(reader.offset)}`);
   return reader.atEnd ? decoded(message) : malformed(name, `bytes behind the end at byte ${String(reader.offset)}`);

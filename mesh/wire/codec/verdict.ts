@@ -12,7 +12,7 @@ import { refusalCodeOf, signedListOf, signedOf } from './positional.ts';
 
 const verdicts: readonly ResumeVerdict[] = ['first-contact', 'continue', 'restart', 'fast-forward'];
 
-/** The payload of an ACCEPT frame. */
+/** Encodes the payload of an ACCEPT frame. */
 export function encodeAccept(accept: Accept): Uint8Array {
   const { limits } = accept;
   return encodeRmp({
@@ -30,7 +30,7 @@ export function decodeAccept(payload: Uint8Array): Decoded<Accept> {
   return decodeDocument(acceptForm, payload);
 }
 
-/** The payload of a REJECT frame. */
+/** Encodes the payload of a REJECT frame. */
 export function encodeReject(reject: Reject): Uint8Array {
   return encodeRmp({
     code: reject.code,
@@ -43,7 +43,7 @@ export function decodeReject(payload: Uint8Array): Decoded<Reject> {
   return decodeDocument(rejectForm, payload);
 }
 
-/** The payload of a BYE frame. */
+/** Encodes the payload of a BYE frame. */
 export function encodeBye(bye: Bye): Uint8Array {
   return encodeRmp({
     ck: bye.checkpoint === null ? undefined : [bye.checkpoint.body, bye.checkpoint.sig],
