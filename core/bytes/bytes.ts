@@ -1,6 +1,7 @@
 /** Byte string helpers: joining, comparing, big-endian numbers and text encodings. They use `Uint8Array`, so that pure code needs no `Buffer`. */
 
-// The one global that the ECMAScript library lacks and every engine has (see tsconfig.pure.json).
+// Every JavaScript engine has these two classes, but the ECMAScript type library does not declare them (see
+// tsconfig.pure.json).
 declare class TextEncoder {
   encode(text: string): Uint8Array;
   encodeInto(text: string, target: Uint8Array): { readonly written: number };
@@ -23,7 +24,7 @@ export function utf8Into(text: string, target: Uint8Array): number {
   return encoder.encodeInto(text, target).written;
 }
 
-/** The text of well-formed UTF-8 bytes, or `undefined` where they are not. */
+/** Decodes UTF-8. Returns `undefined` if the bytes are not well-formed. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     return strictDecoder.decode(bytes);
@@ -46,7 +47,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** Equality of contents. Not constant-time: for secrets use `CryptoPort.equal`. */
+/** Whether both arrays have the same contents. Not constant-time: for secrets use `CryptoPort.equal`. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let index = 0; index < a.length; index += 1) if (a[index] !== b[index]) return false;
@@ -63,14 +64,14 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** An unsigned 32-bit number, big-endian. */
+/** Encodes an unsigned 32-bit number as 4 big-endian bytes. */
 export function u32(value: number): Uint8Array {
   const out = new Uint8Array(4);
   new DataView(out.buffer).setUint32(0, value);
   return out;
 }
 
-/** An unsigned 64-bit number below 2^53, big-endian. */
+/** Encodes an unsigned number below 2^53 as 8 big-endian bytes. */
 export function u64(value: number): Uint8Array {
   const out = new Uint8Array(8);
   const view = new DataView(out.buffer);
@@ -81,14 +82,14 @@ export function u64(value: number): Uint8Array {
 
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-/** Lower-case hexadecimal. */
+/** Encodes bytes as lower-case hexadecimal. */
 export function hex(bytes: Uint8Array): string {
   let out = '';
   for (let index = 0; index < bytes.length; index += 1) out += HEX[bytes[index] ?? 0] ?? '';
   return out;
 }
 
-/** Bytes of a hexadecimal text; `undefined` where it is not one. */
+/** Decodes hexadecimal text. Returns `undefined` if the text is not hexadecimal. */
 export function fromHex(text: string): Uint8Array | undefined {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
   const out = new Uint8Array(text.length / 2);
@@ -98,12 +99,12 @@ export function fromHex(text: string): Uint8Array | undefined {
 }
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
-/** Encodes ten bits per lookup, because identities are encoded often. */
+/** The two base32 digits for each 10-bit value. Identities are encoded often, so each lookup encodes ten bits. */
 const BASE32_PAIRS: readonly string[] = Array.from(
   { length: 1_024 },
   (_, value) => BASE32.charAt(value >> 5) + BASE32.charAt(value & 31),
 );
-/** Value of a digit by its character code. */
+/** The value of each base32 digit, indexed by its character code; -1 for other characters. */
 const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) =>
   BASE32.indexOf(String.fromCharCode(code)),
 );
@@ -130,7 +131,10 @@ export function base32(bytes: Uint8Array): string {
   return out;
 }
 
-/** Bytes of an unpadded base32 text in either case; `undefined` for foreign characters or a non-zero tail. */
+/**
+ * Decodes unpadded base32 in upper or lower case. Returns `undefined` if a character, the length or the leftover bits
+ * are invalid.
+ */
 export function fromBase32(text: string): Uint8Array | undefined {
   const out = new Uint8Array(Math.floor((text.length * 5) / 8));
   let bits = 0;
@@ -168,7 +172,7 @@ export function base64url(bytes: Uint8Array): string {
   return out;
 }
 
-/** Bytes of an unpadded base64url text; `undefined` for foreign characters, a bad length or a non-zero tail. */
+/** Decodes unpadded base64url. Returns `undefined` if a character, the length or the leftover bits are invalid. */
 export function fromBase64url(text: string): Uint8Array | undefined {
   if (text.length % 4 === 1) return undefined;
   const out = new Uint8Array(Math.floor((text.length * 3) / 4));

@@ -1,4 +1,4 @@
-/** Undefined if the text is missing or is not JSON. */
+/** Parses JSON. Returns undefined if the text is missing or is not JSON. */
 export function jsonOf(text: string | null | undefined): unknown {
   try {
     return JSON.parse(text ?? '');

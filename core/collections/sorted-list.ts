@@ -1,7 +1,7 @@
 /** An ordered set, kept in chunks so that an insertion costs the same in a large set as in a small one. */
 const CHUNK_ITEMS_MAX = 512;
 
-/** Binary search: the index of the first item that is not `before`. */
+/** Returns the index of the first item for which `before` is false, by binary search. */
 export function partitionPoint<Item>(items: readonly Item[], before: (item: Item) => boolean): number {
   let low = 0;
   let high = items.length;
@@ -13,7 +13,7 @@ export function partitionPoint<Item>(items: readonly Item[], before: (item: Item
   return low;
 }
 
-/** No chunk is empty. */
+/** An ordered set, stored as a list of sorted chunks. Invariant: no chunk is empty. */
 export class SortedList<Item> {
   readonly #chunks: Item[][] = [];
   readonly #isBefore: (a: Item, b: Item) => boolean;
@@ -22,7 +22,7 @@ export class SortedList<Item> {
     this.#isBefore = isBefore;
   }
 
-  /** The item must not be in the set. */
+  /** Inserts an item, which must not be in the set yet. */
   add(item: Item): void {
     const { index, chunk, offset } = this.#find(item);
     if (this.#chunks.length === 0) this.#chunks.push(chunk);
@@ -30,14 +30,16 @@ export class SortedList<Item> {
     if (chunk.length > CHUNK_ITEMS_MAX) this.#chunks.splice(index + 1, 0, chunk.splice(CHUNK_ITEMS_MAX / 2));
   }
 
-  /** The item must be in the set. */
+  /** Removes an item, which must be in the set. */
   delete(item: Item): void {
     const { index, chunk, offset } = this.#find(item);
     chunk.splice(offset, 1);
     if (chunk.length === 0) this.#chunks.splice(index, 1);
   }
 
-  /** In order, leaving out the items before `first`. The set must not change meanwhile. */
+  /**
+   * Yields the items in order, skipping those that sort before `first`. The set must not change during the iteration.
+   */
   *values(first?: Item): Generator<Item> {
     for (
       let { index, offset } = first === undefined ? { index: 0, offset: 0 } : this.#find(first);

@@ -9,14 +9,16 @@ export interface AeadKey {
   readonly aead: unknown;
 }
 
-/** An Ed25519 key pair; `seed` is the 32-byte RFC 8032 secret, for storing only. */
+/** An Ed25519 key pair. `seed` is the 32-byte secret of RFC 8032, and is exposed only so that the key can be stored. */
 export interface SignKey {
   readonly publicKey: Uint8Array;
   readonly seed: Uint8Array;
   readonly handle: unknown;
 }
 
-/** An X25519 key pair; `secret` is the 32-byte RFC 7748 scalar, for storing only. */
+/**
+ * An X25519 key pair. `secret` is the 32-byte scalar of RFC 7748, and is exposed only so that the key can be stored.
+ */
 export interface DhKey {
   readonly publicKey: Uint8Array;
   readonly secret: Uint8Array;
@@ -42,9 +44,12 @@ export interface CryptoPort {
    * buffer, which a TCP connection may reuse once it has written it. `nonce` is 12 bytes (RFC 8439).
    */
   seal(key: AeadKey, nonce: Uint8Array, aad: Uint8Array, plaintext: Uint8Array, headroom?: number): Uint8Array;
-  /** Decrypt ciphertext followed by its tag; `undefined` when the tag does not fit. */
+  /** Decrypts ciphertext that is followed by its tag. Returns `undefined` if authentication fails. */
   open(key: AeadKey, nonce: Uint8Array, aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
-  /** Offered by an adapter for which setting up a cipher costs more than a short message. */
+  /**
+   * Sets up a cipher before its message is known. Only adapters for which the setup costs more than encrypting a short
+   * message offer this method.
+   */
   prepareSeal?(key: AeadKey, nonce: Uint8Array): Sealer;
   prepareOpen?(key: AeadKey, nonce: Uint8Array): Opener;
 
@@ -52,12 +57,14 @@ export interface CryptoPort {
   signKey(seed: Uint8Array): SignKey;
   /** 64-byte Ed25519 signature over the concatenation of the parts. */
   sign(key: SignKey, ...parts: readonly Uint8Array[]): Uint8Array;
-  /** Whether the signature over the concatenation of the parts is the public key's. Never throws on bad input. */
+  /** Whether the signature over the concatenated parts is valid for the public key. Never throws on bad input. */
   verify(publicKey: Uint8Array, signature: Uint8Array, ...parts: readonly Uint8Array[]): boolean;
 
   /** An X25519 key pair from a 32-byte scalar. */
   dhKey(secret: Uint8Array): DhKey;
-  /** X25519; `undefined` when the result is all zero or the public key is not 32 bytes. */
+  /**
+   * Computes the X25519 shared secret. Returns `undefined` if the result is all zero or the public key is not 32 bytes.
+   */
   dh(key: DhKey, publicKey: Uint8Array): Uint8Array | undefined;
 
   /** CRC-32 (ISO-HDLC), continuing from `start`. */

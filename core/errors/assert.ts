@@ -5,12 +5,12 @@ export class AssertionFailure extends Error {
   override readonly name = 'AssertionFailure';
 }
 
-/** State an invariant; kept on in production. */
+/** Throws if an invariant does not hold. Assertions stay enabled in production. */
 export function assert(condition: boolean, why: string): asserts condition {
   if (!condition) throw new AssertionFailure(why);
 }
 
-/** For the `default` of an exhaustive switch: the compiler proves it unreachable. */
+/** Marks the `default` case of an exhaustive switch, so that the compiler proves it unreachable. */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${String(value)}`);
 }

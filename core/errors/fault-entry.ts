@@ -6,7 +6,7 @@ export interface FaultEntry {
   readonly title: string;
   /** The causes, for `robonet explain`. */
   readonly why: string;
-  /** What was, and was not, changed when it is reported. */
+  /** What the failed command changed, and what it left unchanged. */
   readonly effect: string;
   /** Set if `effect` says that nothing was done. A command whose earlier steps succeeded then limits that claim to the failed step. */
   readonly changedNothing?: boolean;

@@ -22,7 +22,10 @@ export function defineErrors<Code extends DeclaredError['code']>(
   ) as Record<Code, DeclaredError>;
 }
 
-/** Thrown only by code that does I/O. Pure code returns its failures. */
+/**
+ * An expected error, with a code and a next step for the user. Only code that does I/O throws it; pure code returns its
+ * failures.
+ */
 export class Fault extends Error {
   override readonly name = 'Fault';
   readonly code: DeclaredError['code'];
@@ -33,7 +36,7 @@ export class Fault extends Error {
   readonly changedNothing: boolean;
   readonly next: string;
   readonly exit: ExitCode;
-  /** Of a call that was refused because it does not accept them. */
+  /** The data that the call would lose. Set when the call was refused because it did not accept these losses. */
   declare readonly losses?: readonly Loss[];
 
   /**
@@ -71,18 +74,18 @@ export function isFaultCode(code: string): code is FaultCode {
   return Object.hasOwn(catalogue, code);
 }
 
-/** Compare by code, never by text or class identity. */
+/** Whether `error` is a Fault, and has `code` if one is given. Use this instead of comparing messages or classes. */
 export function isFault(error: unknown, code?: DeclaredError['code']): error is Fault {
   return error instanceof Error && error.name === 'Fault' && (code === undefined || (error as Fault).code === code);
 }
 
-/** For `.catch`: a fault becomes undefined, and a bug is thrown again. */
+/** A handler for `.catch` that turns a Fault into undefined, and rethrows any other error as a bug. */
 export function ignoreFault(error: unknown): undefined {
   if (!isFault(error)) throw error;
   return undefined;
 }
 
-/** The fault of one step, as that of a command whose earlier steps succeeded. */
+/** Returns a copy of the fault whose `effect` adds that the command's earlier steps stay in effect. */
 export function afterEarlierSteps(fault: Fault): Fault {
   const effect = `The earlier steps of this command stay in effect. In the step that failed, ${fault.effect.charAt(0).toLowerCase()}${fault.effect.slice(1)}`;
   return new Fault(fault, fault.message, { effect, cause: fault.cause ?? fault, losses: fault.losses });
@@ -98,7 +101,7 @@ export function faultFromReport(report: unknown): Fault {
   const next = text('next');
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
-  // Agents of release 0.1.0 send no flag.
+  // Agents of release 0.1.0 do not send `changedNothing`.
   const changedNothing =
     typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
   const losses = parseLosses(fields['losses']);

@@ -1,11 +1,11 @@
 /** Data that exists nowhere else, and that a call would lose. */
 export interface Loss {
-  /** The same for the same data, whoever asks and whenever. A request accepts the loss by this id. */
+  /** Identifies the data, and stays the same for every caller and over time. A request accepts the loss by this id. */
   readonly id: string;
   readonly text: string;
 }
 
-/** The losses in an untrusted error report; undefined if it has no list. */
+/** Parses the list of losses in an untrusted error report. Returns undefined if `value` is not an array. */
 export function parseLosses(value: unknown): readonly Loss[] | undefined {
   if (!Array.isArray(value)) return undefined;
   return value.flatMap((item: Partial<Record<keyof Loss, unknown>> | null) =>

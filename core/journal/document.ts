@@ -6,13 +6,13 @@ import type { Checksum } from './record.ts';
 const MAGIC = 0x524e4431;
 const TAIL_BYTES = 12;
 
-/** Contents, then magic, length, CRC-32 over all before it. */
+/** Appends a trailer to the contents: the magic number, the length, and a CRC-32 of all preceding bytes. */
 export function wrapDocument(checksum: Checksum, contents: Uint8Array): Uint8Array {
   const body = concat(contents, u32(MAGIC), u32(contents.length));
   return concat(body, u32(checksum.crc32(body)));
 }
 
-/** The contents; undefined if the checksum or framing is wrong. */
+/** Returns the contents without the trailer, or undefined if the checksum or framing is wrong. */
 export function unwrapDocument(checksum: Checksum, bytes: Uint8Array): Uint8Array | undefined {
   if (bytes.length < TAIL_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

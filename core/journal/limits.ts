@@ -1,13 +1,18 @@
 /** Limits of durable files. */
 
-/** Payload of one journal record. A longer length on disk counts as corruption. */
+/** The largest payload of one journal record. A greater length on disk counts as corruption. */
 export const RECORD_BYTES_MAX = 1_048_576;
-/** Bytes after a corrupt record that are searched for valid ones; if none is found, it counts as a torn tail. */
+/**
+ * The most bytes after a corrupt record that are searched for a valid record. If none is found, the damage counts as an
+ * interrupted write.
+ */
 export const DAMAGE_SEARCH_BYTES_MAX = 67_108_864;
-/** Size of a journal file; a larger one is not read (RN-MESH-104). */
+/** The largest journal file that is read. A larger file causes RN-MESH-104. */
 export const JOURNAL_BYTES_MAX = 67_108_864;
 
-/** Corrupt journals kept beside the repaired one; the newest replaces the last. */
+/**
+ * The most corrupt journal files that are kept beside the repaired journal. A further corrupt file replaces the newest.
+ */
 export const JOURNALS_ASIDE_MAX = 4;
-/** Value of a two-slot file, such as the incarnation record. */
+/** The largest value in a two-slot file, such as the incarnation record. */
 export const SLOT_BYTES_MAX = 1_024;

@@ -8,7 +8,10 @@ import { RECORD_BYTES_MAX } from './limits.ts';
 
 /** Bytes in front of every record: u32 length, u32 CRC-32 over length and payload, big-endian. */
 export const RECORD_HEAD_BYTES = 8;
-/** Set in the length if the payload is an atomic batch: a sequence of `(u32 length, payload)`. */
+/**
+ * The bit that is set in a record's length field if the payload is an atomic batch: a sequence of `(u32 length,
+ * payload)`.
+ */
 export const BATCH_FLAG = 0x8000_0000;
 
 export type Checksum = Pick<CryptoPort, 'crc32'>;
@@ -17,7 +20,9 @@ export function recordChecksum(checksum: Checksum, payload: Uint8Array, flag: 0 
   return checksum.crc32(payload, checksum.crc32(u32(payload.length + flag)));
 }
 
-/** A record as it is stored. Empty payloads do not exist: eight zero bytes must never be a valid record. */
+/**
+ * Frames a payload as a record. The payload must not be empty, because eight zero bytes must never be a valid record.
+ */
 export function encodeRecord(checksum: Checksum, payload: Uint8Array): Uint8Array {
   assert(
     payload.length > 0 && payload.length <= RECORD_BYTES_MAX,

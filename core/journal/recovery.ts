@@ -4,13 +4,13 @@ import { BATCH_FLAG, type Checksum, decodeBatch, RECORD_HEAD_BYTES, recordChecks
 
 /** The result of scanning a journal. */
 export interface Recovery {
-  /** Payloads of the valid prefix, as views. */
+  /** The payloads of the records before the first damage, as views of the input. */
   readonly records: readonly Uint8Array[];
-  /** Bytes of the valid prefix: where the next record goes. */
+  /** The length in bytes of the undamaged prefix, which is the offset for the next record. */
   readonly validBytes: number;
   /**
-   * `clean`: everything was valid. `torn`: the end is unfinished and nothing valid follows it. `corrupt`: behind the
-   * damage there are valid records, which therefore were written and are now unreachable.
+   * `clean`: every record is valid. `torn`: the last write is incomplete, and no valid record follows it. `corrupt`:
+   * valid records follow the damage, so data that was completely written has been lost.
    */
   readonly state: 'clean' | 'torn' | 'corrupt';
 }
@@ -33,7 +33,10 @@ export function recoverJournal(checksum: Checksum, bytes: Uint8Array): Recovery 
   return { records, validBytes: offset, state: 'clean' };
 }
 
-/** The valid records after a damaged one, oldest first, for journals whose records are signed. The search is bounded. */
+/**
+ * Returns the valid records from offset `from` on, oldest first, skipping damaged bytes. Use it only for journals whose
+ * records are signed. The search is bounded.
+ */
 export function salvageRecords(checksum: Checksum, bytes: Uint8Array, from: number): readonly Uint8Array[] {
   const records: Uint8Array[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

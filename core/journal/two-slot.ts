@@ -20,7 +20,7 @@ export interface SlotSelection {
   readonly next: { readonly slot: SlotName; readonly generation: number };
 }
 
-/** The stored form: magic, generation, length, CRC-32 over all of it but itself, payload. */
+/** Encodes a slot as: magic number, generation, length, a CRC-32 of all the other fields, payload. */
 export function encodeSlot(checksum: Checksum, generation: number, payload: Uint8Array): Uint8Array {
   assert(payload.length <= SLOT_BYTES_MAX, `a slot holds at most ${String(SLOT_BYTES_MAX)} bytes`);
   assert(
@@ -55,7 +55,7 @@ export function selectSlot(checksum: Checksum, a: Uint8Array | undefined, b: Uin
   if (b !== undefined && slotB === undefined) damaged.push('b');
   if (slotA === undefined && slotB === undefined)
     return { current: undefined, damaged, next: { slot: 'a', generation: 1 } };
-  // The second value went to the other slot, so from then on both exist.
+  // Generation 2 is written to the second slot, so from then on a missing slot counts as damaged.
   const [newest, other] =
     slotB === undefined || (slotA !== undefined && slotA.generation > slotB.generation) ? [slotA, b] : [slotB, a];
   if (other === undefined && newest !== undefined && newest.generation > 1) damaged.push(newest === slotA ? 'b' : 'a');

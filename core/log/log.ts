@@ -1,11 +1,11 @@
 /** The logging interface. Pure code does not log. */
 
-/** Most urgent first. */
+/** The log levels, most urgent first. */
 export const logLevels = ['error', 'warning', 'notice', 'info', 'debug'] as const;
 
 export type LogLevel = (typeof logLevels)[number];
 
-/** Plain values only, and never a secret. */
+/** The structured fields of a log message. They must never hold a secret. */
 export type LogData = Readonly<Record<string, string | number | boolean | null>>;
 
 /** Logs one message: lower case, subject first. */

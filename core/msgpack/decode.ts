@@ -1,6 +1,7 @@
 /**
- * Decoding RMP: the scanner first, `msgpackr` only behind it. Every feature of msgpackr beyond plain data (records,
- * extensions, BigInt, shared structures) is unreachable, because the bytes that trigger them do not pass the scanner.
+ * Decodes RMP, the restricted MessagePack. The scanner validates the bytes before `msgpackr` sees them. Every feature
+ * of msgpackr beyond plain data (records, extensions, BigInt, shared structures) is unreachable, because the scanner
+ * rejects the bytes that trigger it.
  */
 import { Unpackr } from 'msgpackr/unpack';
 import { scanRmp } from './scanner.ts';

@@ -1,6 +1,7 @@
 /**
- * Canonical RMP: shortest forms, map keys in ascending byte order. The same value always gives the same bytes, and they
- * pass the scanner. Breaking a limit here is our own mistake, hence assertions.
+ * Encodes canonical RMP (restricted MessagePack): shortest forms, and map keys in ascending byte order. The same value
+ * always gives the same bytes, and they pass the scanner. A value beyond a limit is the caller's bug, so it fails an
+ * assertion.
  */
 import { compareBytes, utf8 } from '#core/bytes/bytes.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -8,10 +9,10 @@ import { DEPTH_MAX, KEY_BYTES_MAX, STR_BYTES_MAX } from './limits.ts';
 import type { RmpInput } from './value.ts';
 import { RmpWriter } from './writer.ts';
 
-/** Reused by every call, because allocating a buffer costs more than encoding a value. */
+/** The buffer that every call reuses, because allocating a buffer costs more than encoding a value. */
 const scratch = new RmpWriter(4_096);
 
-/** Built once, because assertion messages are evaluated on every call. */
+/** Assertion messages, built once because an assertion's arguments are evaluated on every call. */
 const TOO_LONG = `a string has at most ${String(STR_BYTES_MAX)} bytes`;
 const TOO_DEEP = `values nest at most ${String(DEPTH_MAX)} deep`;
 
@@ -40,7 +41,7 @@ export function writeRmp(writer: RmpWriter, value: RmpInput, depth = 0): void {
   writeMap(writer, Object.keys(value), (key) => value[key], depth);
 }
 
-/** A map of those keys that have a value. */
+/** Writes a map, omitting the keys whose value is undefined. */
 function writeMap(
   writer: RmpWriter,
   keys: string[],
@@ -58,7 +59,7 @@ function writeMap(
 
 type Container = ReadonlyMap<string, RmpInput> | { readonly [key: string]: RmpInput | undefined };
 
-/** Sorts in place. ASCII keys sort alike as text and as bytes; anything else is compared as bytes. */
+/** Sorts the keys in place by their UTF-8 bytes. ASCII keys are sorted as text, which gives the same order. */
 function inByteOrder(keys: string[]): readonly string[] {
   return keys.every((key) => ascii.test(key)) ? keys.sort() : keys.sort((a, b) => compareBytes(utf8(a), utf8(b)));
 }

@@ -1,5 +1,5 @@
 /**
- * Typed reading of decoded values: each reader answers `undefined` for anything absent, of another type or out of
+ * Typed readers of decoded values. Each returns `undefined` for a value that is absent, of another type or out of
  * bounds, so that message decoders need neither `as` nor exceptions.
  */
 import { utf8 } from '#core/bytes/bytes.ts';
@@ -17,12 +17,12 @@ export function listOf(
   return isList(value) && value.length <= countMax ? value : undefined;
 }
 
-/** The value as bytes, of exactly `length` where given. */
+/** Returns the value if it is a byte string, and has exactly `length` bytes if that is given. */
 export function binOf(value: RmpValue | undefined, length?: number): Uint8Array | undefined {
   return value instanceof Uint8Array && (length === undefined || value.length === length) ? value : undefined;
 }
 
-/** The value as an integer within bounds; negative ones only where `min` says so. */
+/** Returns the value if it is an integer from `min` to `max`. By default, negative numbers are rejected. */
 export function intOf(value: RmpValue | undefined, min = 0, max = Number.MAX_SAFE_INTEGER): number | undefined {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max ? value : undefined;
 }
@@ -31,7 +31,7 @@ export function numberOf(value: RmpValue | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 
-/** The value as text of at most this many UTF-8 bytes. */
+/** Returns the value if it is a string of at most `byteMax` UTF-8 bytes. */
 export function strOf(value: RmpValue | undefined, byteMax: number = STR_BYTES_MAX): string | undefined {
   if (typeof value !== 'string' || value.length > byteMax) return undefined;
   // A UTF-16 unit takes at most three bytes, so most texts need no counting.

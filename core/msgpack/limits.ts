@@ -1,10 +1,10 @@
 /** Limits of RMP, the restricted MessagePack. Input beyond them is refused before decoding or allocation. */
 
-/** Nesting depth of containers; a scalar has depth 0. */
+/** The deepest nesting of arrays and maps. A scalar has depth 0. */
 export const DEPTH_MAX = 16;
-/** Values in one document, keys not counted. */
+/** The most values in one document, not counting map keys. */
 export const NODES_MAX = 4_096;
-/** UTF-8 bytes of one map key. */
+/** The longest map key, in UTF-8 bytes. */
 export const KEY_BYTES_MAX = 64;
-/** UTF-8 bytes of one string. */
+/** The longest string, in UTF-8 bytes. */
 export const STR_BYTES_MAX = 65_536;

@@ -16,7 +16,7 @@ declare module 'msgpackr/unpack' {
   }
 }
 
-/** The build that never compiles code from its input. */
+/** The build of msgpackr that never compiles code from its input. */
 declare module 'msgpackr/index-no-eval' {
   export class Packr {
     constructor(options: Readonly<Record<string, unknown>>);

@@ -44,7 +44,7 @@ export class RmpReader {
     return this.#at;
   }
 
-  /** A byte at or after the next value's start, without consuming it. */
+  /** Returns the byte `ahead` bytes after the cursor, without consuming it. */
   peek(ahead = 0): number | undefined {
     return this.#bytes[this.#at + ahead];
   }
@@ -70,7 +70,7 @@ export class RmpReader {
     return head === 0xc3;
   }
 
-  /** The number of elements of an array. */
+  /** Reads an array header and returns its number of elements. */
   arrayHead(): number | undefined {
     const head = this.#bytes[this.#at];
     if (head === undefined) return undefined;
@@ -81,7 +81,7 @@ export class RmpReader {
     return head === 0xdc ? this.#sized(2, 0x0f) : undefined;
   }
 
-  /** The number of entries of a map. */
+  /** Reads a map header and returns its number of entries. */
   mapHead(): number | undefined {
     const head = this.#bytes[this.#at];
     if (head === undefined) return undefined;
@@ -92,7 +92,7 @@ export class RmpReader {
     return head === 0xde ? this.#sized(2, 0x0f) : undefined;
   }
 
-  /** Any float64, also one that is an integer or not finite. */
+  /** Reads any float64, even a whole or non-finite number. */
   float64(): number | undefined {
     const at = this.#at;
     if (this.#bytes[at] !== 0xcb || at + 9 > this.#bytes.length) return undefined;
@@ -102,7 +102,7 @@ export class RmpReader {
     return float.getFloat64(0);
   }
 
-  /** A non-negative integer up to `max`. */
+  /** Reads a non-negative integer of at most `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number | undefined {
     const head = this.#bytes[this.#at];
     // Kept small so that V8 inlines it.
@@ -119,7 +119,7 @@ export class RmpReader {
     // Each size returns separately, so that V8 keeps small values as small integers.
     if (head === 0xcd) {
       const value = ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
-      // Bytes behind the end read as zeros above; here they are refused.
+      // Bytes past the end were read as zeros above, so the length is checked here.
       if (value < 0x100 || value > max || at + 3 > bytes.length) return undefined;
       this.#at = at + 3;
       return value;
@@ -144,7 +144,7 @@ export class RmpReader {
     return value;
   }
 
-  /** Bytes, as a view; of exactly `length` where given. */
+  /** Reads a byte string as a view. If `length` is given, the string must have exactly that length. */
   bin(length?: number): Uint8Array | undefined {
     const start = this.#at;
     const size = this.skipBin();
@@ -176,14 +176,16 @@ export class RmpReader {
     return size;
   }
 
-  /** All that is left, as a view. */
+  /** Consumes all remaining bytes and returns them as a view. */
   rest(): Uint8Array {
     const start = this.#at;
     this.#at = this.#end;
     return this.#bytes.subarray(start, this.#end);
   }
 
-  /** A string of at most `byteMax` UTF-8 bytes. Returns `likely.text` without allocating if the bytes match. */
+  /**
+   * Reads a string of at most `byteMax` UTF-8 bytes. Returns `likely.text` without allocating if the bytes match it.
+   */
   str(byteMax: number, likely?: KnownText): string | undefined {
     const start = this.#at;
     const size = this.#strHead();
@@ -212,7 +214,10 @@ export class RmpReader {
     return head === 0xd9 ? this.#sized(1, 0x1f) : head === 0xda ? this.#sized(2, 0xff) : undefined;
   }
 
-  /** A number of `size` bytes behind the head, refused when a shorter form could hold it. */
+  /**
+   * Reads the number of `size` bytes that follows the type byte. Returns `undefined` if a shorter form could hold the
+   * number.
+   */
   #sized(size: number, shorterMax: number): number | undefined {
     if (this.#at + 1 + size > this.#bytes.length) return undefined;
     const value = this.#big(this.#at + 1, size);
@@ -243,11 +248,16 @@ function stands(wanted: Uint8Array, bytes: Uint8Array, at: number): boolean {
   return true;
 }
 
-/** Up to here text is put together from character codes; above, the engine's decoder is faster in spite of its fixed cost. */
+/**
+ * The longest text that is built from character codes. For longer text, TextDecoder is faster despite its fixed cost.
+ */
 const SHORT_TEXT_BYTES_MAX = 24;
 const { fromCharCode } = String;
 
-/** The text of these bytes where all are ASCII; eight at a time, as one call costs as much as one character. */
+/**
+ * Decodes the bytes if all are ASCII, and otherwise returns `undefined`. Converts eight at a time, because a call of
+ * `fromCharCode` costs as much for eight characters as for one.
+ */
 function asciiText(bytes: Uint8Array, start: number, end: number): string | undefined {
   let text = '';
   let at = start;

@@ -34,7 +34,7 @@ class Scan {
     this.#floats = floats;
   }
 
-  /** Offset behind the value that starts at `at`. */
+  /** Validates the value that starts at `at`. Returns the offset after it, or -1 if it is invalid. */
   value(at: number, depth: number): number {
     const bytes = this.#bytes;
     const head = bytes[at];
@@ -103,7 +103,9 @@ class Scan {
     return -1;
   }
 
-  /** The big-endian number of `size` bytes behind the head at `at`, or -1 when the bytes end. */
+  /**
+   * Returns the big-endian number of `size` bytes that follows the type byte at `at`, or -1 if the input is truncated.
+   */
   #number(at: number, size: number): number {
     const bytes = this.#bytes;
     if (at + size >= bytes.length) return this.#refuse('truncated', bytes.length);
@@ -126,7 +128,9 @@ class Scan {
     return value <= shorterMax ? this.#refuse('not-shortest', at) : at + 1 + size;
   }
 
-  /** Two's complement: must be negative (`signBit` set) and below what the shorter form reaches. */
+  /**
+   * Validates a two's complement integer. It must be negative (`signBit` set), and too small for the next shorter form.
+   */
   #signed(at: number, size: number, signBit: number, shorterMin: number): number {
     const value = this.#number(at, size);
     if (value < 0) return -1;
@@ -188,7 +192,7 @@ class Scan {
 
   #array(at: number, start: number, count: number, depth: number): number {
     if (depth >= DEPTH_MAX) return this.#refuse('too-deep', at);
-    // Refuse a huge claim at once: the loop below would only find out after reading that much.
+    // Rejects an excessive count at once. The loop below would reject it only after reading that many values.
     if (count > NODES_MAX - this.#nodes) return this.#refuse('too-many-nodes', at);
     let offset = start;
     for (let index = 0; index < count; index += 1) {
@@ -222,7 +226,9 @@ class Scan {
     return offset;
   }
 
-  /** Where the text of the key at `at` begins. Keys are short, so only fixstr and str 8 can be right. */
+  /**
+   * Returns the offset of the text of the map key at `at`, or -1. Keys are short, so only fixstr and str 8 are valid.
+   */
   #keyStart(at: number): number {
     const head = this.#bytes[at];
     if (head === undefined) return this.#refuse('truncated', at);
@@ -241,7 +247,10 @@ class Scan {
     return bEnd - bStart > aEnd - aStart;
   }
 
-  /** `__proto__`, `constructor`, `prototype`: refused even though a `Map` would hold them, because they end up in objects somewhere. */
+  /**
+   * Whether a key is `__proto__`, `constructor` or `prototype`. A `Map` would hold these safely, but later code may
+   * copy keys into an object.
+   */
   #isForbidden(start: number, length: number): boolean {
     return (
       (length === 9 && (this.#spells(start, '__proto__') || this.#spells(start, 'prototype'))) ||

@@ -27,7 +27,7 @@ export const number = primitive((stored) => typeof stored === 'number');
 export const flag = primitive((stored) => typeof stored === 'boolean');
 export const bytes = primitive<Uint8Array>((stored) => stored instanceof Uint8Array);
 
-/** One of a fixed set of strings. */
+/** A codec for one of a fixed set of strings. */
 export function oneOf<const Choice extends string>(...choices: readonly Choice[]): Codec<Choice> {
   return primitive((stored): stored is Choice => choices.some((choice) => choice === stored));
 }
@@ -46,7 +46,7 @@ export function listOf<Item>(codec: Codec<Item>): Codec<readonly Item[]> {
   };
 }
 
-/** Keeps insertion order. */
+/** A codec for a set, which keeps the insertion order. */
 export function setOf<Item>(codec: Codec<Item>): Codec<ReadonlySet<Item>> {
   return {
     write: (items, version) => new Set([...items].map((item) => codec.write(item, version))),
@@ -54,7 +54,7 @@ export function setOf<Item>(codec: Codec<Item>): Codec<ReadonlySet<Item>> {
   };
 }
 
-/** Keeps insertion order. */
+/** A codec for a map, which keeps the insertion order. */
 export function mapOf<Key, Value>(keys: Codec<Key>, values: Codec<Value>): Codec<ReadonlyMap<Key, Value>> {
   return {
     write: (map, version) =>
@@ -66,7 +66,7 @@ export function mapOf<Key, Value>(keys: Codec<Key>, values: Codec<Value>): Codec
   };
 }
 
-/** An object with a stored key for each property. Reading ignores unknown keys. */
+/** A codec for an object, with a stored key for each property. Reading ignores unknown keys. */
 export function record<Value extends object>(fields: {
   readonly [Name in keyof Required<Value>]: Field<Value[Name]>;
 }): Codec<Value> {
@@ -79,7 +79,10 @@ export function record<Value extends object>(fields: {
   };
 }
 
-/** A field that a format version introduced. Older formats omit it and migrate to `initial`. */
+/**
+ * Declares a field that format version `since` introduced. It is not written in older formats, and reads as `initial`
+ * if absent.
+ */
 export function added<Value>(since: number, key: string, codec: Codec<Value>, initial: NoInfer<Value>): Field<Value> {
   return [
     key,
@@ -90,7 +93,7 @@ export function added<Value>(since: number, key: string, codec: Codec<Value>, in
   ];
 }
 
-/** A union of records, told apart by the stored key `kind`. */
+/** A codec for a union of records, which the stored key `kind` distinguishes. */
 export function union<Value extends { readonly kind: string }>(cases: {
   readonly [Kind in Value['kind']]: Codec<Extract<Value, { readonly kind: Kind }>>;
 }): Codec<Value> {
@@ -102,7 +105,7 @@ export function union<Value extends { readonly kind: string }>(cases: {
   };
 }
 
-/** A type stored as another one. `decode` returns undefined to reject a value. */
+/** A codec that stores a value as another type. `decode` returns undefined to reject a stored value. */
 export function converted<Value, Stored>(
   codec: Codec<Stored>,
   encode: (value: Value) => Stored,
@@ -114,12 +117,12 @@ export function converted<Value, Stored>(
   };
 }
 
-/** Equal values give equal bytes. */
+/** Encodes a value in the given format version. Equal values give equal bytes. */
 export function encodeWith<Value>(codec: Codec<Value>, value: Value, version: number): Uint8Array {
   return encodeStructure(codec.write(value, version));
 }
 
-/** Undefined if the bytes do not match the schema. */
+/** Decodes a stored value. Returns undefined if the bytes do not match the schema. */
 export function decodeWith<Value>(codec: Codec<Value>, encoded: Uint8Array): Value | undefined {
   try {
     return codec.read(decodeStructure(encoded));

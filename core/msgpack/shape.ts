@@ -5,20 +5,25 @@
 import type { RmpReader } from './reader.ts';
 import type { RmpWriter } from './writer.ts';
 
-/** How values of one type are written and read. */
+/** A codec that writes and reads values of one type. */
 export interface Shape<Value> {
   write(writer: RmpWriter, value: Value): void;
-  /** The value that comes next, or `undefined` where it is not of this shape. Byte strings in it are views. */
+  /**
+   * Reads the next value. Returns `undefined` if it is not of this type. Byte strings in the result are views of the
+   * input.
+   */
   read(reader: RmpReader): Value | undefined;
 }
 
-/** Bytes as they are, up to the end; not RMP. */
+/** A codec for raw bytes without RMP framing. Reading consumes the rest of the input. */
 export const BYTES: Shape<Uint8Array> = {
   write: (writer, value) => writer.raw(value),
   read: (reader) => reader.rest(),
 };
 
-/** A list of at most `countMax` items. Memory is allocated per item read, never from the claimed count. */
+/**
+ * Reads a list of at most `countMax` items. A count greater than the remaining bytes is rejected before any allocation.
+ */
 export function readList<Item>(
   reader: RmpReader,
   countMax: number,

@@ -14,10 +14,10 @@ const FRACTION = 4;
 /** The nesting limit. Real state is only a few levels deep. */
 const DEPTH_MAX = 32;
 const TEXT_BYTES_MAX = 65_535;
-/** Reused by every call. */
+/** The buffer that every call of `encodeStructure` reuses. */
 const scratch = new RmpWriter(16_384);
 
-/** Properties whose value is `undefined` are omitted. */
+/** Encodes a value deterministically. Properties whose value is `undefined` are omitted. */
 export function encodeStructure(value: unknown): Uint8Array {
   const writer = scratch.reset();
   write(writer, value);
@@ -55,14 +55,17 @@ function writeNumber(writer: RmpWriter, value: number): void {
   writer.str(String(value));
 }
 
-/** Undefined if malformed. The result shares no memory with `bytes`. */
+/**
+ * Decodes the output of `encodeStructure`. Returns undefined if it is malformed. The result shares no memory with
+ * `bytes`.
+ */
 export function decodeStructure(bytes: Uint8Array): unknown {
   const reader = new RmpReader(bytes);
   const value = read(reader, 0);
   return reader.atEnd ? value : undefined;
 }
 
-/** Returns `undefined`, which is never an encoded value, on failure. */
+/** Reads the next value. Returns `undefined` on failure, which is unambiguous because `undefined` is never encoded. */
 function read(reader: RmpReader, depth: number): unknown {
   if (reader.nil()) return null;
   const flag = reader.flag();

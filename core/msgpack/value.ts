@@ -1,5 +1,6 @@
 /**
- * The values that RMP can express. Maps are `Map`s, never objects: keys from the network then cannot meet a prototype.
+ * The values that RMP (restricted MessagePack) can express. Maps are `Map`s, never objects, so that keys from the
+ * network cannot pollute a prototype.
  */
 
 /** A decoded map; its iteration order is the wire's, which is ascending byte order of the keys. */
@@ -8,7 +9,10 @@ export type RmpMap = ReadonlyMap<string, RmpValue>;
 /** What {@link decodeRmp} returns. Byte strings are views into the decoded bytes. */
 export type RmpValue = null | boolean | number | string | Uint8Array | readonly RmpValue[] | RmpMap;
 
-/** What the encoder takes: the same, or plain objects for maps. An `undefined` member of an object is left out. */
+/**
+ * A value that the encoder accepts: like `RmpValue`, but a plain object may stand for a map. Its `undefined` properties
+ * are omitted.
+ */
 export type RmpInput =
   | null
   | boolean
@@ -19,10 +23,10 @@ export type RmpInput =
   | ReadonlyMap<string, RmpInput>
   | { readonly [key: string]: RmpInput | undefined };
 
-/** Whether floats are allowed: never inside signed objects. */
+/** Selects whether floats are allowed: `signed`, for objects that are signed, forbids them, and `open` allows them. */
 export type RmpMode = 'signed' | 'open';
 
-/** What is wrong with bytes that are not RMP. */
+/** The reason why bytes are not valid RMP (restricted MessagePack). */
 export type RmpError =
   | 'truncated'
   | 'trailing-bytes'
@@ -40,7 +44,7 @@ export type RmpError =
   | 'str-too-long'
   | 'bad-utf8';
 
-/** Not RMP: what, and at which byte. */
+/** The result for invalid input: the error, and the byte offset at which it was found. */
 export interface RmpRefused {
   readonly kind: 'refused';
   readonly error: RmpError;

@@ -6,7 +6,7 @@ import { assert } from '#core/errors/assert.ts';
 import { utf8Into } from '#core/bytes/bytes.ts';
 
 const UINT32 = 0x1_0000_0000;
-/** The longest integer. */
+/** The size of the longest encoded integer. */
 const INT_BYTES_MAX = 9;
 /** One UTF-16 unit is at most three bytes of UTF-8 (a pair of them four). */
 const UTF8_BYTES_PER_UNIT_MAX = 3;
@@ -17,8 +17,8 @@ const SHORT_COPY_BYTES_MAX = 16;
 const float = new DataView(new ArrayBuffer(8));
 
 /**
- * A growing byte buffer with msgpack verbs.
- * Invariants: `bytes` up to `length` is what was written; views handed out by {@link written} are valid until the next write.
+ * A growing byte buffer with a method for each MessagePack type. Invariants: the first `length` bytes are the output so
+ * far, and a view from {@link written} is valid only until the next write.
  */
 export class RmpWriter {
   #bytes: Uint8Array;
@@ -65,7 +65,7 @@ export class RmpWriter {
     else this.#otherInt(value);
   }
 
-  /** Integers go out as integers; only a fraction needs a float64. */
+  /** Writes a safe integer as an integer, and any other finite number as a float64. */
   number(value: number): void {
     if (Number.isSafeInteger(value)) return this.int(value);
     assert(Number.isFinite(value), 'numbers in RMP are finite');
@@ -82,7 +82,8 @@ export class RmpWriter {
 
   str(value: string): void {
     if (this.shortAscii(value)) return;
-    // Encoded in place, behind the head that fits if every unit is one byte; moved where that guess was too short.
+    // Encodes in place, after a header sized for one byte per UTF-16 unit. The text is moved if it needs a longer
+    // header.
     const start = this.#length;
     const guess = strHeadBytes(value.length);
     this.#reserve(5 + value.length * UTF8_BYTES_PER_UNIT_MAX);
@@ -97,7 +98,10 @@ export class RmpWriter {
     this.#length += length;
   }
 
-  /** Writes a text if it is short and ASCII, which is cheaper than calling the encoder. */
+  /**
+   * Writes the string if it is short and ASCII, which is cheaper than calling TextEncoder. Returns whether it was
+   * written.
+   */
   shortAscii(value: string): boolean {
     const { length } = value;
     if (length > SHORT_TEXT_MAX) return false;
@@ -122,7 +126,7 @@ export class RmpWriter {
     this.raw(value);
   }
 
-  /** The head of a bin whose bytes follow by {@link raw}. */
+  /** Writes the header of a byte string. The caller writes its content with {@link raw}. */
   binHead(length: number): void {
     if (length < 0x100) this.#head8(0xc4, length);
     else if (length < 0x1_0000) this.#head16(0xc5, length);
@@ -164,7 +168,7 @@ export class RmpWriter {
     else this.#head32(0xdf, count);
   }
 
-  /** Bytes as they are: an already encoded value. */
+  /** Appends bytes unchanged, such as an already encoded value. */
   raw(bytes: Uint8Array): void {
     const at = this.#reserve(bytes.length);
     const target = this.#bytes;
@@ -172,7 +176,7 @@ export class RmpWriter {
     else for (let index = 0; index < bytes.length; index += 1) target[at + index] = bytes[index] ?? 0;
   }
 
-  /** Overwrite bytes already written (an array head that was left open). */
+  /** Overwrites bytes that were already written, such as a placeholder for an array header. */
   patch(at: number, bytes: Uint8Array): void {
     assert(at + bytes.length <= this.#length, 'a patch lies inside what was written');
     this.#bytes.set(bytes, at);
@@ -242,7 +246,9 @@ export class RmpWriter {
     writeUint32(this.#bytes, at + 1, value);
   }
 
-  /** Two halves by multiplication: the remainder of a division costs ten times more. */
+  /**
+   * Writes a 64-bit integer as two halves. The low half is found by multiplication, because `%` costs ten times more.
+   */
   #wide(head: number, value: number): void {
     const high = Math.floor(value / UINT32);
     const at = this.#reserve(9);
@@ -266,7 +272,7 @@ export class RmpWriter {
   }
 }
 
-// Byte by byte: a view of each buffer costs more than it saves.
+// Writes byte by byte, because creating a DataView for each buffer costs more than it saves.
 function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

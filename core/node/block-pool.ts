@@ -4,16 +4,16 @@
  */
 import { freeBuffer } from './free-buffer.ts';
 
-/** The largest message of a stream. */
+/** The size of a pooled block, which is that of the largest stream message. */
 export const BLOCK_BYTES = 2048 * 1024;
 const SPARE_MAX = 8;
 
 const lent = new WeakSet<Uint8Array>();
 const handedOver = new WeakSet<Uint8Array>();
-/** Weak, so that an idle process returns the memory. */
+/** The released buffers that can be reused. The references are weak, so that an idle process frees the memory. */
 const spare: WeakRef<ArrayBufferLike>[] = [];
 
-/** An uninitialised buffer. */
+/** Returns an uninitialised buffer of `length` bytes, from the pool if the length is close to the block size. */
 export function takeBlock(length: number): Uint8Array {
   const isPooled = length > BLOCK_BYTES / 4 && length <= BLOCK_BYTES;
   if (!isPooled) return new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
@@ -22,18 +22,24 @@ export function takeBlock(length: number): Uint8Array {
   return block;
 }
 
-/** Nobody may read these bytes again. Does nothing unless they are exactly what `takeBlock` returned. */
+/**
+ * Returns a block to the pool, after which nobody may read it. Does nothing unless `bytes` is the very array that
+ * `takeBlock` returned.
+ */
 export function releaseBlock(bytes: Uint8Array): void {
   if (lent.delete(bytes) && spare.length < SPARE_MAX) spare.push(new WeakRef(bytes.buffer));
 }
 
-/** Lets the one stream or response that gets these bytes release them. The caller must not keep them. */
+/**
+ * Transfers ownership of a block to the single stream or response that receives it, which will release it. The caller
+ * must not keep the bytes.
+ */
 export function handOver(bytes: Uint8Array): Uint8Array {
   if (lent.has(bytes)) handedOver.add(bytes);
   return bytes;
 }
 
-/** Call it when the bytes have been sent for good. */
+/** Releases a block that was passed to `handOver`. Call it once the bytes are sent and will not be retransmitted. */
 export function releaseIfHandedOver(bytes: Uint8Array): void {
   if (handedOver.has(bytes)) releaseBlock(bytes);
 }

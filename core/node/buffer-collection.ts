@@ -7,12 +7,18 @@ import { setFlagsFromString } from 'node:v8';
  */
 export const BUFFER_COLLECTION_FLAG = '--scavenger-max-new-space-capacity-mb=4';
 
-/** New buffers count towards the old generation's limit, which V8 may set only 8 MB above a small heap. This doubles the heap instead. */
+/**
+ * A V8 flag that lets the heap double between full collections. New buffers count towards the old generation's limit,
+ * which V8 may otherwise set only 8 MB above a small heap.
+ */
 const HEAP_HEADROOM_FLAG = '--heap-growing-percent=100';
 
 let isSet = false;
 
-/** Call when bulk data starts to flow. Setting any flag invalidates the code cache, so programs do not set it at start. */
+/**
+ * Tunes V8's garbage collector for bulk transfers; call it when a transfer starts. Programs do not call it at startup,
+ * because setting any flag invalidates the code cache.
+ */
 export function collectBuffersEarly(): void {
   if (!isSet) for (const flag of [BUFFER_COLLECTION_FLAG, HEAP_HEADROOM_FLAG]) setFlagsFromString(flag);
   isSet = true;

@@ -1,6 +1,7 @@
 /**
- * Which build is running. The bundler replaces the two names below (scripts/executable/bundle.ts); run from source they do not exist,
- * and the program says "development". It must never guess a version from the machine it runs on.
+ * Identifies the running build. The bundler replaces the two names below (scripts/executable/bundle.ts). When the
+ * program runs from source they are undefined, and it reports "development". It must never guess a version from the
+ * machine that it runs on.
  */
 import { isSea } from 'node:sea';
 

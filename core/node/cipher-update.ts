@@ -1,6 +1,9 @@
 import { freeBuffer } from './free-buffer.ts';
 
-/** Below the size at which `malloc` may map new pages (`MALLOC_ENVIRONMENT`). */
+/**
+ * The size of the slices in which large input is processed. It is below the size at which `malloc` may map new pages
+ * (`MALLOC_ENVIRONMENT`).
+ */
 const SLICE_BYTES = 16_000;
 
 interface StreamCipher {
@@ -20,7 +23,10 @@ export function updateInto(cipher: StreamCipher, input: Uint8Array, target: Uint
   }
 }
 
-/** `cipher.update(input)` as a plain array, of which a view costs a third of a view of a Buffer. */
+/**
+ * Returns `cipher.update(input)` as a plain Uint8Array, because taking a view of that costs a third as much as of a
+ * Buffer.
+ */
 export function update(cipher: StreamCipher, input: Uint8Array): Uint8Array {
   const isSliced = input.length > SLICE_BYTES;
   const output = isSliced ? Buffer.allocUnsafeSlow(input.length) : cipher.update(input);

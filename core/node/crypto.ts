@@ -31,18 +31,18 @@ const CIPHER = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const DIGEST_BYTES = 32;
 const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
-/** Up to here several parts are hashed as one copy. */
+/** The largest total size at which several parts are concatenated and hashed in one call. */
 const SHORT_BYTES_MAX = 16_384;
-/** Verified public keys kept as KeyObjects; a mesh has at most a few hundred peers (limits: 1 024). */
+/** The most public keys that are cached as KeyObjects for verification. A mesh has at most a few hundred peers. */
 const PUBLIC_KEYS_MAX = 1_024;
 // PKCS#8 prefixes (RFC 8410): the one way to make a private KeyObject from its seed without knowing the public half.
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex');
 const PKCS8_X25519 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
-/** The operating system's generator. */
+/** Returns random bytes from the operating system's secure generator. */
 export const systemEntropy: Entropy = (byteCount) => new Uint8Array(randomBytes(byteCount));
 
-/** A fresh adapter; it owns a bounded cache of imported public keys. */
+/** Creates a `CryptoPort` with its own bounded cache of imported public keys. */
 export function createNodeCrypto(): CryptoPort {
   const ed25519Keys = new Map<string, KeyObject | undefined>();
   const scratch = Buffer.allocUnsafeSlow(SHORT_BYTES_MAX);

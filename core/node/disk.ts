@@ -20,7 +20,7 @@ export interface DiskCalls {
   lstatSync(path: string, options: { readonly throwIfNoEntry: false }): FileStat | undefined;
   fsyncSync(descriptor: number): void;
   fdatasyncSync(descriptor: number): void;
-  /** Without it, background syncs use `fdatasyncSync`. */
+  /** The asynchronous fdatasync. If it is absent, background syncs use `fdatasyncSync`. */
   fdatasync?(descriptor: number, done: (error: Error | null) => void): void;
   ftruncateSync(descriptor: number, bytes: number): void;
   renameSync(path: string, newPath: string): void;
@@ -134,7 +134,7 @@ export function openForAppend(path: string, calls: DiskCalls = fs): number {
   });
 }
 
-/** All bytes behind an open plain file. */
+/** Reads the whole of an open file. Throws a fault if it is larger than `bytesMax`. */
 export function readAll(path: string, descriptor: number, bytesMax: number, calls: DiskCalls = fs): Uint8Array {
   const { size } = calls.fstatSync(descriptor);
   if (size > bytesMax)
@@ -149,7 +149,7 @@ export function readAll(path: string, descriptor: number, bytesMax: number, call
   return bytes.subarray(0, offset);
 }
 
-/** Write everything, also where the kernel takes it in pieces; `position` defaults to where the file is. */
+/** Writes all the bytes, continuing after partial writes. `position` defaults to the file's current offset. */
 export function writeAll(
   descriptor: number,
   bytes: Uint8Array,
@@ -168,7 +168,7 @@ export function writeAll(
   }
 }
 
-/** Converts a failed system call to a fault with a next step. */
+/** Runs `action`, and converts the error of a failed system call to a fault with a next step. */
 export function attempt<T>(verb: 'read' | 'write', path: string, action: () => T): T {
   try {
     return action();
@@ -200,7 +200,10 @@ function faultFor(verb: 'read' | 'write', code: string): FaultCode {
   return verb === 'read' ? 'RN-MESH-105' : 'RN-MESH-102';
 }
 
-/** A descriptor of an existing plain file. O_NONBLOCK, so that a FIFO in its place cannot hang us. */
+/**
+ * Opens a regular file, or returns undefined if it does not exist. O_NONBLOCK keeps a FIFO at the path from blocking
+ * the process.
+ */
 function openPlain(path: string, flags: number, calls: DiskCalls): number | undefined {
   refuseUnlessPlain(path, calls);
   let descriptor: number;

@@ -6,7 +6,7 @@ import { type OutgoingRequest, sendOutgoing } from './outgoing.ts';
 const REDIRECTS_MAX = 5;
 export const PARTIAL_CONTENT = 206;
 
-/** Follows redirects, but not from HTTPS to HTTP. */
+/** Sends a GET request and returns the successful response. Follows redirects, but not from HTTPS to HTTP. */
 export async function download(
   url: URL,
   request: Pick<OutgoingRequest, 'headers' | 'idleMs' | 'signal'>,

@@ -1,6 +1,6 @@
 /**
- * Files that the build put inside the executable, read back by name. Outside an executable there are none, and the caller falls back
- * to a file on disk. It must never copy: an agent inside `provision` is tens of megabytes.
+ * Reads files that the build embedded in the executable. Outside an executable there are none, and the caller falls
+ * back to a file on disk. The bytes must never be copied, because an agent inside `provision` is tens of megabytes.
  */
 import { getRawAsset, isSea } from 'node:sea';
 

@@ -1,4 +1,7 @@
-/** Frees a buffer's memory now, so that the next one reuses it while it is warm. All views of it become empty. A part of a buffer is left alone. */
+/**
+ * Frees a buffer's memory at once, so that the next allocation reuses it while it is in the CPU cache. All views of the
+ * buffer become empty. Does nothing if the array covers only a part of its buffer.
+ */
 export function freeBuffer({ buffer, length }: Uint8Array): void {
   // The npm client also runs on Node 20, which lacks `transfer`.
   if (buffer instanceof ArrayBuffer && buffer.byteLength === length && 'transfer' in buffer) buffer.transfer(0);

@@ -3,7 +3,7 @@ import { statfsSync } from 'node:fs';
 /** With less free space than this, a failed write is blamed on a full disk. */
 export const FULL_BYTES = 1_024 * 1_024;
 
-/** Throws if `path` cannot be read. */
+/** Whether the file system of `path` has less than `FULL_BYTES` free. Throws if `path` cannot be read. */
 export function isDiskFull(path: string): boolean {
   const { bavail, bsize } = statfsSync(path);
   return bavail * bsize < FULL_BYTES;

@@ -26,11 +26,11 @@ type Durable = (fault: unknown) => void;
 /** What was found when a journal was opened. */
 export interface JournalOpened {
   readonly journal: JournalFile;
-  /** Payloads in order, as far as they were whole. */
+  /** The payloads of the intact records, in order. */
   readonly records: readonly Uint8Array[];
   /** `torn`: an unfinished end was cut off (event STATE_TAIL_REPAIRED). `corrupt`: the damaged file was moved aside and the node is degraded. */
   readonly state: Recovery['state'];
-  /** Bytes that were cut off or lie unreachable in the file that was moved aside. */
+  /** The number of bytes from the first damage to the end of the original file. */
   readonly bytesLost: number;
   /** Where the damaged file went, when the state is `corrupt`. */
   readonly movedTo: string | null;
@@ -107,12 +107,12 @@ export class JournalFile {
     this.#calls = calls;
   }
 
-  /** Size of the file; its owner compacts it. */
+  /** The size of the file, by which the caller decides when to compact it. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Append records, as one where they fit; durable only after {@link sync}. */
+  /** Appends the payloads, batched into one record if they fit. They are durable only after {@link sync}. */
   append(...payloads: readonly Uint8Array[]): void {
     for (const record of encodeBatches(this.#checksum, [...this.#queued.splice(0), ...payloads])) {
       this.sync();
@@ -156,12 +156,12 @@ export class JournalFile {
     }
   }
 
-  /** A descriptor under a background sync is closed when that ends. */
+  /** Closes the file descriptor, unless a background sync is using it and will close it afterwards. */
   #closeDescriptor(): void {
     if (this.#syncing !== this.#descriptor) this.#calls.closeSync(this.#descriptor);
   }
 
-  /** Have the disk confirm everything appended; does nothing when there is nothing new. */
+  /** Flushes all appended records to the disk. Does nothing if they are already durable. */
   sync(): void {
     if (this.#queued.length > 0) this.append();
     if (!this.#unsynced && this.#fault === undefined) return;
@@ -171,7 +171,7 @@ export class JournalFile {
     });
   }
 
-  /** Replace all records, all or nothing and durably: compaction. */
+  /** Replaces all records atomically and durably. Used for compaction. */
   rewrite(payloads: readonly Uint8Array[]): void {
     this.#guard(() => {
       const bytes = concat(...encodeBatches(this.#checksum, payloads));
@@ -193,7 +193,7 @@ export class JournalFile {
     this.rewrite(payloads);
   }
 
-  /** Sync and close, once. */
+  /** Syncs and closes the file. Further calls do nothing. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -217,7 +217,10 @@ export class JournalFile {
   }
 }
 
-/** `journal.corrupt-1`, `-2`, …: earlier damage is kept as it was. */
+/**
+ * Returns the first unused name of `PATH.corrupt-1`, `-2`, …, so that earlier corrupt files are kept. If all are used,
+ * returns the last.
+ */
 function freeName(path: string, calls: DiskCalls): string {
   for (let number = 1; number <= JOURNALS_ASIDE_MAX; number += 1) {
     const name = `${path}.corrupt-${String(number)}`;

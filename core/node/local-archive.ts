@@ -1,4 +1,4 @@
-/** A file or folder of this computer as a tar archive, and back. */
+/** Packs a local file or folder into a tar archive, and unpacks such archives. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { lstat, mkdir, readdir, readlink, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
@@ -8,12 +8,17 @@ import { extract, type Extract, pack } from 'tar-stream';
 import { escapesFolder, portableMode, portablePath } from './portable-path.ts';
 
 interface PackOptions {
-  /** Gets each path below the root, with slashes. A skipped folder is not entered. */
+  /**
+   * Decides whether to leave out a path, which is relative to the root and uses slashes. A skipped folder is not
+   * entered.
+   */
   readonly skips?: (path: string) => boolean;
   readonly mapMode?: (mode: number) => number;
 }
 
-/** The archive's top entry is `name`. Links inside a folder stay links. */
+/**
+ * Packs a file or folder as a tar stream whose top entry is `name`. Symbolic links inside a folder are stored as links.
+ */
 export function packPath(root: string, name: string, { skips, mapMode }: PackOptions = {}): AsyncIterable<Uint8Array> {
   const archive = pack();
   const add = async (path: string): Promise<void> => {
@@ -52,8 +57,9 @@ export async function isFolderArchive(archive: AsyncIterable<Uint8Array>): Promi
 }
 
 /**
- * `target` replaces the first `stripped` parts of each name. A container chose the contents, so only files and folders
- * are created, and nothing outside `target`. Returns the other entries.
+ * Unpacks a tar archive, with `target` in place of the first `stripped` parts of each name. The archive comes from a
+ * container and is untrusted, so only files and folders are created, and nothing outside `target`. Returns the names of
+ * the skipped entries.
  */
 export async function unpackTo(
   target: string,

@@ -29,7 +29,10 @@ export function encodePath(path: Buffer | string): string {
   return result + escapedText(path.toString('utf8', start));
 }
 
-/** A part that `encodePath` cannot have written is taken literally, so no escape becomes a slash, a dot or NUL. */
+/**
+ * Decodes a path from `encodePath` into the bytes of the file name. A segment that `encodePath` cannot have produced is
+ * taken literally, so that no escape becomes a slash, a dot or NUL.
+ */
 export function bytesOf(path: string): Buffer {
   const parts = path.split(/(\/)/).map((part) => {
     const decoded = Buffer.concat(
@@ -42,7 +45,7 @@ export function bytesOf(path: string): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Does not follow a link. Undefined if nothing is there. */
+/** Returns the status of a path without following a symbolic link, or undefined if the path does not exist. */
 export function statIfExists(path: string): Promise<Stats | undefined> {
   return lstat(bytesOf(path)).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : Promise.reject(error),
@@ -53,7 +56,10 @@ export async function namesIn(folder: string): Promise<string[]> {
   return (await readdir(bytesOf(folder), 'buffer')).map(encodePath).sort();
 }
 
-/** FAT has no modes, and a file may belong to another user. */
+/**
+ * Rethrows the error unless it means that the operation is unsupported or not permitted. FAT has no file modes, and a
+ * file may belong to another user.
+ */
 export function ignoreUnsupported(error: NodeJS.ErrnoException): void {
   if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code ?? '')) throw error;
 }

@@ -11,11 +11,11 @@ export interface LogSinkOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly isTerminal: boolean;
   readonly now?: () => number;
-  /** Takes one line with its newline; stderr unless told otherwise. */
+  /** Writes one line, including its newline. Defaults to writing to stderr. */
   readonly write?: (line: string) => void;
 }
 
-/** A log on stderr. A full or closed stderr loses lines, never the process. */
+/** Creates a logger that writes to stderr. If stderr is full or closed, lines are dropped and the process continues. */
 export function createLog(options: LogSinkOptions): Log {
   const { threshold, env, isTerminal, now = Date.now, write = writeStderr } = options;
   const journal = (env['JOURNAL_STREAM'] ?? '') !== '';

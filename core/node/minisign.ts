@@ -7,7 +7,7 @@ import { base64url } from '#core/bytes/bytes.ts';
 
 /** A trusted signing key. */
 export interface ReleaseKey {
-  /** As minisign prints it. */
+  /** The key id in hexadecimal, as minisign prints it. */
   readonly id: string;
   readonly key: KeyObject;
 }
@@ -21,7 +21,7 @@ export interface FileSignature {
   readonly commentSignature: Uint8Array;
 }
 
-/** Hash to be signed, by its name in `node:crypto`. */
+/** The `node:crypto` name of the hash algorithm whose digest minisign signs. */
 export const SIGNED_HASH = 'blake2b512';
 
 const KEY_BYTES = 42;
@@ -37,7 +37,7 @@ export async function signedDigestOf(content: AsyncIterable<Uint8Array>): Promis
   return hash.digest('hex');
 }
 
-/** The keys in a text of public key files, one after the other; lines that are no key are comments. */
+/** Parses concatenated minisign public key files. Lines that hold no key are ignored as comments. */
 export function readPublicKeys(text: string): readonly ReleaseKey[] {
   return text.split(/[\r\n]/).flatMap((line) => {
     const bytes = decoded(line, KEY_BYTES);
@@ -90,7 +90,7 @@ function idOf(bytes: Buffer): string {
   return bytes.subarray(ID_AT, CONTENT_AT).readBigUInt64LE().toString(16).toUpperCase();
 }
 
-/** Canonical base64 of so many bytes, and nothing else. */
+/** Decodes a line of canonical base64 that holds exactly `byteCount` bytes. Returns undefined for any other line. */
 function decoded(line: string, byteCount: number): Buffer | undefined {
   const bytes = Buffer.from(line.trim(), 'base64');
   return bytes.length === byteCount && bytes.toString('base64') === line.trim() ? bytes : undefined;

@@ -14,11 +14,11 @@ export interface OutgoingRequest {
   readonly method: string;
   readonly headers?: OutgoingHttpHeaders | undefined;
   readonly body?: string | undefined;
-  /** Also ends the response. */
+  /** Aborts the request, and also the reading of its response. */
   readonly signal: AbortSignal;
-  /** Never through a proxy, because the request must stay on the local network. */
+  /** Whether to bypass any proxy, for a request that must stay on the local network. */
   readonly isDirect?: boolean;
-  /** Takes the place of the variable `https_proxy`. */
+  /** The proxy to use instead of the one in the environment variable `https_proxy`. */
   readonly httpsProxy?: string | undefined;
   /** The request fails if connecting, or a later silence of the server, takes this long. */
   readonly idleMs?: number;
@@ -26,13 +26,16 @@ export interface OutgoingRequest {
   readonly ca?: string | undefined;
 }
 
-/** Without the brackets of an IPv6 address. */
+/** Returns a URL's host name, without the brackets of an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');
 
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
-/** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
+/**
+ * Sends one HTTP request on its own connection. Redirects are returned, not followed. It avoids `fetch`, whose
+ * implementation would stay in the agent's memory once loaded.
+ */
 export async function sendOutgoing(
   url: URL,
   { method, headers, body, signal, isDirect = false, httpsProxy, idleMs, ca }: OutgoingRequest,
@@ -107,7 +110,10 @@ export async function connectOutgoing(host: string, port: number, signal: AbortS
   );
 }
 
-/** Unlike Node's own selection, it does not give up a slow attempt when it starts the next. */
+/**
+ * Tries the addresses at staggered times and returns the first socket that connects. Unlike Node's own address
+ * selection, it keeps a slow attempt running when it starts the next.
+ */
 export function connectFirst(addresses: readonly string[], open: (address: string) => Socket): Promise<Socket> {
   const sockets: Socket[] = [];
   const errors: NodeJS.ErrnoException[] = [];
@@ -137,7 +143,10 @@ export function connectFirst(addresses: readonly string[], open: (address: strin
   });
 }
 
-/** A missing IPv6 route is rarely the real cause. */
+/**
+ * Picks the connection error to report. "Unreachable network" errors come last, because a missing IPv6 route is rarely
+ * the real cause.
+ */
 function mostSpecific(errors: readonly NodeJS.ErrnoException[]): Error {
   return (
     errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ??
@@ -156,7 +165,10 @@ async function trustIn(ca: string | undefined): Promise<SecureContext> {
 
 let trust: SecureContext | undefined;
 
-/** Node's own certificate authorities, and those that the owner has installed on the machine. Read once. */
+/**
+ * Returns a TLS context that trusts Node's bundled certificate authorities and those installed on the machine. They are
+ * read once.
+ */
 export async function systemTrust(): Promise<SecureContext> {
   const { createSecureContext, getCACertificates } = await import('node:tls');
   trust ??= createSecureContext({

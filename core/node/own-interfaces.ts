@@ -4,13 +4,16 @@ import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
-/** Every machine with containers has the same addresses on these. */
+/** Matches the names of container bridges, whose addresses are the same on every machine with containers. */
 const CONTAINER_INTERFACE =
   /^(?:(?:cni-)?podman\d+|docker\d+|docker_gwbridge|br-[\da-f]{12}|cni\d+|lx[cd]br\d+|incusbr\d+)$/;
 
 export const isContainerInterface = (name: string): boolean => CONTAINER_INTERFACE.test(name);
 
-/** Leaves out floating addresses: a /32 inside the subnet of another address of its interface. A VPN's /32 stands alone, and stays. */
+/**
+ * Returns the network interfaces without floating addresses. A floating address is a /32 inside the subnet of another
+ * address of the same interface. A VPN's /32 is in no such subnet, and is kept.
+ */
 export function fixedInterfaces(interfaces: Interfaces = networkInterfaces()): Record<string, NetworkInterfaceInfo[]> {
   const isSingle = ({ netmask }: NetworkInterfaceInfo): boolean => netmask === '255.255.255.255';
   const isFloating = (info: NetworkInterfaceInfo, all: readonly NetworkInterfaceInfo[]): boolean =>

@@ -7,7 +7,7 @@ import { sep } from 'node:path';
 
 export const HAS_WINDOWS_PATHS = sep === '\\';
 
-/** For a path in the portable form, on any system. */
+/** Whether a path in the portable form (`/C:/apps`) came from Windows. Works on any operating system. */
 export const isFromWindows = (path: string): boolean => /^\/(?:[A-Z]|UNC):(?:\/|$)/.test(path);
 
 export function fromWindows(path: string): string {
@@ -27,7 +27,10 @@ export function nativePath(path: string): string {
     .replaceAll('/', '\\');
 }
 
-/** Windows has no execute bits, without which a container could enter no folder and run no script. */
+/**
+ * Returns a file's permission bits, or 0o755 on Windows. Windows has no execute bits, without which a container could
+ * enter no folder and run no script.
+ */
 export const portableMode = ({ mode }: Stats): number => (HAS_WINDOWS_PATHS ? 0o755 : mode & 0o777);
 
 /** Whether a name from a node would lead out of the folder that it is created in. */

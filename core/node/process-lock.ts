@@ -8,8 +8,9 @@ const RETRY_MS = 50;
 export const HAS_LOCKS = PREFIX !== undefined;
 
 /**
- * Returns the function that releases the lock, or undefined if it is held. The lock is a socket name, so it needs no space and ends with its
- * process. Only Linux and Windows have such names; elsewhere every caller gets the lock.
+ * Tries to take a lock that is shared between processes. Returns the function that releases it, or undefined if it is
+ * already held. The lock is a socket name, so it needs no disk space and ends with its process. Only Linux and Windows
+ * have such names; elsewhere every caller gets the lock.
  */
 export async function tryLock(name: string): Promise<(() => void) | undefined> {
   if (PREFIX === undefined) return () => undefined;

@@ -1,7 +1,9 @@
 /** Reads the proxy variables as curl does. Pure. */
 import { BlockList, isIP } from 'node:net';
 
-/** Undefined for a direct connection. `host` has no brackets. */
+/**
+ * Returns the URL of the proxy to use for a host, or undefined for a direct connection. An IPv6 `host` has no brackets.
+ */
 export function proxyFor(
   host: string,
   isTls: boolean,
@@ -15,7 +17,7 @@ export function proxyFor(
   if (name === undefined || exceptions.some((entry) => covers(entry, host))) return undefined;
   const typed = variables[name] ?? '';
   const proxy = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
-  // The value may hold a password.
+  // The error does not quote the value, which may hold a password.
   if (proxy === null || !/^https?:$/.test(proxy.protocol))
     throw new Error(`${name} must name an http:// or https:// proxy`);
   return proxy.href;

@@ -24,7 +24,10 @@ export function fileTrouble(error: unknown): string {
   return ('code' in error ? reasons.get(String(error.code)) : undefined) ?? error.message;
 }
 
-/** UTF-8 or UTF-16 text of a file, or of standard input for `-`. One byte more than the bound is never kept. */
+/**
+ * Reads a UTF-8 or UTF-16 text file, or standard input for `-`. Stops reading and reports a problem as soon as the
+ * input exceeds `bytesMax`.
+ */
 export function readTextFile(path: string, bytesMax: number): TextFile {
   if (path === '' || path.includes('\0')) return { kind: 'problem', why: 'that is not a file name', missing: false };
   let descriptor: number | undefined;

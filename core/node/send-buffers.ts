@@ -6,7 +6,10 @@ const SPARE_MAX = 4;
 const lent = new WeakSet<Uint8Array>();
 const spare: ArrayBuffer[] = [];
 
-/** An uninitialised buffer that is written to one socket, once, and not used afterwards. Small ones come from Node's pool. */
+/**
+ * Returns an uninitialised buffer, which the caller must write to one socket, once, and not use afterwards. Small
+ * buffers come from Node's own pool.
+ */
 export function takeSendBuffer(length: number): Buffer {
   if (length < POOLED_BYTES_MIN || length > BUFFER_BYTES) return Buffer.allocUnsafe(length);
   const bytes = Buffer.from(spare.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES).buffer, 0, length);
@@ -14,7 +17,10 @@ export function takeSendBuffer(length: number): Buffer {
   return bytes;
 }
 
-/** The callback for the write of these bytes; undefined unless they are exactly what `takeSendBuffer` lent. */
+/**
+ * Returns the callback for the socket write that puts the buffer back into the pool. Returns undefined unless `bytes`
+ * is a pooled buffer from `takeSendBuffer`.
+ */
 export function returnOnceSent(bytes: Uint8Array): (() => void) | undefined {
   if (bytes.length < POOLED_BYTES_MIN || !lent.delete(bytes)) return undefined;
   return () => void (spare.length < SPARE_MAX && spare.push(bytes.buffer as ArrayBuffer));

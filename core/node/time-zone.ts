@@ -4,7 +4,10 @@ import { DAY, type Millis, SECOND } from '#core/time/time.ts';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-/** The machine's zone now. Node itself reads it only once, at start. */
+/**
+ * Returns the machine's current IANA time zone. Node's own value may be outdated, because Node reads it only at
+ * startup.
+ */
 export function systemTimeZone(link: string = '/etc/localtime'): string {
   const isLinked =
     process.env['TZ'] === undefined && lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true;
@@ -32,7 +35,10 @@ export function zoneOffset(zone: string, instant: Millis): Millis {
   return (sign === '-' ? -1 : 1) * SECOND * (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds));
 }
 
-/** A local time that occurs twice gives the first; one that is skipped moves forward by the length of the gap. */
+/**
+ * Converts a local time in a zone to a UTC timestamp. A local time that occurs twice gives its first occurrence. A
+ * skipped local time moves forward by the length of the gap.
+ */
 export function instantOf(zone: string, local: Millis): Millis {
   const before = zoneOffset(zone, local - DAY);
   return (

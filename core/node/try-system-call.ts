@@ -1,6 +1,9 @@
 import { accessSync, constants } from 'node:fs';
 
-/** Undefined if the kernel refuses, as for a path that is missing or hidden from this process. */
+/**
+ * Returns the result of `call`, or undefined if a system call in it fails, as for a path that is missing or hidden from
+ * this process.
+ */
 export function trySystemCall<Result>(call: () => Result): Result | undefined {
   try {
     return call();

@@ -7,13 +7,16 @@ import type { Checksum } from '#core/journal/record.ts';
 import { encodeSlot, selectSlot, type SlotName } from '#core/journal/two-slot.ts';
 import { type DiskCalls, readWholeFile, replaceFile } from './disk.ts';
 
-/** Room for the slot's own head. */
+/** The size limit of a slot's file: the largest value, plus space for the slot header. */
 const SLOT_FILE_BYTES_MAX = SLOT_BYTES_MAX + 64;
 
 export interface TwoSlotFile {
-  /** The newest whole value when it was opened, or what was written since; undefined when there was none. */
+  /** The current value: the last one written, or the newest intact one found on opening. Undefined if there is none. */
   readonly value: Uint8Array | undefined;
-  /** Slots that existed but were damaged when the pair was opened: with no value, the incarnation is lost. */
+  /**
+   * The slots that were found damaged on opening. If there are some and `value` is undefined, the stored value has been
+   * lost.
+   */
   readonly damaged: readonly SlotName[];
   /** Durably replace the value. */
   write(payload: Uint8Array): void;

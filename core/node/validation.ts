@@ -1,4 +1,4 @@
-/** Words schema violations for users. Zod's own messages are never shown. */
+/** Describes schema violations in words for users. Zod's own messages are never shown. */
 import type * as z from 'zod';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -25,7 +25,10 @@ export type Checked<Value> =
   | { readonly kind: 'valid'; readonly value: Value }
   | { readonly kind: 'invalid'; readonly problem: string };
 
-/** The problem reads "invalid FIELD: …". `whole` names the value where no single field is at fault. */
+/**
+ * Validates a value against a schema. A problem reads "invalid FIELD: …", with `whole` as FIELD if no single field is
+ * at fault.
+ */
 export function check<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
@@ -37,7 +40,10 @@ export function check<Schema extends z.ZodType>(
   return { kind: 'invalid', problem: `invalid ${path.map(String).join('.') || whole}: ${message}` };
 }
 
-/** A zod error map, used where the schema has no message of its own. It repeats no value of the input. */
+/**
+ * Returns the message for a violation whose schema has none of its own. It is a zod error map, and never quotes a value
+ * of the input.
+ */
 export function describeIssue(issue: z.core.$ZodRawIssue): string {
   switch (issue.code) {
     case 'too_big':
@@ -62,7 +68,7 @@ function describeValue(issue: z.core.$ZodRawIssue): string {
   return issue.code === 'invalid_type' && issue.input === undefined ? 'it is missing' : describeIssue(issue);
 }
 
-/** Fields carry their unit in their name: `timeoutMs`, `memoryBytes`. */
+/** Formats a limit with its unit. A number's unit comes from the field's name, as in `timeoutMs` and `memoryBytes`. */
 function amount(limit: number | bigint, origin: string, path: readonly PropertyKey[] = []): string {
   if (origin in SIZE_UNITS) return `${String(limit)}${SIZE_UNITS[origin] ?? ''}`;
   const field = String(path.at(-1));
@@ -70,7 +76,10 @@ function amount(limit: number | bigint, origin: string, path: readonly PropertyK
   return field.endsWith('Bytes') && Number(limit) % 1024 === 0 ? formatBytes(Number(limit)) : String(limit);
 }
 
-/** Looks inside a union if only one alternative has the type of the value. */
+/**
+ * Returns the first issue's path and message. For a union in which only one alternative has the value's type, returns
+ * that alternative's issue.
+ */
 function firstIssue([issue]: readonly z.core.$ZodIssue[]): Pick<z.core.$ZodIssue, 'path' | 'message'> {
   if (issue === undefined) return { path: [], message: WRONG_FORM };
   if (issue.code !== 'invalid_union' || issue.message !== WRONG_FORM) return issue;

@@ -3,10 +3,13 @@
  * seeded one in the simulator), `Rng` for choices that need no secrecy (jitter, sampling).
  */
 
-/** Unpredictable bytes; in production the operating system's CSPRNG. */
+/** A source of random bytes for secrets. In production it is the operating system's CSPRNG. */
 export type Entropy = (byteCount: number) => Uint8Array;
 
-/** Reproducible pseudo-random numbers; forked by label, so that a new draw in one machine does not shift the others. */
+/**
+ * A reproducible pseudo-random number generator. Each state machine forks its own, so that an extra draw in one does
+ * not change the numbers of the others.
+ */
 export interface Rng {
   /** A number in [0, 1). */
   next(): number;

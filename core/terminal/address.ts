@@ -1,7 +1,10 @@
-/** Host names, addresses and ports as people type them. Nothing is resolved here, and nothing accepted that a shell or a terminal could misread. */
+/**
+ * Parses host names, addresses and ports as people type them. Resolves no names, and accepts nothing that a shell or a
+ * terminal could misread.
+ */
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
-/** A place to connect to; `port` is undefined where none was written. */
+/** A host and port to connect to. `port` is undefined if none was given. */
 export interface HostPort {
   readonly host: string;
   readonly port: number | undefined;
@@ -28,7 +31,7 @@ export function isIpv6(text: string): boolean {
   return /^[0-9a-fA-F:]*:[0-9a-fA-F:]*(?:\d+\.\d+\.\d+\.\d+)?(?:%[A-Za-z0-9._-]+)?$/.test(text) && text.length >= 2;
 }
 
-/** `pi.local`, `10.0.0.5:7411`, `[fe80::1%eth0]:7411`, `fe80::1`. */
+/** Parses a host with an optional port, such as `pi.local`, `10.0.0.5:7411`, `[fe80::1%eth0]:7411` or `fe80::1`. */
 export function parseHostPort(text: string): Parsed<HostPort> {
   const expected = `'${text}' is not an address; write HOST or HOST:PORT, an IPv6 address with a port as [ADDRESS]:PORT`;
   const bracketed = /^\[([^\]]+)\](?::(.*))?$/.exec(text);

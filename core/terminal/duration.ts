@@ -12,7 +12,7 @@ const UNITS: ReadonlyMap<string, Millis> = new Map([
   ['w', 7 * DAY],
 ]);
 
-/** Milliseconds of `30s`, `15m`, `1h30m`, `7d`; a bare number counts seconds. */
+/** Parses a duration such as `30s`, `15m`, `1h30m` or `7d` into milliseconds. A bare number means seconds. */
 export function parseDuration(text: string): Parsed<Millis> {
   const trimmed = text.trim().toLowerCase();
   const expected = `'${text}' is not a duration; write a number with ms, s, m, h, d or w, for example 90s, 15m, 1h30m or 7d`;
@@ -24,7 +24,7 @@ export function parseDuration(text: string): Parsed<Millis> {
   return Number.isSafeInteger(Math.round(total)) ? parsed(Math.round(total)) : problem(expected);
 }
 
-/** A short span for tables: `0.4 s`, `12 s`, `3 min`, `5 h`, `2 d`. */
+/** Formats a duration briefly and rounded, for tables: `400 ms`, `12 s`, `3 min`, `5 h`, `2 d`. */
 export function formatDuration(span: Millis): string {
   if (!Number.isFinite(span)) return 'never';
   const ms = Math.max(0, span);
@@ -36,7 +36,7 @@ export function formatDuration(span: Millis): string {
   return `${String(Math.round(ms / DAY))} d`;
 }
 
-/** An exact span as a user would type it: `500ms`, `90s`, `24h`, `30d`. */
+/** Formats a duration exactly, as a user would type it: `500ms`, `90s`, `24h`, `30d`. */
 export function formatLimit(span: Millis): string {
   const unit =
     ['d', 'h', 'm', 's'].find((name) => span % (UNITS.get(name) ?? 1) === 0 && (name !== 'd' || span > DAY)) ?? 'ms';

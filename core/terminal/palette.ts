@@ -1,9 +1,9 @@
 /**
- * Colour as a parameter: a palette either paints or returns its text unchanged, and the caller that knows the terminal
- * chooses. Never looks at the environment itself.
+ * Terminal colours. A palette either adds colour or returns text unchanged. The caller decides which, so this module
+ * never reads the environment.
  */
 
-/** What a piece of text means; the palette decides how it looks. */
+/** Functions that style terminal text, mostly named for what the text means rather than for a colour. */
 export interface Palette {
   readonly coloured: boolean;
   bold(text: string): string;
@@ -14,7 +14,7 @@ export interface Palette {
   accent(text: string): string;
 }
 
-/** A palette that paints with the eight standard colours, or one that leaves everything plain. */
+/** Creates a palette that uses the standard ANSI colours, or that leaves text plain if `coloured` is false. */
 export function createPalette(coloured: boolean): Palette {
   const paint =
     (open: number, close: number) =>

@@ -3,7 +3,7 @@ import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
 const PREFIXES = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 
-/** `1.5 GiB`, `512 MiB`, `96 B`. */
+/** Formats a byte count with a binary prefix: `1.5 GiB`, `512 MiB`, `96 B`. */
 export function formatBytes(bytes: number): string {
   let value = Math.max(0, bytes);
   let index = 0;
@@ -15,7 +15,7 @@ export function formatBytes(bytes: number): string {
   return `${value.toFixed(digits).replace(/\.0$/, '')} ${PREFIXES[index] ?? 'B'}`;
 }
 
-/** Bytes of `512`, `64k`, `10MiB`, `1.5G`; every prefix is a power of 1024. */
+/** Parses a size such as `512`, `64k`, `10MiB` or `1.5G` into bytes. Every prefix is a power of 1024. */
 export function parseBytes(text: string): Parsed<number> {
   const match = /^(\d+(?:\.\d+)?)\s*(?:([kmgtp])(?:i?b)?|b)?$/i.exec(text.trim());
   const expected = `'${text}' is not a size; write a number with an optional K, M, G or T, for example 512M or 1.5G`;

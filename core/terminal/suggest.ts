@@ -1,4 +1,4 @@
-/** "Did you mean": the nearest of a few known words, or nothing when none is near enough to be a help. */
+/** "Did you mean" suggestions: finds the known word that is closest to a mistyped word. */
 
 const DISTANCE_MAX = 3;
 const SIMILARITY_MIN = 0.4;
@@ -54,7 +54,10 @@ export function editDistance(a: string, b: string): number {
   return previous[b.length] ?? 0;
 }
 
-/** Ends a message about an unknown word. Empty if no candidate is near. */
+/**
+ * Returns " (did you mean …?)" to append to a message about an unknown word, or an empty string if no candidate is
+ * close.
+ */
 export function didYouMean(...input: Parameters<typeof nearest>): string {
   const near = nearest(...input);
   return near === undefined ? '' : ` (did you mean ${near}?)`;

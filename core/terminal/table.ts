@@ -12,7 +12,10 @@ export interface Column {
 
 const GAP = '  ';
 
-/** Text cells may come from the network: control characters would let a name rewrite the screen. */
+/**
+ * Replaces control characters and bidirectional marks with U+FFFD. Text may come from the network, and such characters
+ * would let it rewrite the screen.
+ */
 export function printable(text: string): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, '\ufffd');
 }
@@ -27,7 +30,10 @@ export function pad(text: string, width: number, align: 'left' | 'right' = 'left
   return align === 'left' ? text + blanks : blanks + text;
 }
 
-/** Lines of a table, heading first; without rows only the heading. `heading` decorates the first line. */
+/**
+ * Returns the lines of an aligned table, starting with the headings, even if there are no rows. `heading` styles that
+ * first line.
+ */
 export function renderTable(
   headings: readonly (Column | string)[],
   rows: readonly (readonly string[])[],

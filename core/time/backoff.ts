@@ -3,13 +3,13 @@ import type { Millis } from './time.ts';
 
 export interface BackoffPolicy {
   readonly firstMs: Millis;
-  /** Default: no limit. */
+  /** The longest delay. Default: no limit. */
   readonly maxMs?: Millis;
-  /** How much each delay exceeds the one before. Default: 2. */
+  /** The factor by which each delay exceeds the previous delay. Default: 2. */
   readonly factor?: number;
 }
 
-/** Keeps the result finite however long the failures last. */
+/** A cap on the exponent, which keeps the delay finite however many retries there are. */
 const EXPONENT_MAX = 64;
 
 /** The delay before the next attempt, after `retries` earlier delays. The first delay is that of 0 retries. */

@@ -1,16 +1,19 @@
-/** Which of several wall clocks are right. */
+/** Decides by majority which of several wall clocks are correct. */
 import type { Millis } from './time.ts';
 
-/** Before the first release, so a clock that reads less was never set. */
+/** A time before the first release. A clock that reads less has never been set. */
 export const EARLIEST_WALL = Date.UTC(2025, 0, 1);
 
-/** All clocks are read at the same instant. */
+/** One reading of a wall clock. Readings that are compared must be taken at the same instant. */
 export interface WallClock {
   readonly wall: Millis;
   readonly hasNetworkTime?: boolean;
 }
 
-/** The clocks with which the most others agree; between equal groups, those with network time. If they disagree, there is no majority. */
+/**
+ * Returns the clocks that agree with the most other clocks within the tolerance. In a tie, clocks with network time
+ * win. If the returned clocks disagree with each other, there is no majority.
+ */
 export function majorityClocks<Clock extends WallClock>(
   clocks: readonly Clock[],
   toleranceMs: Millis,
@@ -25,7 +28,7 @@ export function majorityClocks<Clock extends WallClock>(
   return set.filter((_, index) => weights[index] === heaviest);
 }
 
-/** What `own` reads, unless it is outvoted. */
+/** Returns the time of the `own` clock if it agrees with the majority of clocks, and otherwise the majority's time. */
 export function majorityWall(own: WallClock, others: readonly WallClock[], toleranceMs: Millis): Millis {
   const right = majorityClocks([own, ...others], toleranceMs);
   return right.some(({ wall }) => Math.abs(wall - own.wall) <= toleranceMs) ? own.wall : (right[0] ?? own).wall;

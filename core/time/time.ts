@@ -4,7 +4,7 @@ declare const millisBrand: unique symbol;
 /** Milliseconds; a point on one of the two clocks of an {@link Instant}, or a span between two of them. */
 export type Millis = number & { readonly [millisBrand]?: never };
 
-/** "Nothing pending": later than every real deadline. */
+/** The deadline that means "nothing is pending". It is later than every real deadline. */
 export const NEVER: Millis = Number.POSITIVE_INFINITY;
 
 /** The current time, as read by the driver for an input. */

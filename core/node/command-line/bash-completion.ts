@@ -1,9 +1,9 @@
 /**
- * The completion script for bash. Our own, because the library's needs the package bash-completion, cannot be read twice
- * in one shell (two programs), and puts the typed line through `eval`: a Tab after `$(reboot)` would run it.
+ * The completion script for bash. The library's script is not used because it needs the package bash-completion, cannot
+ * be loaded for two programs in one shell, and passes the typed line to `eval`: a Tab after `$(reboot)` would run it.
  */
 
-/** Text for `source <(program completion bash)`. */
+/** Returns the script that `source <(program completion bash)` loads. */
 export function bashCompletion(program: string): string {
   const name = `__${program.replaceAll(/\W/g, '_')}_complete`;
   return `# bash completion for ${program}

@@ -14,7 +14,7 @@ export interface Chosen {
   readonly invocation: Invocation;
 }
 
-/** commander stopped: with an error, or because it has shown help. */
+/** Thrown when the commander library stops parsing, either with an error or because it has shown the help. */
 export class ParseStop extends Error {
   override readonly name = 'ParseStop';
   readonly stop: CommanderError;
@@ -26,7 +26,7 @@ export class ParseStop extends Error {
   }
 }
 
-/** Options every verb of both programs understands. */
+/** The options that every command of both programs accepts. */
 export const globalOptions: readonly OptionSpec[] = [
   { flags: '--json', text: 'print JSON on stdout, including errors (streams: one document per line)' },
   { flags: '--no-color', text: 'disable colour (also: NO_COLOR=1)' },
@@ -155,7 +155,7 @@ function helpTail(spec: VerbSpec): string {
   return lines.join('\n');
 }
 
-/** Names of the verbs and long flags that would have been understood here. */
+/** Returns the names of the subcommands and long flags that this command accepts, without the hidden ones. */
 export function knownWords(command: Command): { readonly verbs: readonly string[]; readonly flags: readonly string[] } {
   const help = new Help();
   help.showGlobalOptions = true;

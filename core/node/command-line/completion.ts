@@ -1,6 +1,7 @@
 /**
- * Shell completion: `completion SHELL` prints the script, the hidden `complete -- words…` answers it. Built from the same
- * table as the parser; values such as node names are asked for only when their place on the line is being completed.
+ * Shell completion. `completion SHELL` prints a script, which calls the hidden command `complete -- words…` for
+ * candidates. Both use the parser's command table. Values such as node names are fetched only when their position on
+ * the line is being completed.
  */
 import tab from '@bomb.sh/tab/commander';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -13,7 +14,10 @@ import type { ArgumentSpec, ProgramSpec, VerbSpec } from '#core/node/command-lin
 /** Shells a script can be printed for. */
 export const completionShells = ['bash', 'zsh', 'fish', 'powershell'] as const;
 
-/** The verb as help shows it; {@link runCompletion} does the work before ordinary parsing. */
+/**
+ * Returns the `completion` command's entry for the help. {@link runCompletion} runs the command, before ordinary
+ * parsing.
+ */
 export function completionVerb(program: string): VerbSpec {
   return {
     name: 'completion',
@@ -30,7 +34,7 @@ export function completionVerb(program: string): VerbSpec {
   };
 }
 
-/** Answer `completion …` or `complete …`. */
+/** Runs the command `completion …` or `complete …`. */
 export async function runCompletion(spec: ProgramSpec, io: ProgramIo): Promise<ExitCode> {
   if (io.argv.length === 2 && io.argv[1] === 'bash' && io.argv[0] === 'completion') {
     io.stdout.write(bashCompletion(spec.name));
@@ -52,7 +56,7 @@ export async function runCompletion(spec: ProgramSpec, io: ProgramIo): Promise<E
   if (io.argv[0] === 'complete') {
     const [path, verb] = verbTyped(withoutOwn, io.argv.slice(2));
     const known = path === '' ? undefined : root.commands.get(path);
-    // An option waits for its value: nothing else is being completed.
+    // If the previous word is an option with its own completions, only that option's value is completed.
     const option = verb.options?.find(({ flags }) => longName(flags) === io.argv.at(-2));
     const place = option === undefined ? undefined : known?.options.get(longName(option.flags).slice(2));
     if (place !== undefined && option?.complete !== undefined) place.handler = offer(await option.complete());
@@ -90,7 +94,7 @@ function offer(values: readonly string[]): (add: (value: string, text: string) =
   };
 }
 
-/** `--port` of `-p, --port <number>`. */
+/** Returns the long flag of an option: `--port` for `-p, --port <number>`. */
 function longName(flags: string): string {
   return /--[\w-]+/.exec(flags)?.[0] ?? flags;
 }

@@ -6,7 +6,7 @@ import { nearest } from '#core/terminal/suggest.ts';
 /** The topic that lists every command, the global options and the exit codes. */
 export const ALL_TOPICS = 'all';
 
-/** Two aligned columns. */
+/** Formats pairs as lines with two aligned columns. */
 export function helpRows(rows: readonly (readonly [string, string])[]): readonly string[] {
   const width = Math.max(0, ...rows.map(([left]) => left.length));
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`);

@@ -1,4 +1,7 @@
-/** One parsed command line: typed access to its arguments and options. Asking for what the verb does not declare is our bug. */
+/**
+ * One parsed command line, with typed access to its arguments and options. Reading an option that the command does not
+ * declare is a bug.
+ */
 import { assert } from '#core/errors/assert.ts';
 
 /**
@@ -13,7 +16,10 @@ export interface ListOptions {}
 export type OptionName = keyof (FlagOptions & TextOptions & ParsedOptions & ListOptions);
 export type OptionValues = Readonly<Partial<Record<OptionName, unknown>>>;
 
-/** Option names are the camel-case form of the long flag: `--dry-run` is `dryRun`, `--no-start` is `start` (true by default). */
+/**
+ * A parsed command line. Options are named by the camel-case form of their long flag: `--dry-run` is `dryRun`, and
+ * `--no-start` is `start` (true by default).
+ */
 export class Invocation {
   /** All positional arguments in order, a variadic one flattened. */
   readonly arguments: readonly string[];
@@ -30,7 +36,10 @@ export class Invocation {
     return new Invocation(this.arguments, Object.fromEntries(this.#options), env);
   }
 
-  /** For a command that is another spelling of one. */
+  /**
+   * Returns a copy with other positional arguments and added options, so that an alias can run the command that it
+   * stands for.
+   */
   with(positional: readonly (string | undefined)[], options: OptionValues = {}): Invocation {
     return new Invocation(positional, { ...Object.fromEntries(this.#options), ...options }, this.env);
   }
@@ -64,7 +73,7 @@ export class Invocation {
     return value.map(String);
   }
 
-  /** The value an option's `parse` produced; the verb knows its type and checks it. */
+  /** Returns the value that an option's `parse` function produced. The caller must check its type. */
   value(name: OptionName): unknown {
     return this.#options.get(name);
   }

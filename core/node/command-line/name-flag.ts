@@ -19,7 +19,7 @@ export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: reado
   return new Fault('RN-AGENT-008', message, { next: `Correct ${flag} and run the command again.`, cause: error });
 }
 
-/** The long form of each of the verb's options that the user gave. */
+/** Returns the long flag of each of the command's options that the user typed. */
 function typedFlags(verb: VerbSpec | undefined, argv: readonly string[]): readonly string[] {
   const end = argv.indexOf('--');
   const typed = new Set((end < 0 ? argv : argv.slice(0, end)).map((word) => word.replace(/=.*/s, '')));
@@ -29,7 +29,10 @@ function typedFlags(verb: VerbSpec | undefined, argv: readonly string[]): readon
   return spellings.filter((names) => names.some((name) => typed.has(name))).flatMap((names) => names.slice(-1));
 }
 
-/** A field is named like its flag, possibly in the plural or with a unit: `labels`, `expiresInMs`. */
+/**
+ * Returns the flag that corresponds to an API field, if it is among `flags`. A field is named like its flag, possibly
+ * in the plural or with a unit: `labels`, `expiresInMs`.
+ */
 function flagFor(path: string, flags: readonly string[]): string | undefined {
   return path
     .split('.')

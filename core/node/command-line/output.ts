@@ -7,7 +7,7 @@ import { Writable } from 'node:stream';
 import { createPalette, type Palette } from '#core/terminal/palette.ts';
 import { type Column, renderTable } from '#core/terminal/table.ts';
 
-/** The half of a stream that output needs; `process.stdout` and a test's collector both fit. */
+/** The part of a writable stream that `Output` needs. Both `process.stdout` and a test's collector implement it. */
 export interface TextSink {
   write(text: string | Uint8Array): unknown;
   readonly isTTY?: boolean | undefined;
@@ -26,9 +26,9 @@ export class Output {
   readonly json: boolean;
   readonly quiet: boolean;
   readonly verbose: boolean;
-  /** Paints text for stdout. */
+  /** The colour functions for text on stdout. */
   readonly palette: Palette;
-  /** Paints text for stderr. */
+  /** The colour functions for text on stderr. */
   readonly notePalette: Palette;
   readonly #stdout: TextSink;
   readonly #stderr: TextSink;
@@ -48,7 +48,10 @@ export class Output {
     this.#stderr = stderr;
   }
 
-  /** For a command that runs as a step of another, which prints the one document. */
+  /**
+   * Returns an output that prints no JSON documents. Use it for a command that runs as a step of another command, so
+   * that `--json` prints only the outer command's document.
+   */
   withoutDocuments(): Output {
     const options = { json: true, quiet: this.quiet, verbose: this.verbose, colour: false };
     return this.json ? new Output({ write: () => true }, this.#stderr, options, {}) : this;
@@ -69,7 +72,7 @@ export class Output {
     return this.#stderr.isTTY === true && !this.json && !this.quiet;
   }
 
-  /** Data for people on stdout; nothing with `--json`. */
+  /** Prints lines of human-readable data on stdout. Prints nothing with `--json`. */
   line(...lines: readonly string[]): void {
     if (!this.json) for (const text of lines) this.#stdout.write(`${text}\n`);
   }
@@ -78,12 +81,12 @@ export class Output {
     for (const text of renderTable(columns, rows, this.palette.dim)) this.line(text);
   }
 
-  /** Text exactly as it is on stdout, in every mode (completion scripts, a bare token). */
+  /** Writes text unchanged to stdout, even with `--json`. Used for completion scripts and bare tokens. */
   raw(text: string): void {
     this.#stdout.write(text);
   }
 
-  /** Bytes of another program, as they are; nothing with `--json`. */
+  /** Forwards another program's output unchanged. Writes nothing with `--json`. */
   passOn(stream: 'stdout' | 'stderr', data: Uint8Array): void {
     if (!this.json) (stream === 'stdout' ? this.#stdout : this.#stderr).write(data);
   }
@@ -116,12 +119,15 @@ export class Output {
     if (!this.json && this.verbose) for (const text of lines) this.#stderr.write(`${text}\n`);
   }
 
-  /** Errors on stderr; also with `-q`. */
+  /** Prints error lines on stderr, even with `-q`. */
   complain(...lines: readonly string[]): void {
     for (const text of lines) this.#stderr.write(`${text}\n`);
   }
 
-  /** The one document of a command (or one line of a stream) in `--json` mode; nothing otherwise. */
+  /**
+   * Prints a JSON document on one line if `--json` is set. A command prints one document, or one for each item of a
+   * stream.
+   */
   document(type: string, fields: object): void {
     if (this.json) this.#stdout.write(`${harmless(JSON.stringify({ v: 1, type, ...fields }))}\n`);
   }

@@ -71,7 +71,10 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
   process.exit(code);
 }
 
-/** Node replaces bytes that are not UTF-8, which would alter a value or merge two names. */
+/**
+ * Returns a fault if an argument is not valid UTF-8. Node replaces the invalid bytes, which would alter a value or make
+ * two names equal.
+ */
 function garbledArgument(argv: readonly string[]): Fault | undefined {
   const word = argv.find((each) => each.includes('\ufffd'));
   if (word === undefined || !existsSync(OWN_ARGUMENTS) || isUtf8(readFileSync(OWN_ARGUMENTS))) return undefined;

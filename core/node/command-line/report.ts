@@ -5,7 +5,10 @@ import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Loss } from '#core/errors/loss.ts';
 
-/** An error as the socket and other nodes receive it. Without `changedNothing`, it is the error document's inner object. */
+/**
+ * An error as it is sent to clients of the local socket and to other nodes. `--json` prints the same object without
+ * `changedNothing`.
+ */
 export interface ErrorReport {
   readonly code: string;
   readonly message: string;
@@ -24,14 +27,15 @@ export function errorReport(error: unknown): ErrorReport {
   return { code, message, effect, changedNothing, next, retry, exit, ...(losses !== undefined && { losses }) };
 }
 
-/** Print an error the way the output mode asks for and return the exit code that belongs to it. */
+/** Prints an error as text or JSON, according to the output mode, and returns its exit code. */
 export function reportError(error: unknown, output: Output, program: string): ExitCode {
   const { changedNothing: _, ...report } = errorReport(error);
   if (output.json) output.document('error', { error: report });
   else {
     const paint = output.notePalette;
     output.complain(
-      // It may quote a peer or a host, so further lines are indented and cannot pass for the lines below.
+      // The message may quote a peer or a host, so its further lines are indented and cannot be mistaken for the lines
+      // below.
       `${program}: ${paint.bad(report.message.split('\n').map(printable).join('\n    '))}`,
       `  ${paint.dim('effect')}  ${printable(report.effect)}`,
       `  ${paint.dim('next')}    ${printable(report.next)}`,

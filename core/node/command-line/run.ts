@@ -1,6 +1,6 @@
 /**
- * Runs a program from its table of verbs: parse, run the verb, turn every ending into an exit code. Never exits the
- * process itself; `main` does, after flushing.
+ * Runs a program from its command table: parses the arguments, runs the command, and turns every outcome into an exit
+ * code. Never exits the process itself; `main` does, after flushing.
  */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -21,7 +21,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
   const chosen: Chosen[] = [];
   let help = '';
   try {
-    // The help of `completion` comes from the table of verbs, like any other.
+    // The help of `completion` comes from the command table, like that of any other command.
     const wantsScript = io.argv[0] === 'completion' && !io.argv.some((word) => word === '--help' || word === '-h');
     if (io.argv[0] === 'complete' || wantsScript) {
       const { runCompletion } = await import('#core/node/command-line/completion.ts');
@@ -37,7 +37,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       io.stdout.write(topicPage(spec, spec.topics, subject));
       return EXIT.ok;
     }
-    // Building the other verbs would add milliseconds to every command.
+    // Only the named command is built, because building all of them would add milliseconds to every run.
     const named = spec.verbs?.find(({ name }) => name === io.argv[0]);
     const command = buildCommand(
       named === undefined ? spec : { ...spec, verbs: [named] },
@@ -52,7 +52,7 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
       const fault = usageFault(error, spec, io.argv);
       if (fault !== undefined) throw fault;
       if (error instanceof ParseStop && error.stop.code === 'commander.help' && error.stop.exitCode !== 0) {
-        // A group of verbs was called without one of them.
+        // A command group was called without a subcommand.
         return withoutVerb(spec, help === '' ? error.command.helpInformation() : help, output, io);
       }
       io.stdout.write(help);
@@ -86,7 +86,9 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
   }
 }
 
-/** A program or a group of verbs was called without one of its verbs: people get the help, scripts an error. */
+/**
+ * Handles a program or command group that was called without a subcommand. Prints the help, or an error with `--json`.
+ */
 function withoutVerb(spec: ProgramSpec, help: string, output: Output, io: ProgramIo): ExitCode {
   if (output.json) return reportError(new Fault('RN-CLI-001', 'a command is missing'), output, spec.name);
   io.stderr.write(help);
@@ -97,7 +99,10 @@ function interrupted(signal: AbortSignal): boolean {
   return signal.aborted && signal.reason !== 'output-closed';
 }
 
-/** Resolves a grace period after an interrupt, for commands that do not return by themselves. */
+/**
+ * Returns a promise of the exit code that resolves `graceMs` after the signal aborts. It ends commands that do not
+ * return by themselves.
+ */
 function interruption(signal: AbortSignal, graceMs: number): Promise<ExitCode> {
   return new Promise((resolve) => {
     const end = (): void => {

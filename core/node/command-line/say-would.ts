@@ -2,7 +2,10 @@
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** One line for each thing that would be done, each an infinitive: "send …", "delete …". A list of any length can be passed as an array. */
+/**
+ * Prints "would …" for each action of a dry run. Each action starts with an infinitive: "send …", "delete …". A list of
+ * any length can be passed as an array.
+ */
 export function sayWould(
   { output }: Pick<VerbContext, 'output'>,
   ...things: readonly (string | readonly string[])[]

@@ -3,7 +3,7 @@ import { createReadStream, fstatSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 
-/** Writes synchronously, as Node's stdout does for a file. */
+/** Returns a stream that writes synchronously to a file descriptor, as Node's stdout does for a file. */
 export function descriptorWriter(descriptor: number): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done): void {
@@ -28,8 +28,9 @@ export function repairStandardStreams(): void {
 }
 
 /**
- * Ctrl-C also ends the program that writes to a pipe, and Node reports that end before the signal. This makes the pipe fail instead, so that
- * partial input never looks complete. Call it before stdin is used.
+ * Makes stdin fail instead of ending normally after Ctrl-C, so that partial input never looks complete. Ctrl-C also
+ * ends the program that writes to the pipe, and Node reports the end of input before the signal. Call this before stdin
+ * is used.
  */
 export function failInputOnInterrupt(signal: AbortSignal): void {
   const open = Object.getOwnPropertyDescriptor(process, 'stdin')?.get?.bind(process) as
@@ -46,7 +47,7 @@ export function failInputOnInterrupt(signal: AbortSignal): void {
         : push(null);
     stdin.push = (chunk: unknown, encoding): boolean => {
       if (chunk !== null) return push(chunk, encoding);
-      // The second turn follows a poll, which delivers pending signals.
+      // The second `setImmediate` runs after a poll phase of the event loop, which delivers pending signals.
       setImmediate(() => setImmediate(end));
       return false;
     };

@@ -42,7 +42,9 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
   });
 }
 
-/** For `nosuchcommand --help`, commander shows the help of the parent instead of an error. */
+/**
+ * Returns an "unknown command" error for `nosuchcommand --help`, where commander would show the parent's help instead.
+ */
 function unknownBeforeHelp({ stop, command }: ParseStop, spec: ProgramSpec): CommanderError | undefined {
   const [word = '-'] = command.args;
   if (stop.code !== 'commander.helpDisplayed' || word.startsWith('-')) return undefined;
@@ -89,7 +91,10 @@ function verbInside({ commands }: Command, word: string): string | undefined {
     : groups.map((group) => `${group.name()} ${word}`).join(' or ');
 }
 
-/** Rejects a short option after the name of another program. It could belong to either, and would be dropped silently if taken as ours. */
+/**
+ * Returns a fault if a short option follows the name of a program to run, without `--`. The option could be meant for
+ * either program, and would be dropped silently if it were parsed as ours.
+ */
 export function foreignFault(verb: VerbSpec, words: readonly string[], argv: readonly string[]): Fault | undefined {
   if (!takesForeign(verb)) return undefined;
   const foreign = words.slice((verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true));

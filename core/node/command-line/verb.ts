@@ -1,46 +1,46 @@
 /**
- * A command line as data: verbs, their arguments, options, examples and exit codes. One table feeds the parser, the help
- * text and shell completion, so that they cannot disagree.
+ * A command line as data: commands, their arguments, options, examples and exit codes. One table feeds the parser, the
+ * help text and shell completion, so that they cannot disagree.
  */
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import type { Parsed } from '#core/terminal/parsed.ts';
 
-/** What a verb may be given on the command line after its name. */
+/** A positional argument of a command. */
 export interface ArgumentSpec {
-  /** `<name>` for required, `[name]` for optional, `[name...]` for several. */
+  /** The argument's syntax: `<name>` if required, `[name]` if optional, `[name...]` for several values. */
   readonly form: string;
   readonly text: string;
   readonly choices?: readonly string[];
-  /** The arguments of another program. Options among them must follow `--`. */
+  /** Whether the argument is the command line of another program. Options within it must follow `--`. */
   readonly isForeign?: boolean;
-  /** Values for shell completion, for example node names; must return quickly and never throw. */
+  /** Returns values for shell completion, such as node names. It must return quickly and never throw. */
   readonly complete?: () => Promise<readonly string[]>;
 }
 
 export interface OptionSpec {
-  /** As shown in help: `-p, --port <number>`, `--dry-run`, `--no-start`. */
+  /** The option's flags as the help shows them: `-p, --port <number>`, `--dry-run`, `--no-start`. */
   readonly flags: string;
   readonly text: string;
-  /** May be given several times; the values are kept in order. */
+  /** Whether the option may be given several times. Its values are kept in order. */
   readonly repeatable?: boolean;
   readonly choices?: readonly string[];
-  /** Read the text into a value; its problem becomes a usage error. */
+  /** Parses the option's text into a value. A parse failure becomes a usage error. */
   readonly parse?: (text: string) => Parsed<unknown>;
   readonly default?: string | number | boolean;
-  /** How help shows the default where the value itself says little. */
+  /** The text that the help shows for the default, if the value itself would be unclear. */
   readonly defaultText?: string;
   readonly env?: string;
   readonly hidden?: boolean;
   readonly topic?: string;
   /** Camel-case names of options that may not be given together with this one. */
   readonly conflicts?: readonly OptionName[];
-  /** Values for shell completion, as of an argument. */
+  /** Returns values for shell completion. It must return quickly and never throw. */
   readonly complete?: () => Promise<readonly string[]>;
 }
 
-/** A verb, a group of verbs, or the whole program. */
+/** The definition of a command, a group of commands, or the whole program. */
 export interface VerbSpec {
   readonly name: string;
   readonly summary: string;
@@ -48,27 +48,35 @@ export interface VerbSpec {
   readonly description?: string;
   readonly arguments?: readonly ArgumentSpec[];
   readonly options?: readonly OptionSpec[];
-  /** Command line and what it does. */
+  /** Examples for `--help`, each a command line and what it does. */
   readonly examples?: readonly (readonly [command: string, effect: string])[];
-  /** Exit codes worth knowing besides 0 and 64. */
+  /** The exit codes that `--help` lists besides 0 and 64. */
   readonly exits?: readonly (readonly [code: ExitCode, meaning: string])[];
   readonly hidden?: boolean;
-  /** The heading under which help lists it. */
+  /** The heading under which the help lists this command. */
   readonly topic?: string;
-  /** A signal is this command's normal end, as for a service, so its own exit code is used instead of 130. */
+  /**
+   * Whether a signal is this command's normal end, as for a service. If so, its own exit code is used instead of 130.
+   */
   readonly endsOnSignal?: boolean;
-  /** How long it may clean up after Ctrl-C before the program ends anyway. The default is the program's, or 2 s. */
+  /**
+   * How long the command may clean up after Ctrl-C before the program exits anyway. Defaults to the program's value, or
+   * 2 s.
+   */
   readonly cleanUpMsMax?: number;
   readonly verbs?: readonly VerbSpec[];
-  /** Absent for a group of commands. Import heavy modules inside it. Returns an {@link ExitCode}, or the exit code of a program that it ran. */
+  /**
+   * Runs the command; absent for a group of commands. Import heavy modules inside this function. Returns an {@link
+   * ExitCode}, or the exit code of a program that the command ran.
+   */
   readonly run?: (invocation: Invocation, context: VerbContext) => Promise<number | undefined> | number | undefined;
 }
 
-/** What the program gives a running verb. */
+/** The output, environment and abort signal of a running command. */
 export interface VerbContext {
   readonly output: Output;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Aborted by Ctrl-C, SIGTERM and a closed stdout: stop, clean up, return. */
+  /** Aborted by Ctrl-C, SIGTERM or a closed stdout. The command must then stop, clean up and return. */
   readonly signal: AbortSignal;
 }
 
@@ -83,14 +91,14 @@ export interface ProgramSpec extends VerbSpec {
 export interface HelpTopic {
   /** The word after `help`. It must not be the name of a command. */
   readonly name: string;
-  /** The `topic` of its commands. */
+  /** The heading of the topic. A command belongs to the topic if its `topic` field equals this text. */
   readonly heading: string;
 }
 
-/** `--dry-run`, the same words everywhere. */
+/** The `--dry-run` option, shared so that every command describes it in the same words. */
 export const dryRunOption: OptionSpec = { flags: '--dry-run', text: 'show what would be done, without doing it' };
 
-/** Verbs or options of one topic: `--help` shows them together, under this heading. */
+/** Assigns a topic to commands or options, so that `--help` shows them together under that heading. */
 export function under<Item extends VerbSpec | OptionSpec>(topic: string, items: readonly Item[]): readonly Item[] {
   return items.map((item) => ({ ...item, topic }));
 }

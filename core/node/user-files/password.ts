@@ -5,7 +5,10 @@ export type PasswordReading =
   | { readonly kind: 'password'; readonly password: string }
   | { readonly kind: 'problem'; readonly why: string };
 
-/** The password is the whole first line: spaces, quotes and `#` belong to it. `why` continues a sentence that names the file. */
+/**
+ * Parses a password file. The password is the whole first line, including spaces, quotes and `#`. A problem's `why`
+ * continues a sentence that starts with the file's name.
+ */
 export function parsePassword(text: string): PasswordReading {
   const [password = ''] = splitLines(text);
   if (password === '') return { kind: 'problem', why: 'holds no password in its first line' };

@@ -3,7 +3,7 @@
 export interface Position {
   readonly line: number;
   readonly column: number;
-  /** Set when the position is in another file than the one being read. */
+  /** The path of the file that contains the position. Absent if that is the file being read. */
   readonly file?: string;
 }
 
@@ -13,7 +13,7 @@ export interface FileProblem extends Position {
 
 const PROBLEMS_SHOWN = 20;
 
-/** One `FILE:LINE:COLUMN: text` line per problem, the form that editors jump to. */
+/** Formats each problem as a line `FILE:LINE:COLUMN: text`, which editors can jump to. */
 export function formatProblems(path: string, problems: readonly FileProblem[]): string {
   const lines = problems
     .slice(0, PROBLEMS_SHOWN)

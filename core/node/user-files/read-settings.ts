@@ -17,18 +17,18 @@ import { type KeyPath, ValueReader } from './value-reader.ts';
 import { normaliseYaml, parseYaml } from './yaml-source.ts';
 
 export type SettingsReading<Value> =
-  /** `locate` gives positions to the caller's own checks. */
+  /** The file is valid. `locate` returns the position of a setting, for errors from the caller's own checks. */
   | {
       readonly kind: 'settings';
       readonly settings: Value;
       readonly warnings: readonly FileProblem[];
       readonly locate: (path: KeyPath) => Position;
     }
-  /** `plain` is what could still be read, not validated. */
+  /** The file has problems. `plain` holds the values that could still be read, without validation. */
   | { readonly kind: 'problems'; readonly problems: readonly FileProblem[]; readonly plain: unknown };
 
 export interface ReadOptions {
-  /** Problems repeat no value of the file. */
+  /** Whether to keep the file's values out of problem texts, because they may be secrets. */
   readonly redact?: boolean;
   /** Adjusts the plain values before they are validated. */
   readonly prepare?: (plain: unknown) => unknown;
@@ -58,7 +58,10 @@ export function readSettings<Value>(
   return { kind: 'problems', problems: problems.toSorted((a, b) => a.line - b.line), plain };
 }
 
-/** Quotes verbatim values that have one plausible reading, which is not YAML's: `password: !Quince2031`. */
+/**
+ * Adds quotes around free-text values that YAML would misread as syntax, such as `password: !Quince2031`. Values that
+ * may be intended as YAML are left alone.
+ */
 function quoteVerbatim(text: string, keys: readonly string[]): string {
   if (keys.length === 0) return text;
   return normaliseYaml(text).replace(
@@ -131,7 +134,7 @@ function explain(issue: z.core.$ZodIssue, context: Context): readonly FileProble
   ];
 }
 
-/** Empty if the description names every allowed value. */
+/** Returns " (one of …)" with the allowed values, or an empty string if the description already names them all. */
 function unnamedChoices(issue: z.core.$ZodIssue, description: string): string {
   const choices = issue.code === 'invalid_value' ? issue.values.map(String) : [];
   return choices.every((choice) => description.includes(choice)) ? '' : ` (one of ${choices.join(', ')})`;
@@ -142,7 +145,7 @@ function unknownKey(key: string, here: Shape, { shape: root, redact }: Context):
   if (parent !== undefined) return `'${key}' belongs under ${parent}; indent it there`;
   if (root.keyFor(key) !== undefined) return `'${key}' is a top-level setting; remove the indentation`;
   const suggestion = nearest(key, here.keys);
-  // A line with a misplaced colon has its value in the key.
+  // With a misplaced colon, a secret value ends up in the key, so unusual keys are not quoted when redacting.
   const name = redact && !/^[A-Za-z_-]+$/.test(key) ? '' : ` '${key}'`;
   return `unknown setting${name}; ${suggestion === undefined ? `known settings: ${here.keys.join(', ')}` : `did you mean ${suggestion}?`}`;
 }

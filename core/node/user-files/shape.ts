@@ -3,15 +3,18 @@ import * as z from 'zod';
 
 type JsonSchema = z.core.JSONSchema.JSONSchema;
 
-/** Keys match whatever their letter case and separators: `Time-Zone` is `time_zone`. */
+/** Normalises a key for comparison by removing letter case and separators, so that `Time-Zone` matches `time_zone`. */
 export function foldKey(key: string): string {
   return key.toLowerCase().replace(/[\s_-]/g, '');
 }
 
 export class Shape {
-  /** Unions are flattened into their alternatives. */
+  /** The schemas that apply at this place, with unions flattened into their alternatives. */
   readonly #options: readonly JsonSchema[];
-  /** What becomes of a value such as 3.10 or 007 here and below, where the schema names no type. */
+  /**
+   * How an untyped value such as 3.10 or 007 is read at this place and below: `keep` reads it as text, and `check`
+   * refuses it.
+   */
   readonly spelling: unknown;
 
   constructor(schemas: readonly (JsonSchema | boolean | undefined)[], inherited?: unknown) {
@@ -31,7 +34,7 @@ export class Shape {
     return this.#options.some((option) => option['verbatim'] === true);
   }
 
-  /** What a key without a value stands for. */
+  /** The value of a key that is written without one; undefined if the schema defines none. */
   get empty(): unknown {
     return this.#options.find((option) => 'empty' in option)?.['empty'];
   }
@@ -40,7 +43,7 @@ export class Shape {
     return [...new Set(this.#options.flatMap(({ properties = {} }) => Object.keys(properties)))];
   }
 
-  /** The words of an enumeration. */
+  /** The strings that the schema allows as `enum` or `const` values. */
   get choices(): readonly string[] {
     return this.#options
       .flatMap((option) => option.enum ?? [option.const])
@@ -65,13 +68,16 @@ export class Shape {
     );
   }
 
-  /** The schema's spelling of a typed key. */
+  /** Returns the schema's key for a key as the user typed it, or undefined if it is unknown. */
   keyFor(typed: string): string | undefined {
     const { keys } = this;
     return keys.includes(typed) ? typed : keys.find((key) => this.#spellings(key).includes(foldKey(typed)));
   }
 
-  /** Folded spellings of the verbatim keys in this object and the objects nested in it. */
+  /**
+   * Returns the names and aliases, normalised by `foldKey`, of all free-text keys in this object and its nested
+   * objects.
+   */
   verbatimKeys(): readonly string[] {
     return this.keys.flatMap((key) =>
       this.child(key).isVerbatim ? this.#spellings(key) : this.child(key).verbatimKeys(),

@@ -7,10 +7,13 @@ import { isEmpty, QUOTE_ADVICE, scalarText, type YamlSource } from './yaml-sourc
 
 export type KeyPath = readonly PropertyKey[];
 
-/** Replaces a value that could not be read, so that it never passes for one that was left out. */
+/** A placeholder for a value that could not be read, so that it is never mistaken for an omitted value. */
 const UNREADABLE = Symbol('unreadable');
 const DEPTH_MAX = 64;
-/** Aliases of aliases multiply, so a short file could fill the memory. */
+/**
+ * The most values that YAML aliases may expand to. Nested aliases multiply, so a short file could otherwise fill the
+ * memory.
+ */
 const ALIASED_VALUES_MAX = 20_000;
 
 export class ValueReader {
@@ -25,7 +28,10 @@ export class ValueReader {
     this.#source = source;
   }
 
-  /** Where a setting is, or else the key of its closest parent. */
+  /**
+   * Returns the position of a setting in the file. For an absent setting, returns that of the key of its closest
+   * parent.
+   */
   locate(path: KeyPath, part: 'key' | 'value' = 'value'): Position {
     const entry = this.#nodes.get(JSON.stringify(path));
     if (entry !== undefined) return this.#source.positionOf(entry[part] ?? entry.key);
@@ -34,7 +40,7 @@ export class ValueReader {
       : this.locate(path.slice(0, -1), 'key');
   }
 
-  /** `undefined` for an empty value. */
+  /** Converts a YAML node to a plain value. Returns `undefined` for an empty value. */
   read(node: unknown, shape: Shape, path: KeyPath): unknown {
     if (path.length > DEPTH_MAX) return this.#refuse(node, `the file is nested more than ${DEPTH_MAX} levels deep`);
     if (this.#aliasDepth > 0) this.#aliasedValues += 1;
@@ -68,7 +74,7 @@ export class ValueReader {
     return value;
   }
 
-  /** The entries that `<<` brings in. Of several maps, the first wins. */
+  /** Returns the entries that the YAML merge key `<<` adds. If several maps have the same key, the first map wins. */
   #merged({ key, value }: Pair, shape: Shape, path: KeyPath): readonly (readonly [string, unknown])[] {
     return (isSeq(value) ? value.items.toReversed() : [value]).flatMap((item) => {
       const map = this.read(item, shape, path);

@@ -37,7 +37,10 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   RESOURCE_EXHAUSTION: 'the file is nested far too deeply',
 };
 
-/** Line ends become LF, and the no-break spaces of text pasted from web pages become spaces where they are syntax. Markdown fences are dropped. */
+/**
+ * Cleans up YAML text before parsing. Converts line ends to LF and removes Markdown code fences. No-break spaces, as
+ * pasted from web pages, become spaces where they are part of the syntax.
+ */
 export function normaliseYaml(text: string): string {
   return splitLines(text)
     .map((line) => line.replace(/^```\w*\s*$/, ''))
@@ -78,7 +81,7 @@ function aliasesOf(document: Document): ReadonlyMap<Alias, Node | undefined> {
   return aliases;
 }
 
-/** A scalar as it was typed: `007` and `1.10` stay what they are. */
+/** Returns a scalar's text as it was typed, so that `007` and `1.10` are not turned into numbers. */
 export function scalarText(node: Scalar): string {
   return node.source ?? String(node.value);
 }
