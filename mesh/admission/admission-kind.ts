@@ -1,4 +1,7 @@
-/** What the log says the owner allows each member. The same on every node; mesh/trust/rights.ts adds local evidence. */
+/**
+ * The rights that the log records for each member, which are the same on every node. mesh/trust/rights.ts adds local
+ * evidence.
+ */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { type Aid, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import { type AdmissionKind, GRANTS } from '#mesh/wire/access-names.ts';
@@ -18,26 +21,35 @@ export function admissionOf(member: Member): AdmissionKind {
   return member.admission ?? KIND_BY_WAY[member.way.kind];
 }
 
-/** Whether a member has the rights of a verified one: not under the strict policy, as an observer, or while the log suspends it. */
+/**
+ * Whether a member has the rights of a verified member. It does not under the strict policy, as an observer, or while
+ * it is quarantined or suspended.
+ */
 export function isVerified(registry: Registry, member: Member): boolean {
   return !registry.strict && admissionOf(member) === 'verified' && roleLevelMax(effectiveRole(member)) >= 2;
 }
 
-/** The most that a member can give another. A voter signs admissions, so it can give any kind. */
+/**
+ * Returns the highest admission kind that this member can give to another. A voter signs admissions, so it can give any
+ * kind.
+ */
 export function admissionGivenBy(registry: Registry, aid: Aid): AdmissionKind {
   const member = memberOf(registry, aid);
   if (member === undefined || roleLevelMax(effectiveRole(member)) < 2) return 'unattended';
   return member.voter ? 'verified' : admissionOf(member);
 }
 
-/** A new member's kind where it is lower than its way of admission implies; otherwise null. */
+/** Returns a new member's admission kind if it is lower than its way of admission implies, and otherwise null. */
 export function loweredAdmission(registry: Registry, { way, voter }: MembershipRecord): AdmissionKind | null {
   if (way.kind === 'token') return tokenOf(registry, way.tokenId)?.unattended === true ? 'unattended' : null;
   const given = way.kind === 'approval' && !bytesEqual(way.by, voter) ? admissionGivenBy(registry, way.by) : 'verified';
   return given === 'verified' ? null : given;
 }
 
-/** The member once `by` has verified it, or why `by` cannot. Verification also ends the quarantine of open admission. */
+/**
+ * Returns the member as verified by the member `by`, or the reason why `by` cannot verify it. Verification also ends
+ * the quarantine that open admission imposes.
+ */
 export function verifiedMember(registry: Registry, member: Member, by: Aid): Member | string {
   if (admissionGivenBy(registry, by) !== 'verified')
     return `${memberOf(registry, by)?.name ?? fingerprintOf(by)} is not verified itself; run \`robonet node verify ${member.name}\` on a verified member`;

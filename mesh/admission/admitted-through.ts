@@ -1,12 +1,12 @@
-/** What a member has done to let other machines in. */
+/** Finds the invitations and admissions that originate from one member. */
 import type { Millis } from '#core/time/time.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import type { Member, Registry } from './registry.ts';
 
 export interface AdmittedThrough {
-  /** The ids of the invitations that were requested on it. */
+  /** The ids of the invitations that were requested on the node. */
   readonly invitations: readonly string[];
-  /** The present members that used one of those, or were approved on it. */
+  /** The current members that used one of these invitations, or were approved on the node. */
   readonly members: readonly { readonly aid: string; readonly name: string; readonly invitation: string | undefined }[];
 }
 

@@ -58,7 +58,7 @@ export type EntryEffect =
       readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted';
       readonly member: Member;
     }
-  /** The member's older keys are no longer valid. */
+  /** The member rotated its key, so its older keys are no longer valid. */
   | {
       readonly kind: 'rotated';
       readonly member: Member;
@@ -78,11 +78,11 @@ export type EntryEffect =
     }
   | { readonly kind: 'settled'; readonly member: Member; readonly machines: ResolvedMachines | null }
   | { readonly kind: 'setting' | 'scored' }
-  /** Its keys are recorded, so its signatures can be verified from now on. */
+  /** A future voter's keys are now recorded, so its signatures can be verified from now on. */
   | { readonly kind: 'voter-known'; readonly member: Member }
-  /** It broke a rule and changed nothing. */
+  /** The entry broke a rule and changed nothing. */
   | { readonly kind: 'void'; readonly change: ChangeKind; readonly why: string }
-  /** Not an entry about membership, or malformed. */
+  /** The entry is malformed, or is not about membership. */
   | { readonly kind: 'foreign' };
 
 export interface Applied {
@@ -132,7 +132,7 @@ export function foundRegistry(mesh: Mesh): Registry {
   };
 }
 
-/** Builds the registry from a whole log. `bad` if the first entry is not the expected mesh's genesis. */
+/** Builds the registry from a whole log. Returns `bad` if the first entry is not the expected mesh's genesis. */
 export function foldEntries(
   crypto: CryptoPort,
   entries: Iterable<CommittedEntry>,
@@ -455,7 +455,9 @@ function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry):
   };
 }
 
-/** Lifting a ban restores the membership, but not its earned trust. A conviction cannot be lifted. */
+/**
+ * Lifts a ban, which restores the membership but not its earned trust. A ban for proven equivocation cannot be lifted.
+ */
 function applyUnban(registry: Registry, aid: Aid): Applied | string {
   const barred = removalOf(registry, aid);
   if (barred?.bar == null) return `${fingerprintOf(aid)} is not barred`;

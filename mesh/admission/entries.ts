@@ -12,20 +12,20 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { ADMISSION_MODES, type AdmissionMode, type Role, ROLES } from './roles.ts';
 import { TOKEN_ID_BYTES } from './token.ts';
 
-/** An invitation without its secret, which only voters keep. */
+/** The log entry that records an invitation. It omits the invitation's secret, which only voters keep. */
 export interface TokenChange {
   readonly kind: 'token';
   readonly tokenId: Uint8Array;
-  /** Wall clock of the voters. */
+  /** When the invitation expires, by the voters' wall clocks. */
   readonly expiresAt: Millis;
   readonly uses: number;
   readonly role: Role;
   readonly label: string | null;
-  /** The serial number of the only board that may use it. */
+  /** The serial number of the only board that may use the invitation; null if any may. */
   readonly hardware: string | null;
-  /** The member on which it was requested. */
+  /** The member on which the invitation was requested. */
   readonly by: Aid;
-  /** Its users get no rights from admission. Needs mesh version 2. */
+  /** Set if machines that join with this invitation get no rights from their admission. Needs mesh version 2. */
   readonly unattended?: true;
 }
 
@@ -44,20 +44,23 @@ export interface BanChange {
   readonly kind: 'bar';
   readonly aid: Aid;
   readonly cause: BanCause;
-  /** Digest of the proof of equivocation that convicts it. */
+  /** The digest of the proof that the identity signed conflicting statements; null if there is none. */
   readonly evidence: Uint8Array | null;
-  /** Only bindings with a secret that the machine itself keeps (HB2, HB3) name a machine. */
+  /**
+   * The hardware binding of the machine to ban, or null. Only bindings with a secret that the machine itself keeps
+   * (HB2, HB3) identify a machine.
+   */
   readonly binding: { readonly kind: BannedBindingKind; readonly digest: Uint8Array } | null;
   readonly reason: string;
   readonly by: Aid;
-  /** The approvals for it; null with a sole voter. */
+  /** The voters' approvals of the ban; null in a mesh with one voter. */
   readonly certificate: Uint8Array | null;
 }
 
-/** Kinds of binding that can be barred. */
+/** The kinds of hardware binding by which a machine can be banned. */
 export type BannedBindingKind = 'otp' | 'tpm';
 
-/** Which of two machines is the copy. */
+/** The two machines that claimed one identity, each identified by the digest of its boot event. */
 export interface ResolvedMachines {
   readonly copy: Uint8Array;
   readonly original: Uint8Array;
@@ -68,8 +71,8 @@ export interface ResolveChange {
   readonly kind: 'settle';
   readonly aid: Aid;
   /**
-   * The digests of the two machines' boot events. A machine is the one whose boot event is later in its own history; the copy gives up the identity. Null if
-   * there is only one machine.
+   * Which machine is the copy and which the original, by the digests of their boot events. A machine matches the digest
+   * that is later in its own history. The copy gives up the identity. Null if there is only one machine.
    */
   readonly machines: ResolvedMachines | null;
   readonly by: Aid;
@@ -94,7 +97,7 @@ export type LedgerChange =
   | { readonly kind: 'remove'; readonly aid: Aid; readonly how: 'leave' | 'forget'; readonly by: Aid }
   /** Permanently closes an identity whose keys are lost. `successor` is its replacement, if any. */
   | { readonly kind: 'close'; readonly aid: Aid; readonly successor: Aid | null; readonly by: Aid }
-  /** A member's rotations, in order. Its older keys are invalid from this entry on. */
+  /** Commits a member's key rotations, in order. Its older keys are invalid from this entry on. */
   | { readonly kind: 'rotate'; readonly aid: Aid; readonly events: readonly SignedObject[] }
   /** The key log of a future voter, so that its signatures can be verified once the configuration includes it. */
   | { readonly kind: 'voter'; readonly aid: Aid; readonly events: readonly SignedObject[] }

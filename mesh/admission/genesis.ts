@@ -30,30 +30,30 @@ export interface Founder {
   readonly name: string;
 }
 
-/** What the founders agreed on. */
+/** The settings with which a mesh was founded, as signed by its founders. */
 export interface Genesis {
   /** The mesh version at founding; the log may raise it. */
   readonly version: number;
   readonly name: string;
-  /** In the order of their signatures; all are voters. */
+  /** The founders, in the order of their signatures. All start as voters. */
   readonly founders: readonly Founder[];
-  /** Voters that must agree; more than half of the founders, at most all. */
+  /** The number of voters that must agree: more than half of the founders, and at most all. */
   readonly quorum: number;
   readonly trustProfile: TrustProfile;
   /** The election and lease timing. It is safe only if all voters use the same (C-73). */
   readonly timing: Timing;
   readonly admission: AdmissionMode;
-  /** 16 bytes, so that two meshes of one name and one founder are two meshes. */
+  /** 16 random bytes, so that two meshes with the same name and founder get different ids. */
   readonly random: Uint8Array;
-  /** Wall clock of the first founder. */
+  /** When the mesh was founded, by the first founder's wall clock. */
   readonly foundedAt: Millis;
 }
 
-/** A verified genesis and what follows from it. */
+/** A verified genesis, with the mesh id and founder identities derived from it. */
 export interface Mesh {
-  /** 32 bytes. */
+  /** The mesh id: the 32-byte digest of the genesis body. */
   readonly id: Uint8Array;
-  /** First 8 bytes of the id: what HELLO and mDNS carry. */
+  /** The first 8 bytes of the mesh id, as sent in HELLO messages and mDNS records. */
   readonly tag: Uint8Array;
   readonly genesis: Genesis;
   /** The founders' identities, in the order of the genesis. */
@@ -65,7 +65,7 @@ export interface Mesh {
 export interface FoundingSigner {
   readonly established: Established;
   readonly signKey: SignKey;
-  /** Its host name, which is normalized if it is not a valid node name. */
+  /** The founder's host name, which is normalized if it is not a valid node name. */
   readonly name: string;
 }
 
@@ -76,15 +76,15 @@ export interface FoundingChoices {
   readonly name: string;
   readonly admission: AdmissionMode;
   readonly trustProfile: TrustProfile;
-  /** By the trust profile where absent. */
+  /** The Raft timing profile. If absent, it follows from the trust profile. */
   readonly timing?: Timing | undefined;
-  /** More than half of the founders where absent. */
+  /** The number of voters that must agree. Defaults to a majority of the founders. */
   readonly quorum?: number;
 }
 
 export const GENESIS_RANDOM_BYTES = 16;
 
-/** A mesh, or why there is none. */
+/** The result of verifying a genesis: the mesh, or the reason why the genesis is invalid. */
 export type GenesisVerdict =
   | { readonly kind: 'valid'; readonly mesh: Mesh }
   | { readonly kind: 'bad'; readonly why: string };
@@ -93,7 +93,7 @@ const ID_LABEL = labelled('HCTH1:mesh');
 const SIGN_LABEL = labelled(LABELS.genesis);
 const TAG_BYTES = 8;
 
-/** The smallest quorum that cannot split: more than half. */
+/** Returns the smallest quorum that rules out split brain: more than half of the voters. */
 export function quorumMin(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
@@ -127,7 +127,9 @@ export function makeGenesis(
   return verifyGenesis(crypto, encodeFields({ b: body, s: signatures }));
 }
 
-/** Check the bytes of a genesis, down to every founder's signature; optionally that it is the mesh one was told to join. */
+/**
+ * Verifies an encoded genesis, including every founder's signature. If `expected` is given, the mesh id must equal it.
+ */
 export function verifyGenesis(crypto: CryptoPort, bytes: Uint8Array, expected?: Uint8Array): GenesisVerdict {
   const bad = (why: string): GenesisVerdict => ({ kind: 'bad', why });
   if (bytes.length > LIMITS.genesisBytesMax)
@@ -160,7 +162,7 @@ export function verifyGenesis(crypto: CryptoPort, bytes: Uint8Array, expected?: 
   return { kind: 'valid', mesh: { id, tag: id.slice(0, TAG_BYTES), genesis, founders, bytes: bytes.slice() } };
 }
 
-/** SHA-256("HCTH1:mesh" 00 ‖ genesis body). */
+/** Computes the mesh id: SHA-256("HCTH1:mesh" 00 ‖ genesis body). */
 export function meshIdOf(crypto: CryptoPort, body: Uint8Array): Uint8Array {
   return crypto.sha256(ID_LABEL, body);
 }

@@ -12,7 +12,7 @@ import { openTokenCount, type Registry, votersOf } from './registry.ts';
 import type { Role } from './roles.ts';
 import { encodeToken, type Token, TOKEN_ID_BYTES, TOKEN_SECRET_BYTES, tokenPsk } from './token.ts';
 
-/** Random bytes that an invitation takes: its number and its secret. */
+/** The number of random bytes that an invitation needs for its id and its secret. */
 export const INVITATION_RANDOM_BYTES = TOKEN_ID_BYTES + TOKEN_SECRET_BYTES;
 
 export interface InvitationOrder {
@@ -26,7 +26,7 @@ export interface InvitationOrder {
   readonly peers: readonly string[];
 }
 
-/** An invitation, or why there is none. */
+/** A new invitation, or the reason why it was refused. */
 export type InvitationOutcome =
   | {
       readonly kind: 'invited';

@@ -9,25 +9,28 @@ import { type Aid, aidText, type AidText, fingerprintOf, parseFingerprint } from
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import type { Role } from './roles.ts';
 
-/** An applicant's self-reported data. */
+/** A machine's request to join the mesh. Its name, role and capabilities are self-reported. */
 export interface LobbyRequest {
   readonly aid: Aid;
   readonly name: string;
   readonly role: Role;
-  /** Network address it came from. */
+  /** The network address from which the request came. */
   readonly address: string;
-  /** The machine behind it: its hardware address where that is known, else its source address. */
+  /** Identifies the physical machine: its hardware address if that is known, and otherwise its source address. */
   readonly machine: string;
-  /** Opaque; empty if none were sent. */
+  /** The machine's encoded capabilities, which the lobby does not interpret. Empty if none were sent. */
   readonly capabilities: Uint8Array;
 }
 
 export interface LobbyEntry extends LobbyRequest {
   readonly fingerprint: string;
-  /** Wall clock of this node. */
+  /** When the machine started to wait, by this node's wall clock. */
   readonly since: Millis;
   readonly expiresAt: Millis;
-  /** The member on which it was approved; null until then. It stays in the lobby until its admission is committed. */
+  /**
+   * The member on which the request was approved; null until then. An approved machine stays in the lobby until its
+   * admission is committed.
+   */
   readonly approvedBy: Aid | null;
 }
 
@@ -65,7 +68,7 @@ export class Lobby {
     return earliest;
   }
 
-  /** An identity's state, or the answer it would get if it asked now. Changes nothing. */
+  /** Returns an identity's state in the lobby, or `full` if it is absent and could not enter now. Changes nothing. */
   standing(aid: Aid, now: Instant): LobbyStanding {
     const text = aidText(aid);
     const denial = this.#denied.get(text);
@@ -105,7 +108,7 @@ export class Lobby {
     return { kind: entry.approvedBy === null ? 'waiting' : 'approved', entry };
   }
 
-  /** Restarts a machine's ten minutes after an authenticated frame. */
+  /** Restarts the expiry timer of a waiting machine. Called after an authenticated frame from it. */
   renew(aid: Aid, now: Instant): void {
     const text = aidText(aid);
     const waiting = this.#waiting.get(text);

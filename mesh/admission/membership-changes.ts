@@ -8,12 +8,18 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { makeMembershipRecord } from './membership-record.ts';
 import { type Member, memberOf, type Registry, votersOf } from './registry.ts';
 
-/** A removal to propose, or a refusal. `lastVoter`: the mesh could commit nothing afterwards, so ask the user first. */
+/**
+ * A removal to propose, or a refusal. `lastVoter` means that the mesh could commit nothing afterwards, so the user must
+ * confirm first.
+ */
 export type RemovalDecision =
   | { readonly kind: 'remove'; readonly change: LedgerChange; readonly member: Member; readonly lastVoter: boolean }
   | { readonly kind: 'refuse'; readonly code: 'NOT_PERMITTED'; readonly why: string };
 
-/** A member leaves (`by` is itself), or another one forgets it. */
+/**
+ * Decides on removing the member `aid`. It is leaving if `by` is the member itself, and is being removed by `by`
+ * otherwise.
+ */
 export function decideRemoval(registry: Registry, aid: Aid, by: Aid): RemovalDecision {
   const refuse = (why: string): RemovalDecision => ({ kind: 'refuse', code: 'NOT_PERMITTED', why });
   const member = memberOf(registry, aid);
@@ -26,7 +32,10 @@ export function decideRemoval(registry: Registry, aid: Aid, by: Aid): RemovalDec
   return { kind: 'remove', change: { kind: 'remove', aid, how, by }, member, lastVoter };
 }
 
-/** Close an identity whose keys are gone. `successor` is, or is about to become, the member in its place. */
+/**
+ * Decides on permanently closing an identity whose keys are lost. `successor` is the identity that replaces it, or
+ * null.
+ */
 export function decideClosing(registry: Registry, aid: Aid, successor: Aid | null, by: Aid): RemovalDecision {
   const refuse = (why: string): RemovalDecision => ({ kind: 'refuse', code: 'NOT_PERMITTED', why });
   const member = memberOf(registry, aid);
@@ -58,7 +67,10 @@ export interface Candidate {
   readonly score: number;
 }
 
-/** The next member to promote, or when to check again (null: not until a score has risen). */
+/**
+ * The next member to promote, or when to check again. A null `retryAfterMs` means that no member qualifies until a
+ * score rises.
+ */
 export type PromotionDecision =
   | { readonly kind: 'promote'; readonly member: Member }
   | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };

@@ -23,20 +23,20 @@ export type AdmissionWay =
 export interface MembershipRecord {
   readonly meshId: Uint8Array;
   readonly aid: Aid;
-  /** Digest of the newest establishment event when it was admitted; later rotations continue it. */
+  /** The digest of the member's newest key event at the time of admission. Later key rotations chain from it. */
   readonly establishment: Uint8Array;
   readonly role: Role;
   readonly name: string;
   readonly way: AdmissionWay;
   /** The voter that decided and signed. */
   readonly voter: Aid;
-  /** Wall clock of that voter. */
+  /** The time of the admission, by the signing voter's wall clock. */
   readonly at: Millis;
   /** Index of the newest ledger entry that the decision was based on. */
   readonly basis: number;
 }
 
-/** All signing keys that a voter has had; `undefined` for an identity that is no voter. */
+/** Returns the public keys that are valid for a voter's signatures, or `undefined` if the identity is not a voter. */
 export type VoterKeys = (voter: Aid) => readonly Uint8Array[] | undefined;
 
 export type RecordVerdict =
@@ -45,7 +45,7 @@ export type RecordVerdict =
 
 const WAYS = ['genesis', 'token', 'approval', 'open'] as const;
 
-/** Sign a record; the bytes are what the ledger, WELCOME and handshakes carry. */
+/** Signs a membership record. Returns the encoded form that the log, WELCOME messages and handshakes carry. */
 export function makeMembershipRecord(crypto: CryptoPort, key: SignKey, record: MembershipRecord): Uint8Array {
   const { way } = record;
   const body = encodeFields({
@@ -85,7 +85,10 @@ export function verifyMembershipRecord(
   return { kind: 'valid', record };
 }
 
-/** The identity that a record names, unverified. Only for records that this node stored. */
+/**
+ * Returns the identity that a record names, without verifying the record. Use it only for records that this node
+ * stored.
+ */
 export function recordOwner(bytes: Uint8Array): Aid | undefined {
   return recordClaimed(bytes)?.aid;
 }

@@ -13,7 +13,7 @@ import type { VoterKeys } from './membership-record.ts';
 import type { Registry } from './registry.ts';
 import { readScoreReport } from './score-report.ts';
 
-/** The registry with the report of a voter in it, or why it changes nothing. */
+/** Applies a voter's signed score report. Returns the new registry, or the reason why the report is rejected. */
 export function applyScores(
   crypto: CryptoPort,
   registry: Registry,
@@ -46,7 +46,10 @@ export function applyScores(
   return next;
 }
 
-/** The lower median of the current voters' scores for a member, excluding its own; null if there is none. */
+/**
+ * Returns a member's mesh-wide score: the lower median of the current voters' scores for it, without its score for
+ * itself. Null if no voter has scored it.
+ */
 export function meshScoreOf(registry: Registry, member: AidText): number | null {
   const said: number[] = [];
   for (const [voter, { scores }] of registry.scores.reports) {

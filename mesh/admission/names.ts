@@ -8,7 +8,7 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 const FALLBACK = 'node';
 const NODE_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
-/** What is wrong with a mesh's name; `undefined` where nothing is. */
+/** Returns why a mesh name is invalid, or `undefined` if it is valid. */
 export function meshNameFault(name: string): string | undefined {
   if (name.length === 0) return 'the mesh name is empty';
   if (name.length > LIMITS.meshNameCharactersMax)
@@ -50,7 +50,10 @@ export function uniqueNodeName(wanted: string, aid: Aid, isTaken: (name: string)
   return withSuffix(plain, suffix);
 }
 
-/** Whether the node has the name that `uniqueNodeName` gives it while `taken` belongs to another. */
+/**
+ * Whether the node's name is `taken` plus the fingerprint suffix that `uniqueNodeName` adds when `taken` belongs to
+ * another node.
+ */
 export function isSuffixedName(node: { readonly name: string; readonly fingerprint: string }, taken: string): boolean {
   return nameKey(node.name) === nameKey(withSuffix(taken, node.fingerprint.slice(0, 4)));
 }

@@ -27,7 +27,7 @@ import {
 } from './registry.ts';
 import { lesserRole, type Role } from './roles.ts';
 
-/** How the machine connects: HELLO's mode 0, 1 or 2. */
+/** How the machine connects: as a member, with an invitation, or with a request to join (modes 0, 1 and 2 of HELLO). */
 export type ConnectionMode =
   | { readonly kind: 'member' }
   | { readonly kind: 'token'; readonly tokenId: Uint8Array }
@@ -37,13 +37,13 @@ export type ConnectionMode =
 export interface Applicant {
   readonly established: Established;
   readonly approach: ConnectionMode;
-  /** First 8 bytes of the mesh that it wants; null or zeros for whichever. */
+  /** The first 8 bytes of the id of the mesh that the machine wants to join; null or zeros for any mesh. */
   readonly meshTag: Uint8Array | null;
-  /** What its host is called. */
+  /** The machine's host name. */
   readonly name: string;
-  /** The role it would like. */
+  /** The role that the machine requests. */
   readonly role: Role;
-  /** Its self-reported board serial number. */
+  /** The board serial number that the machine reports; null if it has none. */
   readonly hardware: string | null;
 }
 
@@ -52,7 +52,7 @@ export interface AdmissionState {
   readonly registry: Registry;
   readonly lobby: Lobby;
   readonly now: Instant;
-  /** This voter's own trust level of a member. */
+  /** Returns this voter's own trust level for a member. */
   readonly levelOf: (aid: Aid) => 0 | 1 | 2 | 3 | 4;
 }
 
@@ -71,7 +71,10 @@ export interface TokenAlarm {
   readonly tokenId: Uint8Array;
   readonly first: Aid;
   readonly second: Aid;
-  /** The suspension to propose if the first user is not established yet; null if the reuse is only reported. */
+  /**
+   * The suspension to propose for the first machine that used the token. Null if that machine is already trusted or
+   * suspended, in which case the reuse is only reported.
+   */
   readonly suspend: LedgerChange | null;
   readonly text: string;
 }
@@ -88,7 +91,7 @@ export type AdmissionRefusal = Extract<
   | 'APPROVAL_DENIED'
 >;
 
-/** A refusal, with when to retry (null: retrying will not help). */
+/** A refused admission. `retryAfterMs` is null if retrying will not help. */
 export interface Refused {
   readonly kind: 'refuse';
   readonly code: AdmissionRefusal;
@@ -99,9 +102,9 @@ export interface Refused {
 
 export type AdmissionDecision =
   | { readonly kind: 'admit'; readonly draft: AdmissionDraft }
-  /** Already a member; nothing to commit. */
+  /** The applicant is already a member, so there is nothing to commit. */
   | { readonly kind: 'member'; readonly member: Member }
-  /** It may wait for approval; pass it to `lobby.enter`. */
+  /** The applicant may wait for approval; pass it to `lobby.enter`. */
   | { readonly kind: 'lobby' }
   | Refused;
 
@@ -139,7 +142,7 @@ export function decideAdmission(applicant: Applicant, state: AdmissionState): Ad
   return approach.kind === 'token' ? byToken(applicant, approach.tokenId, state) : byRequest(applicant, state);
 }
 
-/** Sign what was decided; the result is proposed to the ledger. */
+/** Signs an admission as a membership record, and returns the change to propose to the log. */
 export function admission(
   crypto: CryptoPort,
   key: SignKey,
@@ -161,8 +164,8 @@ export function admission(
 }
 
 /**
- * Whether a handshake may begin with this token id, before any authentication. A used token passes, because only the handshake shows whether this is a second
- * user or the first one after a power cut.
+ * Checks, before any authentication, whether a handshake may begin with this token id. A used token passes, because
+ * only the handshake shows whether this is a second machine, or the first machine returning after a power cut.
  */
 export function judgeTokenNumber(
   registry: Registry,

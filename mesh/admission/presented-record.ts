@@ -34,7 +34,10 @@ export type MembershipVerdict =
       readonly why: string;
     };
 
-/** Judge a peer whose identity the handshake has proved. */
+/**
+ * Decides whether a peer, whose identity the handshake has proved, is a member. Uses the registry, or the peer's
+ * membership record if the registry does not have the peer yet.
+ */
 export function judgePresentedRecord(
   crypto: CryptoPort,
   registry: Registry,
@@ -61,7 +64,7 @@ export function judgePresentedRecord(
   if (member !== undefined) {
     const continues = peer.digests.some((digest) => bytesEqual(digest, member.establishment));
     if (continues) return { kind: 'member', role: effectiveRole(member), name: member.name, by: 'ledger' };
-    // The ledger knows of the rotation even where this node has never met the member.
+    // The log records the rotation, even if this node has never met the member.
     return usesReplacedKey(member, peer)
       ? {
           kind: 'refuse',

@@ -7,7 +7,10 @@ import { type Registry, tokenStanding } from './registry.ts';
 /** The most differences of one kind that are listed; the rest are counted. */
 const SAID_MAX = 8;
 
-/** The differences in words, most important first; empty where people would notice nothing. */
+/**
+ * Describes the differences between two registries in sentences, most important first. Empty if users would notice no
+ * difference.
+ */
 export function registryDifference(from: Registry, to: Registry, wall: Millis): readonly string[] {
   const said: string[] = [];
   for (const [text, { name, bar }] of from.removed)
@@ -30,7 +33,7 @@ export function registryDifference(from: Registry, to: Registry, wall: Millis): 
   return said.length <= SAID_MAX ? said : [...said.slice(0, SAID_MAX), `and ${said.length - SAID_MAX} more`];
 }
 
-/** Open invitations that only one of the two knows. */
+/** Counts the invitations that are open in `of` and unknown to `other`. */
 function openOnly(of: Registry, other: Registry, wall: Millis): number {
   return of.tokens.all.filter((token) => tokenStanding(token, wall) === 'open' && !other.tokens.has(token.text)).length;
 }

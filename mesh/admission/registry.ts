@@ -33,25 +33,25 @@ export interface Member {
   readonly aid: Aid;
   readonly text: AidText;
   readonly fingerprint: string;
-  /** Unique in the mesh, whatever the record says. */
+  /** The member's name, which is unique in the mesh and may differ from the name in its membership record. */
   readonly name: string;
-  /** The ceiling it was admitted with; see {@link effectiveRole}. */
+  /** The role that limits the member's rights. {@link effectiveRole} also takes a suspension into account. */
   readonly role: Role;
   readonly voter: boolean;
   readonly way: AdmissionWay;
-  /** Signed membership record; founders without one are proved by the genesis. */
+  /** The signed membership record. Null for a founder that has none, whose membership the genesis proves. */
   readonly record: Uint8Array | null;
-  /** Digest of its newest establishment event that the ledger knows: that of its admission, then those of its rotations. */
+  /** The digest of the member's newest key event in the log: that of its admission, or of its latest rotation. */
   readonly establishment: Uint8Array;
-  /** Its earlier digests, oldest first. A key log that ends at one of them uses a replaced key. */
+  /** The earlier values of `establishment`, oldest first. A key log that ends at one of them uses a replaced key. */
   readonly formerEstablishments: readonly Uint8Array[];
-  /** Wall clock of the voter when it sealed the newest rotation; null where none has been. */
+  /** When the newest key rotation was committed, by the voter's wall clock; null if there has been none. */
   readonly rotatedAt: Millis | null;
-  /** Wall clock of the voter. */
+  /** When the member was admitted, by the voter's wall clock. */
   readonly admittedAt: Millis;
   readonly admittedIndex: number;
   readonly suspended: Suspension | null;
-  /** Null while it follows from `way`; read it with `admissionOf`. */
+  /** The admission kind, or null if it follows from `way`. Read it with `admissionOf`. */
   readonly admission: AdmissionKind | null;
   readonly grants: readonly Grant[];
 }
@@ -59,7 +59,7 @@ export interface Member {
 /** An invitation and its uses. */
 export interface TokenState {
   readonly tokenId: Uint8Array;
-  /** Its id in hexadecimal, as displayed. */
+  /** The invitation's id in hexadecimal, as displayed. */
   readonly text: string;
   readonly expiresAt: Millis;
   readonly uses: number;
@@ -70,16 +70,19 @@ export interface TokenState {
   readonly madeAt: Millis;
   readonly revokedAt: Millis | null;
   readonly usedBy: readonly Aid[];
-  /** Its users get no rights from admission. */
+  /** Whether machines that join with this invitation get no rights from their admission. */
   readonly unattended: boolean;
 }
 
-/** An identity that will never be a member again. */
+/**
+ * An identity that has left the mesh, or was removed, closed or banned. It cannot be admitted again, unless its ban is
+ * lifted.
+ */
 export interface RemovedIdentity {
   readonly aid: Aid;
   readonly fingerprint: string;
   readonly name: string;
-  /** Its role, for its successor; null if unknown. */
+  /** The role that the member had, for use by its successor; null if unknown. */
   readonly role: Role | null;
   readonly how: 'leave' | 'forget' | 'close' | 'bar';
   /** The successor of a closed identity. */
@@ -87,7 +90,7 @@ export interface RemovedIdentity {
   readonly by: Aid;
   readonly at: Millis;
   readonly index: number;
-  /** Set only for a banned identity. */
+  /** The details of the ban; null unless the identity is banned. */
   readonly bar: Ban | null;
 }
 
@@ -102,35 +105,40 @@ export interface ResolvedMachine {
 export interface Ban {
   readonly cause: BanCause;
   readonly reason: string;
-  /** Digest of the proof that convicts it. */
+  /** The digest of the proof that the identity signed conflicting statements; null if there is none. */
   readonly evidence: Uint8Array | null;
-  /** The machine is barred with it. */
+  /**
+   * The hardware binding of the machine that is banned together with the identity; null if only the identity is banned.
+   */
   readonly binding: { readonly kind: BannedBindingKind; readonly digest: Uint8Array } | null;
-  /** The member it was. */
+  /** The membership at the time of the ban; null if the identity was not a member. */
   readonly former: Member | null;
 }
 
 export interface Registry {
   readonly mesh: Mesh;
   readonly admission: AdmissionMode;
-  /** All rights follow the trust level; admission gives none. */
+  /**
+   * Whether the strict rights policy applies, under which all rights follow from the trust level and none from
+   * admission.
+   */
   readonly strict: boolean;
-  /** In the order of admission. */
+  /** The current members by identity, in order of admission. */
   readonly members: ReadonlyMap<AidText, Member>;
   /** The committed establishment logs of the founders and all later voters. */
   readonly voterLogs: ReadonlyMap<AidText, Established>;
-  /** By hexadecimal id, in order of creation. */
+  /** The invitations by hexadecimal id, in order of creation. */
   readonly tokens: TokenTable<TokenState>;
   readonly removed: ReadonlyMap<AidText, RemovedIdentity>;
-  /** Resolved machines, by the hexadecimal digest of their boot event. */
+  /** The machines of resolved identity conflicts, by the hexadecimal digest of their boot event. */
   readonly settled: ReadonlyMap<string, ResolvedMachine>;
   /** The voters' trust scores for the members. */
   readonly scores: MeshScores;
   /** The voter's wall clock when the number of voters last grew; null if it never has. */
   readonly votedAt: Millis | null;
-  /** Voter's wall clock at the newest promotion out of quarantine. */
+  /** The voter's wall clock at the newest promotion out of quarantine; null if there has been none. */
   readonly promotedAt: Millis | null;
-  /** Ledger index of the newest entry in it. */
+  /** The log index of the newest entry that was applied to this registry. */
   readonly index: number;
 }
 
@@ -158,7 +166,7 @@ export function isNameTaken(registry: Registry, key: string, except?: Aid): bool
   return false;
 }
 
-/** The closed identity whose place this one takes. */
+/** Returns the closed identity that `aid` replaces, if any. */
 export function predecessorOf(registry: Registry, aid: Aid): RemovedIdentity | undefined {
   return [...registry.removed.values()].find(({ successor }) => successor !== null && bytesEqual(successor, aid));
 }
@@ -173,12 +181,12 @@ export function removalWords(removed: RemovedIdentity): string {
     : `is closed; ${fingerprintOf(removed.successor)} has taken its place`;
 }
 
-/** Why an identity will not be admitted again; `undefined` where it may be. */
+/** Returns the record of an identity's removal, or `undefined` if it has not been removed. */
 export function removalOf(registry: Registry, aid: Aid): RemovedIdentity | undefined {
   return registry.removed.get(aidText(aid));
 }
 
-/** The ban that covers this machine's hardware binding, under any identity. */
+/** Returns the banned identity whose ban also covers the machine with this hardware binding, if any. */
 export function bannedMachine(
   registry: Registry,
   binding: { readonly kind: string; readonly digest: Uint8Array },
@@ -190,7 +198,7 @@ export function bannedMachine(
   return undefined;
 }
 
-/** The invitation of this number. */
+/** Returns the invitation with this id, if it is known. */
 export function tokenOf(registry: Registry, tokenId: Uint8Array): TokenState | undefined {
   return registry.tokens.get(hex(tokenId));
 }
@@ -218,7 +226,7 @@ export function voterKeysOf(registry: Registry): VoterKeys {
   };
 }
 
-/** The registry with the voters that the log's configuration names from then on. */
+/** Returns the registry with exactly these members marked as voters, after a change of the Raft configuration. */
 export function withVoters(registry: Registry, voters: readonly AidText[], at: Millis): Registry {
   const members = new Map(
     [...registry.members].map(([text, member]) => [text, { ...member, voter: voters.includes(text) }]),
@@ -226,7 +234,7 @@ export function withVoters(registry: Registry, voters: readonly AidText[], at: M
   return { ...registry, members, votedAt: voters.length > votersOf(registry).length ? at : registry.votedAt };
 }
 
-/** Voters, in the order of the genesis. */
+/** Returns the current voters, in order of admission. */
 export function votersOf(registry: Registry): readonly Member[] {
   return [...registry.members.values()].filter(({ voter }) => voter);
 }

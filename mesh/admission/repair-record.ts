@@ -10,16 +10,16 @@ import { readEvents } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 
 export const REPAIR_KIND = 'raft-repair';
-/** A mesh never has more voters than it may have founders. */
+/** The most voters of a mesh, which equals the most founders. */
 const VOTERS_MAX = LIMITS.foundersMax;
 
 export const REPAIR_REASON_CHARACTERS_MAX = 120;
 
 export interface RepairRecord {
   readonly heir: Established;
-  /** Its membership record; empty for a founder. */
+  /** The membership record of the heir, the member that becomes the only voter. Empty for a founder. */
   readonly membership: Uint8Array;
-  /** The previous voters, and those of them that were unreachable. */
+  /** The voters before the repair. `lost` lists those that were unreachable. */
   readonly voters: readonly Aid[];
   readonly lost: readonly Aid[];
   readonly reason: string;
@@ -35,7 +35,7 @@ export function encodeRepair({ heir, membership, voters, lost, reason }: RepairR
   });
 }
 
-/** Undefined if the body is malformed or its keys are invalid. */
+/** Decodes the body of a repair entry. Returns undefined if it is malformed or its keys are invalid. */
 export function openRepair(crypto: CryptoPort, body: Uint8Array): RepairRecord | undefined {
   const fields = readFields(body);
   const events = readEvents(fields);

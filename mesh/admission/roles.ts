@@ -1,18 +1,18 @@
 /** Admission modes, trust profiles and roles. A role is a ceiling and grants no trust: the effective right is the lower of role and level. */
 
-/** The ceiling on a member's rights. */
+/** A member's role, which is an upper limit on its rights. */
 export type Role = 'quarantine' | 'observer' | 'member' | 'voter';
 
 /** All roles, the lowest first. */
 export const ROLES = ['quarantine', 'observer', 'member', 'voter'] as const;
 
-/** How new machines get in. */
+/** How a mesh admits new machines. */
 export type AdmissionMode = 'closed' | 'approve' | 'token' | 'open';
 
 /** All modes, the default first. */
 export const ADMISSION_MODES = ['approve', 'closed', 'token', 'open'] as const;
 
-/** How fast trust grows. */
+/** A setting for how fast the trust in a new member grows. */
 export type TrustProfile = 'lab' | 'home' | 'fleet';
 
 /** All profiles, the default first. */
@@ -41,12 +41,12 @@ export const TIMINGS = ['lan', 'sdcard', 'adaptive'] as const;
 
 export type Timing = (typeof TIMINGS)[number];
 
-/** The timing of a new mesh whose founder names none. */
+/** Returns the Raft timing profile of a new mesh whose founder chose none. */
 export function defaultTiming(trustProfile: TrustProfile): Timing {
   return trustProfile === 'lab' ? 'lan' : 'adaptive';
 }
 
-/** The timing of a genesis without that field. */
+/** Returns the Raft timing profile of a mesh whose genesis has no timing field. */
 export function usualTiming(trustProfile: TrustProfile): Timing {
   return trustProfile === 'lab' ? 'lan' : 'sdcard';
 }

@@ -28,13 +28,13 @@ interface Reported {
 
 /** The scores of all voters. */
 export interface MeshScores {
-  /** By voter; also of former ones, until the next report. */
+  /** The latest scores of each voter. A former voter's scores stay until the next report is applied. */
   readonly reports: ReadonlyMap<AidText, Reported>;
   /** When the score of a member last fell, by the voters' clocks. */
   readonly fellAt: ReadonlyMap<AidText, Millis>;
 }
 
-/** The initial state. */
+/** The scores of a mesh in which no voter has reported yet. */
 export const NO_SCORES: MeshScores = { reports: new Map(), fellAt: new Map() };
 
 const ITEM_BYTES = 34;

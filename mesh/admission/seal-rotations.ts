@@ -15,12 +15,15 @@ import type { LedgerChange } from './entries.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { type Member, memberOf, type Registry } from './registry.ts';
 
-/** A registry with the rotations sealed, or why they are not. */
+/**
+ * The registry after key rotations were applied, with the member and its last rotation; or the reason why they are
+ * invalid.
+ */
 export type SealOutcome =
   | { readonly registry: Registry; readonly seal: { readonly member: Member; readonly rotation: Rotation } }
   | string;
 
-/** Fold the rotations of one member. */
+/** Verifies one member's key rotations and applies them to the registry. */
 export function sealRotations(
   crypto: CryptoPort,
   registry: Registry,
@@ -56,7 +59,7 @@ export function sealRotations(
   return { registry: { ...registry, members, voterLogs }, seal: { member: rotated, rotation: last } };
 }
 
-/** The log after all of the events; `undefined` where one does not continue it. */
+/** Extends a key log by the events, in order. Returns `undefined` if an event does not continue the log. */
 export function extendByAll(
   crypto: CryptoPort,
   log: Established,
@@ -71,7 +74,10 @@ export function extendByAll(
   return extended;
 }
 
-/** The rotations of a verified key log that the ledger lacks; undefined if it has them all, or has a different log. */
+/**
+ * Returns the change that commits the rotations of a verified key log that the registry lacks. Undefined if the
+ * registry has them all, or has a different key log.
+ */
 export function decideSeal(
   registry: Registry,
   log: Established,

@@ -15,16 +15,16 @@ export interface Machine {
   readonly address: string;
 }
 
-/** The unknown identities of one machine. */
+/** A summary of the unknown identities that one machine has presented. */
 export interface StrangerGroup {
   readonly mac: string | null;
-  /** Network addresses it came from, oldest first. */
+  /** The network addresses from which the machine connected, oldest first. */
   readonly addresses: readonly string[];
   /** The number of distinct authenticated identities that are not members. */
   readonly identities: number;
   /** The number of refused identities and connections. */
   readonly turnedAway: number;
-  /** Wall clock. */
+  /** The wall time at which the machine was first recorded. */
   readonly firstAt: Millis;
   readonly lastAt: Millis;
 }
@@ -58,7 +58,7 @@ export class StrangerWatch {
     this.#group(machine, now).turnedAway += 1;
   }
 
-  /** Groups that are alerts, newest first. */
+  /** The machines that have presented enough unknown identities for an alert, most recently seen first. */
   get alerts(): readonly StrangerGroup[] {
     return [...this.#groups.values()]
       .filter(isAlert)
@@ -66,7 +66,7 @@ export class StrangerWatch {
       .toSorted((a, b) => b.lastAt - a.lastAt);
   }
 
-  /** Groups to be announced now, each once; and the idle ones are forgotten. */
+  /** Returns the alerts that are due now, each only once, and forgets machines that have been idle. */
   tick(now: Instant): readonly StrangerGroup[] {
     const due: StrangerGroup[] = [];
     for (const [key, group] of this.#groups) {
@@ -111,7 +111,9 @@ export class StrangerWatch {
     return group;
   }
 
-  /** The one with the fewest identities, of those the longest idle: an alert is the last to go. */
+  /**
+   * Forgets the machine with the fewest identities, and among equals the longest idle, so that alerts are dropped last.
+   */
   #forgetLeast(): void {
     let least: { readonly key: string; readonly group: Group } | undefined;
     for (const [key, group] of this.#groups) {

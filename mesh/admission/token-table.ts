@@ -3,11 +3,11 @@
  * hundred times as long.
  */
 
-/** Digits of a number that are compared first, as a small integer. */
+/** The number of leading hexadecimal digits of an id that form its mark: a small integer that lookups compare first. */
 const MARK_DIGITS = 7;
 const markOf = (text: string): number => Number.parseInt(text.slice(0, MARK_DIGITS), 16);
 
-/** Invariant: each mark has the same index as its invitation. */
+/** An immutable table of invitations by id. Invariant: `#marks[i]` is the numeric prefix of the id of `all[i]`. */
 export class TokenTable<Token extends { readonly text: string }> {
   readonly all: readonly Token[];
   readonly #marks: readonly number[];
@@ -34,7 +34,10 @@ export class TokenTable<Token extends { readonly text: string }> {
     return new TokenTable(all, this.#marks);
   }
 
-  /** A copy reduced towards `countMax` by dropping the oldest invitations for which `mayGo` holds. */
+  /**
+   * Returns the table without its oldest invitations for which `mayGo` is true, until at most `countMax` remain or no
+   * more may be dropped.
+   */
   trimmed(countMax: number, mayGo: (token: Token) => boolean): TokenTable<Token> {
     const at = this.all.length > countMax ? this.all.findIndex(mayGo) : -1;
     return at < 0

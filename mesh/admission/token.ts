@@ -13,7 +13,7 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { meshNameFault } from './names.ts';
 import { type Role, ROLES } from './roles.ts';
 
-/** Bytes of a token's public number. */
+/** The length of an invitation's public id. */
 export const TOKEN_ID_BYTES = 8;
 export const TOKEN_SECRET_BYTES = 32;
 
@@ -22,15 +22,18 @@ export interface Token {
   readonly meshName: string;
   readonly tokenId: Uint8Array;
   readonly secret: Uint8Array;
-  /** For display. The voter uses its own record and clock. */
+  /** The expiry time, for display only. The voter checks expiry with its own record and clock. */
   readonly expiresAt: Millis;
   readonly uses: number;
   readonly role: Role;
-  /** The identities of which one must vouch for the welcome, usually the founders. */
+  /**
+   * The voters when the invitation was made. One of them must be a founder of the mesh or send the WELCOME, or the
+   * joining machine refuses it.
+   */
   readonly pins: readonly Aid[];
-  /** The serial number of the only board that may use it; null for any. */
+  /** The serial number of the only board that may use the invitation; null if any may. */
   readonly hardware: string | null;
-  /** Where members listened when it was made: `host:port`. Hints only. */
+  /** The addresses (`host:port`) of members when the invitation was made. They are only hints. */
   readonly peers: readonly string[];
 }
 
@@ -105,7 +108,8 @@ export function parseToken(pasted: string): TokenOutcome {
       `character ${PREFIX.length + foreign + 1} of the invitation does not belong there; copy it again`,
     );
   const whole = fromBase64url(encoded);
-  // A cut inside a group of four characters leaves bits that no encoder writes: see how far the groups before it reach.
+  // Truncation inside a group of four characters leaves invalid base64url, so the complete groups before it are decoded
+  // to diagnose the fault.
   const bytes = whole ?? fromBase64url(encoded.slice(0, Math.floor((encoded.length - 1) / 4) * 4));
   const decoded = decodeRmp(bytes ?? NOTHING, 'signed');
   if (decoded.kind === 'refused' && decoded.error === 'truncated') return truncated();
@@ -123,7 +127,10 @@ export function parseToken(pasted: string): TokenOutcome {
   );
 }
 
-/** The key that both ends of an enrolment handshake mix in; bound to the mesh and to the token's number. */
+/**
+ * Derives the pre-shared key that both ends of an enrolment handshake use. It is bound to the mesh and to the
+ * invitation's id.
+ */
 export function tokenPsk(crypto: CryptoPort, token: Pick<Token, 'meshId' | 'tokenId' | 'secret'>): Uint8Array {
   return crypto.hkdf(token.secret, token.meshId, new Uint8Array([...PSK_LABEL, ...token.tokenId]), 32);
 }

@@ -23,11 +23,16 @@ function changesKeys({ kind }: Pick<Entry, 'kind'>): boolean {
   return kind === 'rotate' || kind === 'voter';
 }
 
-/** Call `took` for each accepted entry, in order. Repeats have no effect. */
+/**
+ * Tracks the keys that may sign log entries. Call `took` for each accepted entry, in order; repeating an entry has no
+ * effect.
+ */
 export class VoterLog {
   readonly #crypto: CryptoPort;
   readonly #logs = new Map<string, Established>();
-  /** The signers from before a repair. Their membership records stay valid, but they cannot sign entries. */
+  /**
+   * The signers from before a repair. The membership records that they signed stay valid, but they cannot sign entries.
+   */
   readonly #former = new Map<string, Established>();
 
   constructor(crypto: CryptoPort, founders: readonly Established[]) {
@@ -35,7 +40,10 @@ export class VoterLog {
     for (const founder of founders) this.#logs.set(aidText(founder.aid), founder);
   }
 
-  /** The key for an entry that would come next; `undefined` where no key is right. */
+  /**
+   * Returns the public key that must have signed this entry if it comes next in the log, or `undefined` if no key is
+   * valid.
+   */
   keyFor(entry: Entry): Uint8Array | undefined {
     return entry.kind === REPAIR_KIND ? undefined : this.#after(entry.voter, entry)?.signKey;
   }
@@ -45,12 +53,14 @@ export class VoterLog {
     return entry.kind === REPAIR_KIND ? this.#repairSignerOf(entry)?.signKey : this.keyFor(entry);
   }
 
-  /** The signer of a repair, if its keys continue the known ones or those in its membership record. */
+  /**
+   * Returns the signer of a repair entry, if its key log continues the known keys or the keys in its membership record.
+   */
   #repairSignerOf({ body, voter }: Entry): Established | undefined {
     const repair = openRepair(this.#crypto, body);
     if (repair === undefined || !bytesEqual(repair.heir.aid, voter)) return undefined;
     const known = (aid: Aid): Established | undefined => this.#logs.get(aidText(aid)) ?? this.#former.get(aidText(aid));
-    // An identity belongs to one mesh for life, so the signer says which one it is.
+    // An identity belongs to one mesh for life, so the mesh id can be taken from the signer's own record.
     const meshId = recordClaimed(repair.membership)?.meshId ?? new Uint8Array(0);
     const admitted = verifyMembershipRecord(this.#crypto, repair.membership, meshId, (aid) => known(aid)?.signKeys);
     const head = known(voter)?.head ?? (admitted.kind === 'valid' ? admitted.record.establishment : undefined);
@@ -67,17 +77,20 @@ export class VoterLog {
     this.#logs.set(aidText(heir.aid), heir);
   }
 
-  /** The present key of a signer, in text form. */
+  /** Returns a signer's current public key. `signer` is its identity in text form. */
   keyOf(signer: string): Uint8Array | undefined {
     return this.#logs.get(signer)?.signKey;
   }
 
-  /** How many keys a signer, in text form, has had so far. */
+  /** Returns how many keys a signer has had so far. `signer` is its identity in text form. */
   keyCount(signer: string): number {
     return this.#logs.get(signer)?.signKeys.length ?? 0;
   }
 
-  /** A copy with these entries applied. This one is unchanged, because they may still be overwritten. */
+  /**
+   * Returns a copy with these entries applied. The original is unchanged, because uncommitted entries may still be
+   * overwritten.
+   */
   after(entries: readonly Entry[]): VoterLog {
     const relevant = entries.filter(changesKeys);
     if (relevant.length === 0) return this;
@@ -106,7 +119,10 @@ export class VoterLog {
       this.#logs.set(aidText(change.aid), verdict.established);
   }
 
-  /** The log of a signer once this entry is taken; `undefined` where the entry seals rotations that do not continue it. */
+  /**
+   * Returns a signer's key log as it is after this entry. Returns `undefined` if the signer is unknown, or if the entry
+   * has rotations that do not continue its key log.
+   */
   #after(signer: Aid, entry: Pick<Entry, 'kind' | 'body'>): Established | undefined {
     const before = this.#logs.get(aidText(signer));
     if (before === undefined || entry.kind !== 'rotate') return before;

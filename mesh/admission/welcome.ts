@@ -15,22 +15,33 @@ import {
   verifyMembershipRecord,
 } from './membership-record.ts';
 
-/** What a joining machine knows beforehand. */
+/** What a joining machine expects of the mesh, against which it checks the WELCOME. */
 export interface Expectation {
   readonly self: Established;
-  /** From a token or a complete id; null where only a tag or nothing was given. */
+  /** The expected mesh id, from an invitation or typed in full. Null if only a mesh tag or nothing was given. */
   readonly meshId: Uint8Array | null;
-  /** From HELLO; null or zeros for whichever mesh. */
+  /** The expected mesh tag, as sent in HELLO; null or zeros for any mesh. */
   readonly meshTag: Uint8Array | null;
-  /** Identities, one of which must be a founder or the one who welcomes; empty for trust on first use. */
+  /**
+   * The pinned identities, one of which must be a founder or the sender of the WELCOME. Empty for trust on first use.
+   */
   readonly pins: readonly Aid[];
-  /** The welcoming member. If it is a founder that has rotated its key, the genesis does not show the key that signed the record. */
+  /**
+   * The member that sent the WELCOME. Its key log is needed if it is a founder that has rotated its key, because the
+   * genesis then lacks the key that signed the record.
+   */
   readonly host: Established | null;
-  /** The host has shown that it may admit: it knows the invitation's secret, or a user named it. Its signature then counts even if it is not a founder. */
+  /**
+   * Whether `host` has shown that it may admit machines: it knows the invitation's secret, or a user named it. Its
+   * signature then counts even if it is not a founder.
+   */
   readonly hostVotes?: boolean;
 }
 
-/** A mesh to belong to, or why not. Refused means: keep nothing, close the connection. */
+/**
+ * The verified mesh and membership record, or a refusal. After a refusal, the caller stores nothing and closes the
+ * connection.
+ */
 export type WelcomeVerdict =
   | {
       readonly kind: 'welcome';
@@ -81,7 +92,10 @@ export function verifyMembership(
   return { kind: 'welcome', mesh, record: verdict.record, recordBytes: record.slice() };
 }
 
-/** The founders' keys, using the key log that the host has just proved for the host. */
+/**
+ * Returns the keys that may sign the membership record: the founders' keys from the genesis, and the current key of
+ * `host` if it is a founder or may admit machines.
+ */
 function founderKeys(mesh: Mesh, host: Established | null, hostVotes: boolean): VoterKeys {
   const born = genesisVoterKeys(mesh);
   return (voter) =>
