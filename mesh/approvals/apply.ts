@@ -33,7 +33,7 @@ export interface CommittedApproval {
   readonly term: number;
   readonly kind: string;
   readonly body: Uint8Array;
-  /** Wall clock of the leader that made it. */
+  /** When the entry was made, by the leader's wall clock. */
   readonly at: Millis;
 }
 
@@ -135,7 +135,10 @@ export function validityEntries({ version = 1 }: Electorate): number {
   return version >= 2 ? LIMITS.validityEntriesBusy : LIMITS.validityEntries;
 }
 
-/** Why a request is invalid at this log index. Also checked before it is proposed. */
+/**
+ * Returns why a request is invalid at this log index, or undefined if it is valid. Also called before a request is
+ * proposed.
+ */
 export function requestFault(
   crypto: CryptoPort,
   approvals: Approvals,
@@ -225,8 +228,8 @@ function applyRequest(
 }
 
 /**
- * The approvals (M) that a request needs. Changing a command's quorum needs that command's quorum, both old and new; for a class, that of its strictest command
- * (Q-8).
+ * Returns the number of approvals (M) that a request needs, or null if it cannot be approved. Changing a command's
+ * quorum needs both its old and its new quorum; for a class, that of its strictest command (Q-8).
  */
 export function neededForRequest(approvals: Approvals, order: RequestState['order'], voters: number): number | null {
   const needed = neededFor(approvals, order, voters);
@@ -281,7 +284,10 @@ function applyCommit(
   };
 }
 
-/** Why a veto is invalid. It needs one manual denial, or so many denials that too few voters remain to approve. */
+/**
+ * Returns why a veto is invalid, or undefined if it is valid. A veto needs one manual denial, or so many denials that
+ * too few voters remain to approve (Q-10).
+ */
 export function vetoFault(
   crypto: CryptoPort,
   approvals: Approvals,
@@ -348,7 +354,10 @@ function withRequest(approvals: Approvals, state: RequestState): Approvals {
   return { ...approvals, requests: new Map(approvals.requests).set(hex(state.request.id), state) };
 }
 
-/** Drops the oldest settled requests. Their expiry, or from mesh version 2 on the replay floor, keeps them from coming back. */
+/**
+ * Drops the oldest finished requests. Their expiry, or from mesh version 2 on the replay floor, keeps them from being
+ * replayed (Q-11).
+ */
 function forget(approvals: Approvals, { version = 1 }: Electorate): Approvals {
   let surplus = approvals.requests.size - LIMITS.settledMax - LIMITS.pendingMax;
   if (surplus <= 0) return approvals;

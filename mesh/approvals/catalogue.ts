@@ -13,17 +13,20 @@ export interface Operation {
   /** The description shown to users, followed by "on kitchen, cellar". */
   readonly what: string;
   readonly risk: Risk;
-  /** At least one approval must be manual. */
+  /** Whether at least one approval must be given by a person. */
   readonly person: boolean;
   /** Whether the command has target nodes. */
   readonly targets: 'some' | 'none';
-  /** The command acts against its targets, so they cannot vote on it. */
+  /** Whether the command acts against its targets, which then cannot vote on it. */
   readonly against: boolean;
-  /** Only its single target may request it, and it needs no approval. */
+  /** Whether a node runs the command on itself: only its single target may request it, and it needs no approval. */
   readonly own: boolean;
-  /** `in-turn`: targets execute it one at a time. `by-log`: it takes effect when its certificate is applied. */
+  /**
+   * How the command takes effect. `in-turn`: its targets execute it one at a time. `by-log`: every node applies it with
+   * its certificate's log entry.
+   */
   readonly runs: 'in-turn' | 'by-log';
-  /** The mesh version that introduced it; 1 if absent. */
+  /** The mesh version that introduced the command; 1 if absent. */
   readonly since?: number;
 }
 
@@ -125,10 +128,10 @@ const BY_NAME: ReadonlyMap<string, Operation> = new Map(OPERATIONS.map((operatio
 /** The setting for the Raft quorum: how many voters commit an entry or elect a leader. */
 export const LOG_QUORUM = 'decisions';
 
-/** Not a command: how many different admins must sign a command that needs a person. */
+/** The name of the setting for how many different admins must sign a command that needs manual approval. */
 export const ADMIN_QUORUM = 'admins';
 
-/** What can have a quorum of its own: a command, all of one class, or the log itself. */
+/** The name under which a quorum can be set: a command, a risk class, the Raft log, or the admins' signatures. */
 export type CommandName = OperationName | Risk | typeof LOG_QUORUM | typeof ADMIN_QUORUM;
 
 /** The commands selected by a command name or a class name. Empty for an unknown name. */

@@ -19,13 +19,13 @@ export interface CertificateEvidence {
   /** The order that the verifier is about to execute. */
   readonly order: Order;
   readonly certificate: DecisionSet;
-  /** As of the certificate's entry. */
+  /** The voters and member keys as of the certificate's log entry. */
   readonly electorate: Electorate;
   /** The approvals needed (M); null if this mesh cannot approve anything. */
   readonly needed: number | null;
-  /** Wall clock of the request's entry. */
+  /** The wall time in the request's log entry. */
   readonly requestedAt: Millis;
-  /** The certificate's entry. */
+  /** The index of the certificate's log entry. `at` is that entry's wall time. */
   readonly index: number;
   readonly at: Millis;
 }
@@ -71,7 +71,7 @@ function each(
   };
 }
 
-/** In evaluation order, cheapest first. */
+/** The checks that a certificate must pass, in evaluation order: cheapest first. */
 export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-4',
@@ -192,7 +192,7 @@ export function verifyCertificate(evidence: CertificateEvidence): CertificateVer
   return { kind: 'approved' };
 }
 
-/** Counts the distinct parties. The initiator and its host node count as one. */
+/** Counts the distinct voters behind the decisions. The request's initiator and its host node count as one. */
 export function partiesOf(request: ApprovalRequest, decisions: readonly Decision[]): number {
   const asker = aidText(request.initiator);
   const host = aidText(request.host);
@@ -200,8 +200,8 @@ export function partiesOf(request: ApprovalRequest, decisions: readonly Decision
 }
 
 /**
- * Whether a voter may vote on an order. It may not if the order acts against it, except with one or two voters, where one could otherwise remove the other
- * alone.
+ * Whether a voter may vote on a command. A voter that the command acts against may not, unless the mesh has at most two
+ * voters, because one voter could then remove the other alone.
  */
 export function hasSay(order: Order, voter: Aid, { voters }: Pick<Electorate, 'voters'>): boolean {
   return (

@@ -22,7 +22,7 @@ export interface ReadyDecision {
 
 export class DecisionCollector {
   readonly #crypto: CryptoPort;
-  /** By digest of the request, then by voter. */
+  /** The collected decisions, by the request's hexadecimal digest and then by voter. */
   readonly #decisions = new Map<string, Map<AidText, Decision>>();
 
   constructor(crypto: CryptoPort) {

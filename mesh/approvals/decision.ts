@@ -71,7 +71,7 @@ export function openDecision(object: SignedObject): Decision | undefined {
   return reader.atEnd ? { id, digest, voter, approves: approves === 1, person: person === 1, why, object } : undefined;
 }
 
-/** Whether the voter's key signed it. */
+/** Whether the decision is signed with this public key of its voter. */
 export function verifyDecision(crypto: CryptoPort, key: Uint8Array, decision: Decision): boolean {
   return verifyObject(crypto, key, LABELS.decision, decision.object);
 }
@@ -86,7 +86,7 @@ export function unpackDecision(record: Uint8Array): Decision | undefined {
   return object === undefined ? undefined : openDecision(object);
 }
 
-/** The body of an entry. */
+/** Encodes a certificate or veto as the body of a log entry. */
 export function encodeDecisions({ digest, decisions }: DecisionSet): Uint8Array {
   const writer = new RmpWriter(2_048);
   writer.arrayHead(2);
@@ -96,7 +96,7 @@ export function encodeDecisions({ digest, decisions }: DecisionSet): Uint8Array 
   return writer.copy();
 }
 
-/** Decodes without verifying signatures. */
+/** Decodes a certificate or veto without verifying its signatures. Returns undefined if it is malformed. */
 export function decodeDecisions(body: Uint8Array): DecisionSet | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 2) return undefined;

@@ -6,21 +6,24 @@ export interface VoterStanding {
   readonly aid: Aid;
   /** The current signing key. */
   readonly signKey: Uint8Array;
-  /** Mesh score in ten-thousandths as the log has it; null where the log has none. */
+  /** The voter's mesh-wide trust score in ten-thousandths; null if the log has none. */
   readonly score: number | null;
 }
 
-/** The same on every node that has applied the same entries. */
+/**
+ * The voters that may approve commands, and the members' keys. It is the same on every node that has applied the same
+ * entries.
+ */
 export interface Electorate {
   readonly meshId: Uint8Array;
   /** The mesh version; 1 if absent. */
   readonly version?: number;
-  /** Current voters, without those that are barred or removed. Their number is N. */
+  /** The current voters, without banned or removed ones. Their number is the N of the quorum formula. */
   readonly voters: readonly VoterStanding[];
   readonly memberCount: number;
   /** A member's current key. Undefined for suspended members and non-members. */
   readonly keyOf: (aid: Aid) => Uint8Array | undefined;
-  /** θ_eff in ten-thousandths: the lowest score at which a voter may approve. */
+  /** The lowest trust score, in ten-thousandths, at which a voter may approve (θ_eff in the protocol). */
   readonly scoreMin: number;
 }
 

@@ -15,7 +15,7 @@ const LABEL = labelled('HCTH1:endorse');
 export interface Endorsement {
   readonly action: 'confirm' | 'cancel';
   readonly digest: Uint8Array;
-  /** An admin's public key. The node that issued the request may also cancel it. */
+  /** The signer's public key: an admin's or, for a cancellation, also that of the node that issued the request. */
   readonly key: Uint8Array;
   readonly signature: Uint8Array;
 }
@@ -60,7 +60,10 @@ export function decodeEndorsement(body: Uint8Array): Endorsement | undefined {
   return reader.atEnd ? { action, digest, key, signature } : undefined;
 }
 
-/** The request after an endorsement, or why the endorsement is invalid. */
+/**
+ * Applies a signed confirmation or cancellation. Returns the request's new state, or the reason why the endorsement is
+ * invalid.
+ */
 export function endorse(
   crypto: CryptoPort,
   approvals: Approvals,
@@ -89,7 +92,10 @@ export function endorse(
   return { ...state, confirmations: [...state.confirmations, signer] };
 }
 
-/** How many admins must sign. It is never more than there are, so that revoking one locks nobody out. */
+/**
+ * Returns how many admins must sign a command. The setting is capped at the number of admins, so that revoking an admin
+ * locks nobody out.
+ */
 export function adminsNeeded({ quorums, operators }: Approvals): number {
   return Math.max(1, Math.min(quorums.get(ADMIN_QUORUM) ?? 1, adminCount(operators)));
 }
@@ -99,7 +105,7 @@ export function signersOf({ operators }: Approvals, { confirmations }: RequestSt
   return confirmations.flatMap(({ key }) => adminOf(operators, key)?.name ?? []);
 }
 
-/** Their names, once enough of them have signed. */
+/** Returns the names of the admins who signed the request, joined by "and", or undefined while too few have signed. */
 export function confirmedBy(approvals: Approvals, state: RequestState): string | undefined {
   const names = signersOf(approvals, state);
   return names.length >= adminsNeeded(approvals) ? names.join(' and ') : undefined;

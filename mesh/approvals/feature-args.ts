@@ -4,9 +4,9 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 
 export interface FeatureArgs {
-  /** For example `plugins.install`. */
+  /** The operation's name, such as `plugins.install`. */
   readonly name: string;
-  /** JSON, shown to approvers and in the audit. */
+  /** The operation's input as JSON, which is shown to approvers and in the audit. */
   readonly input: string;
 }
 

@@ -20,11 +20,11 @@ export interface VoterKnowledge {
   readonly self: Aid;
   /** This voter's trust level (0 to 4) for the initiator; null if unknown. */
   readonly initiatorLevel: number | null;
-  /** In quarantine, suspended or contested, as far as known here. */
+  /** Whether this voter knows the initiator to be quarantined, suspended or in an identity conflict. */
   readonly initiatorHeld: boolean;
-  /** A verdict of the Sentinel against initiator or leader is open. */
+  /** Whether Sentinel, the anomaly detector, has an open verdict against the initiator or the leader. */
   readonly verdictOpen: boolean;
-  /** The request was manually approved on a voter other than its host. */
+  /** Whether a person has approved the request on a voter other than the node on which it was made. */
   readonly personElsewhere: boolean;
   /** Whether the target is online, as seen from this voter. */
   readonly isUp: (target: Aid) => boolean;
@@ -32,7 +32,7 @@ export interface VoterKnowledge {
   readonly mayVote: (target: Aid) => boolean;
   /** Whether the target is a remote device. */
   readonly isRemote?: (target: Aid) => boolean;
-  /** The evidence that the command names was verified here. */
+  /** Whether this voter has verified the proof of equivocation that the command cites against the target. */
   readonly isProven: (target: Aid) => boolean;
   /** Wall clock of this voter. */
   readonly wall: Millis;
@@ -44,7 +44,7 @@ export interface VoterJudgement {
   readonly why: readonly string[];
 }
 
-/** Level T2. */
+/** The lowest trust level (T2) at which a node may request a command without an admin's signature. */
 const LEVEL_MIN = 2;
 
 export function judgeRequest(
@@ -81,7 +81,10 @@ export function judgeRequest(
   };
 }
 
-/** The objection to a request that takes away more voters than the mesh can spare. It is the same on every node. */
+/**
+ * Returns an objection if a request would take more voters offline at once than the quorum allows, and otherwise
+ * undefined. The result is the same on every node.
+ */
 export function quorumLoss(electorate: Electorate, entry: RequestEntry): VoterJudgement | undefined {
   const atOnce = votersAtOnce(electorate, entry);
   const spare = Math.floor((electorate.voters.length - 1) / 2);
@@ -91,12 +94,15 @@ export function quorumLoss(electorate: Electorate, entry: RequestEntry): VoterJu
   return { says, why: [`${atOnce} voter${atOnce === 1 ? '' : 's'} would be offline at once; at most ${spare} can be`] };
 }
 
-/** A voter gives up its own vote. */
+/** Whether the request is a voter asking to remove its own vote. */
 function isResignation({ order, request }: RequestState): boolean {
   return order.operation === 'voter-remove' && order.targets.every((target) => bytesEqual(target, request.initiator));
 }
 
-/** A conviction for equivocation depends on the proof alone (SECU-10). Manual approval is not needed, and cannot replace the proof. */
+/**
+ * Judges a request to ban a member for equivocation, by the proof alone (SECU-10). Manual approval is not needed, and
+ * cannot replace the proof.
+ */
 function judgeEvidence(electorate: Electorate, { order }: RequestState, knows: VoterKnowledge): VoterJudgement {
   if (!hasSay(order, knows.self, electorate))
     return { says: 'refuse', why: ['the command is against this node, which cannot vote on it'] };
@@ -141,7 +147,10 @@ function whyPerson(
   return ask;
 }
 
-/** The requester's own approval counts as a person's only if no other voter was needed. */
+/**
+ * Whether a request was approved without a person. The requester's own manual approval counts as a person's only if no
+ * other voter was needed.
+ */
 function wasAutomatic({ phase, decided, confirmations, request }: RequestState): boolean {
   if (phase === 'vetoed' || decided === null || confirmations.length > 0) return false;
   const { decisions } = decided.set;

@@ -2,34 +2,40 @@
 import { HOUR, MINUTE } from '#core/time/time.ts';
 
 export const APPROVAL_LIMITS = {
-  /** A request that is not approved within this time expires without running. */
+  /** The time after which a request that is not approved expires without running. */
   validityMs: 10 * MINUTE,
-  /** A request also expires after this many log entries. */
+  /** The number of log entries after which a request that is not approved expires, at mesh version 1. */
   validityEntries: 1_000,
-  /** The same from mesh version 2 on, where the store may write thousands of entries a second. */
+  /**
+   * The number of log entries after which a request that is not approved expires, from mesh version 2 on, where the
+   * store may write thousands of entries a second.
+   */
   validityEntriesBusy: 10_000_000,
-  /** A node that has not started within this time of the approval does not start, and the rollout ends. */
+  /**
+   * The longest time from a command's approval until a node starts it. After that the node does not start it, and the
+   * rollout ends.
+   */
   executeMsMax: HOUR,
-  /** Targets of one request; more need separate requests and approvals. */
+  /** The most target nodes of one request; more need separate requests and approvals. */
   targetsMax: 48,
-  /** Bytes of a command's arguments; larger ones are refused. */
+  /** The largest encoded arguments of a high-risk command; larger arguments are refused. */
   argsBytesMax: 512,
-  /** Bytes of the arguments of a feature's operation; larger ones are refused. */
+  /** The largest encoded arguments of an operation that a feature declares; larger arguments are refused. */
   featureArgsBytesMax: 2_048,
-  /** Operators of one mesh; a further one is refused. */
+  /** The most operators of one mesh; a further operator is refused. */
   operatorsMax: 64,
-  /** Bytes of the reason for a request or decision; a longer one is truncated. */
+  /** The longest reason for a request or decision; a longer reason is truncated. */
   reasonBytesMax: 160,
-  /** Pending requests per member; a further one has no effect. */
+  /** The most requests of one member that wait for approval; a further request has no effect. */
   pendingPerMemberMax: 3,
-  /** Pending requests in total; a further one has no effect. */
+  /** The most requests in the mesh that wait for approval; a further request has no effect. */
   pendingMax: 16,
-  /** A voter approves nothing automatically while more requests than this are pending. */
+  /** The number of other waiting requests at which a voter stops approving automatically. */
   pendingApproveMax: 3,
-  /** Automatic approvals per voter and hour; manual approval still works beyond it. */
+  /** The most automatic approvals per voter and hour; manual approval still works beyond it. */
   approvedPerHourMax: 10,
-  /** Finished requests whose details are kept; older ones remain only in the log. */
+  /** The most finished requests whose details are kept; older requests remain only in the log. */
   settledMax: 256,
-  /** Voters of one mesh, and therefore decisions per request. */
+  /** The most voters of one mesh, and therefore the most decisions on one request. */
   votersMax: 7,
 } as const;

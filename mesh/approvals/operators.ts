@@ -5,7 +5,7 @@ import { RmpWriter } from '#core/msgpack/writer.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import type { Order } from './request.ts';
 
-/** Only an admin's signature confirms a high-risk command. */
+/** The roles that an operator can have. Only an admin's signature confirms a high-risk command. */
 export const OPERATOR_ROLES = ['admin', 'user', 'viewer'] as const;
 export type OperatorRole = (typeof OPERATOR_ROLES)[number];
 
@@ -19,7 +19,7 @@ export interface Operator {
   readonly key: Uint8Array;
 }
 
-/** By public key in hexadecimal. */
+/** The mesh's operators, by their public key in hexadecimal. */
 export type Operators = ReadonlyMap<string, Operator>;
 
 export function adminOf(operators: Operators, key: Uint8Array): Operator | undefined {
@@ -35,7 +35,7 @@ export function hasAdmin(operators: Operators): boolean {
   return adminCount(operators) > 0;
 }
 
-/** The arguments of `operator-add` and `operator-revoke`: [name, role, key]. */
+/** Encodes the arguments of `operator-add` and `operator-revoke` as [name, role, key]. */
 export function encodeOperator({ name, role, key }: Operator): Uint8Array {
   const writer = new RmpWriter(128);
   writer.arrayHead(3);
@@ -57,7 +57,10 @@ export function decodeOperator(args: Uint8Array): Operator | undefined {
     : { name, role, key };
 }
 
-/** The operators after an order, or why the order is invalid. Other operations leave them unchanged. */
+/**
+ * Applies an `operator-add` or `operator-revoke` command. Returns the new operators, or the reason why the command is
+ * invalid. Other commands change nothing.
+ */
 export function changeOperators(operators: Operators, { operation, args }: Order): Operators | string {
   if (operation !== 'operator-add' && operation !== 'operator-revoke') return operators;
   const operator = decodeOperator(args);

@@ -3,13 +3,16 @@ import type { FeatureArgs } from './feature-args.ts';
 
 const DIGEST_SHOWN = 12;
 
-/** A requester cuts these fields to so many characters. The node that acts compares them with what it is given. */
+/**
+ * The number of characters to which a requester truncates each of these input fields. The executing node compares the
+ * truncated fields with the full input that it receives.
+ */
 export const SHOWN_CHARACTERS = { command: 300, what: 400, steps: 600, start: 200 } as const;
 
 interface Wording {
-  /** `{field}` takes a field of the input. */
+  /** The description's template, in which `{field}` is replaced by that field of the input. */
   readonly text: string;
-  /** Fields that only link the request to the call that follows it. */
+  /** The input fields that are not shown, because they only link the request to the call that follows it. */
   readonly omitted?: readonly string[];
   /** What the approval also covers, although it is not in the request. */
   readonly unseen?: string;
@@ -74,7 +77,9 @@ const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
 
 const OTHER_WRITE = [/^\S+ ([^/]*).*$/s, 'change protected data of $1'] as const;
 
-/** For example `run id on attic (grant: user=pi)`. `targets` may be empty. */
+/**
+ * Describes a feature's operation for approvers, such as `run id on attic (grant: user=pi)`. `targets` may be empty.
+ */
 export function featureText({ name, input }: FeatureArgs, targets: string): string {
   const on = targets === '' ? '' : ` on ${targets}`;
   const known = FEATURE_OPERATIONS.get(name);
@@ -104,7 +109,10 @@ function fieldsOf(json: string): Readonly<Record<string, unknown>> | undefined {
   }
 }
 
-/** Text with spaces or punctuation is quoted, so it cannot pass for another field. */
+/**
+ * Formats an input value for display. Text with spaces or punctuation is quoted, so that it cannot be mistaken for
+ * another field.
+ */
 function valueText(value: unknown): string {
   if (Array.isArray(value)) return value.map(valueText).join(',');
   if (typeof value === 'object' && value !== null)
@@ -116,7 +124,10 @@ function valueText(value: unknown): string {
   return /^[\w./@+-]+$/.test(value) ? value : JSON.stringify(value);
 }
 
-/** `summary` lists the writes of a transaction, and ends with `...` if it was cut (mesh/store/approved.ts). */
+/**
+ * Describes a write to protected store keys for approvers. `summary` lists the transaction's writes, and ends with
+ * `...` if it was truncated (mesh/store/approved.ts).
+ */
 export function storeWriteText(summary: string): string {
   const [, count, list = ''] = /^(?:(\d+) writes: )?(.*)$/s.exec(summary) ?? [];
   const writes = list.split(', ');
@@ -128,7 +139,7 @@ export function storeWriteText(summary: string): string {
   return `${[...new Set(texts)].join(', ')}${isCut ? ` (${count ?? 'several'} writes, not all shown)` : ''}`;
 }
 
-/** The words of a command that nodes carry out, such as a service name. */
+/** Formats the string arguments of a command that nodes execute, such as a service name, for approvers. */
 export function wordsText(operation: string, words: readonly string[]): string {
   const [path, digest, mode] = words;
   if (operation !== 'file-put' || words.length !== 3 || digest === undefined || mode === undefined)

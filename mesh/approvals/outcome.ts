@@ -14,7 +14,10 @@ const FIELDS = 7;
 const BODY_BYTES_MAX = 512;
 const RESULTS = ['done', 'failed', 'refused'] as const;
 
-/** `refused`: the target does not know the command, or found its approval invalid. */
+/**
+ * The result of a command on one target. `refused` means that the target does not support the command, or found its
+ * approval invalid.
+ */
 export type OutcomeResult = (typeof RESULTS)[number];
 
 export interface OutcomeTerms {
@@ -47,12 +50,12 @@ export function makeOutcome(crypto: CryptoPort, key: SignKey, terms: OutcomeTerm
   return { ...terms, why, object: signObject(crypto, key, LABELS.outcome, writer.copy()) };
 }
 
-/** The body of an entry `approval-outcome`. */
+/** Encodes an outcome as the body of an `approval-outcome` log entry. */
 export function packOutcome(outcome: Outcome): Uint8Array {
   return packObject(outcome.object);
 }
 
-/** Decodes without verifying the signature. */
+/** Decodes an outcome without verifying its signature. Returns undefined if it is malformed. */
 export function unpackOutcome(record: Uint8Array): Outcome | undefined {
   const object = unpackObject(record, BODY_BYTES_MAX);
   if (object === undefined) return undefined;
@@ -76,7 +79,7 @@ export function unpackOutcome(record: Uint8Array): Outcome | undefined {
   return reader.atEnd ? { digest, executor, result, why, term, index, object } : undefined;
 }
 
-/** Whether the executor's key signed it. */
+/** Whether the outcome is signed with this public key of its executor. False if `key` is undefined. */
 export function verifyOutcome(crypto: CryptoPort, key: Uint8Array | undefined, outcome: Outcome): boolean {
   return key !== undefined && verifyObject(crypto, key, LABELS.outcome, outcome.object);
 }

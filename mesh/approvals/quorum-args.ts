@@ -1,4 +1,4 @@
-/** The arguments of the command that changes how many must approve a command (`quorum-set`). */
+/** The arguments of `quorum-set`, the command that changes how many voters must approve a command. */
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { type CommandName, commandNameOf } from './catalogue.ts';
@@ -10,7 +10,7 @@ export interface QuorumSetting {
   readonly quorum: number | null;
 }
 
-/** An RMP array: name, quorum (0 for the default). */
+/** Encodes a quorum setting as the MessagePack array [name, quorum], with 0 for the default. */
 export function writeQuorumArgs({ command, quorum }: QuorumSetting): Uint8Array {
   const writer = new RmpWriter(48);
   writer.arrayHead(2);
@@ -19,7 +19,7 @@ export function writeQuorumArgs({ command, quorum }: QuorumSetting): Uint8Array 
   return writer.copy();
 }
 
-/** Undefined if malformed, or if the name is not in the catalogue. */
+/** Decodes a quorum setting. Returns undefined if it is malformed, or if its name is not in the catalogue. */
 export function readQuorumArgs(args: Uint8Array): QuorumSetting | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;

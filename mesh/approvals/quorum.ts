@@ -8,7 +8,10 @@ export function liarsTolerated(voters: number): number {
   return voters <= 3 ? 0 : 1;
 }
 
-/** M; null if N voters cannot tolerate that many dishonest ones. */
+/**
+ * Returns the number of approvals that tolerates `liars` dishonest voters. Returns null if there are too few voters for
+ * that, or fewer than two.
+ */
 export function approvalsNeeded(voters: number, liars = liarsTolerated(voters)): number | null {
   const needed = Math.floor((voters + liars) / 2) + 1;
   return voters < 2 || needed > voters ? null : needed;

@@ -19,19 +19,19 @@ const TARGETS_LABEL = labelled('HCTH1:targets');
 const VERSION = 1;
 const FIELDS = 12;
 
-/** The command in plaintext. */
+/** A high-risk command with its full arguments and targets. The signed request holds only their digests. */
 export interface Order {
   readonly operation: OperationName;
-  /** RMP, as the command defines it. */
+  /** The arguments as MessagePack, in the format that the command defines. */
   readonly args: Uint8Array;
-  /** In rollout order. */
+  /** The target nodes, in rollout order. */
   readonly targets: readonly Aid[];
 }
 
 /** What the initiator signs besides the order. */
 export interface RequestTerms {
   readonly meshId: Uint8Array;
-  /** Random. A request id is accepted only once. */
+  /** The request's random id. The log accepts each id only once. */
   readonly id: Uint8Array;
   /** The requester: an operator, or a node acting for its owner. */
   readonly initiator: Aid;
@@ -40,7 +40,7 @@ export interface RequestTerms {
   readonly reason: string;
   /** The last log index at which the certificate is valid. */
   readonly notAfterIndex: number;
-  /** The newest log entry that the initiator knew, which determines the voters it expected. */
+  /** The index of the newest log entry that the initiator had applied, which determines the voters that it expected. */
   readonly basis: number;
 }
 
@@ -49,7 +49,7 @@ export interface ApprovalRequest extends RequestTerms {
   readonly argsDigest: Uint8Array;
   readonly targetsDigest: Uint8Array;
   readonly targetCount: number;
-  /** What approvals are bound to: SHA-256(label 00 body). */
+  /** The digest of the signed request, to which approvals are bound: SHA-256(label 00 body). */
   readonly digest: Uint8Array;
   readonly object: SignedObject;
 }
@@ -147,12 +147,12 @@ export function openRequest(crypto: CryptoPort, object: SignedObject): ApprovalR
   };
 }
 
-/** Whether the initiator's key signed it. */
+/** Whether the request is signed with this public key of its initiator. False if `key` is undefined. */
 export function verifyRequest(crypto: CryptoPort, key: Uint8Array | undefined, request: ApprovalRequest): boolean {
   return key !== undefined && verifyObject(crypto, key, LABELS.request, request.object);
 }
 
-/** A request with its order, as an entry's body and as gossip. */
+/** Encodes a request with its command, for a log entry or for gossip. */
 export function encodeRequestEntry({ request, order }: RequestEntry): Uint8Array {
   const writer = new RmpWriter(2_048);
   writer.arrayHead(3);
@@ -163,7 +163,10 @@ export function encodeRequestEntry({ request, order }: RequestEntry): Uint8Array
   return writer.copy();
 }
 
-/** Undefined if malformed, or if the order does not match the request. */
+/**
+ * Decodes a request with its command. Returns undefined if it is malformed, or if the command does not match the
+ * request's digests.
+ */
 export function decodeRequestEntry(crypto: CryptoPort, body: Uint8Array): RequestEntry | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 3) return undefined;

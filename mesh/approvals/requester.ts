@@ -1,4 +1,7 @@
-/** The operator for whom a node makes a request. The name leads the signed reason, where older agents show it too. */
+/**
+ * Records the operator on whose behalf a node makes a request. The name is a prefix of the signed reason, so older
+ * agents show it too.
+ */
 const NAMED = /^\[operator (\S+)\] ?/;
 
 export function withRequester(reason: string, requester: string | undefined): string {
@@ -12,7 +15,7 @@ export function splitReason(signed: string): { readonly requester?: string; read
   return requester === undefined ? { reason: signed } : { requester, reason: signed.replace(NAMED, '') };
 }
 
-/** `kims-phone (via attic)`, or the node alone. */
+/** Names who made a request: `kims-phone (via attic)` for an operator, or only the node's name. */
 export function requesterText({ requester, by }: { requester?: string | undefined; by: { name: string } }): string {
   return requester === undefined ? by.name : `${requester} (via ${by.name})`;
 }

@@ -13,10 +13,10 @@ import { type Approvals, outcomeOf, type RequestState } from './state.ts';
 
 /** Which certificates this node has acted on. It is stored before each step, so that no step runs twice. */
 export interface Fence {
-  /** The newest certificate acted on. */
+  /** The Raft term of the newest certificate that this node has acted on. `index` is its log index. */
   readonly term: number;
   readonly index: number;
-  /** Indexes of older certificates that were overtaken while they waited, and may still run. */
+  /** The log indexes of older certificates that were still waiting when a newer one ran, and that may still run. */
   readonly deferred?: readonly number[];
   /** Index of the certificate of the latest step; `index` if absent. */
   readonly current?: number;
@@ -30,23 +30,26 @@ export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 
   /** The time since this process applied the certificate; null if that was before a restart. */
   readonly sinceCertifiedMs: (index: number) => Millis | null;
   readonly isUp: (aid: Aid) => boolean;
-  /** A valid cancellation is on its way into the log. */
+  /** Whether a valid cancellation of the request is waiting to be committed. */
   readonly isCancelled: (state: RequestState) => boolean;
-  /** Contested or convicted, by evidence that this machine holds. */
+  /** Whether this node holds evidence of an identity conflict or an equivocation of that member. */
   readonly isDoubted: (aid: Aid) => boolean;
   readonly fence: Fence;
 }
 
-/** Whether to act. */
+/** What this node should do next for the approved commands that target it. */
 export type RolloutStep =
   | { readonly kind: 'none' }
   /** The step has run, but its outcome is not in the log yet and must be reported again. */
   | { readonly kind: 'acted'; readonly state: RequestState }
-  /** Persist the fence first, so that a crash does not make the step run twice. */
+  /** The step should run now. Store `fence` first, so that a crash does not make the step run twice. */
   | { readonly kind: 'execute'; readonly state: RequestState; readonly fence: Fence }
   | { readonly kind: 'refuse'; readonly state: RequestState; readonly why: string };
 
-/** This node's next step. It runs one at a time, and starts another only when the log has the outcome of the last (Q-12). */
+/**
+ * Returns this node's next step. A node runs one step at a time, and starts another only when the log has the outcome
+ * of the last (Q-12).
+ */
 export function nextRolloutStep(approvals: Approvals, knows: ExecutorKnowledge): RolloutStep {
   const { fence, self } = knows;
   const pending = runningRequests(approvals).filter((state) =>
@@ -96,7 +99,7 @@ function doubt(approvals: Approvals, state: RequestState, knows: ExecutorKnowled
   const needed = neededForRequest(approvals, order, knows.electorate.voters.length);
   const { crypto, electorate } = knows;
   if (runsConcurrently(electorate)) {
-    // This node verified the certificate when it applied it. Votes that have moved since do not stop a rollout.
+    // This node verified the certificate when it applied the entry. Later changes of the voters do not stop a rollout.
     const gone = [request.initiator, ...certificate.decisions.map(({ voter }) => voter)].find(
       (aid) => electorate.keyOf(aid) === undefined,
     );

@@ -9,7 +9,7 @@ import type { Order } from './request.ts';
 import { type Approvals, outcomeOf, type RequestState } from './state.ts';
 import { readWords } from './word-args.ts';
 
-/** Operations that may take their target offline. Only one voter runs one at a time. */
+/** The operations that may take their target offline. At most one voter at a time runs any of them. */
 const DISRUPTIVE: ReadonlySet<OperationName> = new Set([
   'reboot',
   'shutdown',
@@ -77,7 +77,10 @@ export function blockerOf(
   return offline.length === 0 ? undefined : { kind: 'quorum', offline };
 }
 
-/** The offline voters, if powering the target down now would lose quorum. With one or two voters a person has accepted that. */
+/**
+ * Returns the offline voters to wait for if rebooting or shutting down the target now would lose quorum. With one or
+ * two voters it returns none, because a person has accepted the loss.
+ */
 function votersAwaited(
   approvals: Approvals,
   { voters }: Electorate,
@@ -93,7 +96,10 @@ function votersAwaited(
   return others.length - offline.length >= quorum ? [] : offline;
 }
 
-/** Commands with the same subject reach each node in the order of their approval. */
+/**
+ * Returns the key by which commands are ordered: those with the same key run on each node in the order of their
+ * approval.
+ */
 function subjectOf({ order: { operation, args } }: RequestState): string | undefined {
   if (operation.startsWith('feature-')) return decodeFeatureArgs(args)?.name.split('.')[0];
   return operation === 'undrain' ? 'drain' : operation;

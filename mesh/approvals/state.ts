@@ -11,10 +11,12 @@ import { type Outcome, packOutcome } from './outcome.ts';
 import { type ApprovalRequest, encodeRequestEntry, type Order } from './request.ts';
 import { approvalsFor } from './quorum.ts';
 
-/** `open` awaits approval, `certified` may run, and the other phases are final. */
+/**
+ * The phase of a request: `open` awaits approval, `certified` is approved and may run, and the other phases are final.
+ */
 export type Phase = 'open' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped';
 
-/** Who signed an endorsement (endorsement.ts). */
+/** The signer of a request's confirmation or cancellation, with the signature (endorsement.ts). */
 export interface Signer {
   /** The operator's name at the time; null for the node that issued the request. */
   readonly operator: string | null;
@@ -29,21 +31,21 @@ export interface RequestState {
   readonly index: number;
   readonly at: Millis;
   readonly phase: Phase;
-  /** The certificate or veto, with its log position. */
+  /** The certificate or veto, with its log position; null if the voters have not decided. */
   readonly decided: {
     readonly set: DecisionSet;
     readonly term: number;
     readonly index: number;
     readonly at: Millis;
   } | null;
-  /** By executor, in order of arrival. */
+  /** The outcomes that targets have reported, by target, in order of arrival. */
   readonly outcomes: ReadonlyMap<AidText, Outcome>;
   readonly confirmations: readonly Signer[];
   readonly cancellation: Signer | null;
 }
 
 export interface Approvals {
-  /** By id in hexadecimal, in the order of their entries. */
+  /** The requests by their hexadecimal id, in log order. */
   readonly requests: ReadonlyMap<string, RequestState>;
   /** Quorum overrides for commands and classes. */
   readonly quorums: ReadonlyMap<CommandName, number>;
@@ -57,7 +59,7 @@ export interface Approvals {
 /** The shortest id prefix that selects a request. */
 const REQUEST_TEXT_MIN = 8;
 
-/** The initial state. */
+/** The approval state before any log entry is applied. */
 export const NO_APPROVALS: Approvals = {
   requests: new Map(),
   quorums: new Map(),
@@ -146,7 +148,7 @@ export function findRequest(approvals: Approvals, typed: string): RequestState |
   return more === undefined ? one : 'several';
 }
 
-/** Marks a certified request whose change no longer applies. */
+/** Marks an approved request as stopped, because its change can no longer be applied. */
 export function withoutEffect(approvals: Approvals, state: RequestState): Approvals {
   return {
     ...approvals,

@@ -3,7 +3,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 
-/** RMP array of strings. */
+/** Encodes a command's string arguments as a MessagePack array. */
 export function writeWords(words: readonly string[]): Uint8Array {
   const writer = new RmpWriter(64);
   writer.arrayHead(words.length);
@@ -11,7 +11,7 @@ export function writeWords(words: readonly string[]): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes a command's string arguments. Returns undefined if they are malformed. */
 export function readWords(args: Uint8Array): readonly string[] | undefined {
   const reader = new RmpReader(args);
   const count = reader.arrayHead();
