@@ -53,7 +53,10 @@ export class Announcer {
     return newsFor(self, site.aid, others.flatMap(({ news }) => news)); // oxfmt-ignore
   }
 
-  /** The sites on the way to a mesh, this one first; undefined where none is known. */
+  /**
+   * Returns the shortest known route to another mesh, as a list of sites that starts with this site. Undefined if no
+   * route is known.
+   */
   wayTo(target: Aid): readonly Aid[] | undefined {
     const { own, neighbours } = this.#core;
     if (own === null) return undefined;

@@ -23,7 +23,7 @@ export class Authenticator {
   /** The ephemeral identity of this end of all connections. */
   readonly #end: Aid;
   readonly #up: (line: SiteConnection, neighbour: Neighbour) => void;
-  /** Meshes that want to federate and are not known here. */
+  /** The meshes that have asked to federate but have not been added here, by identity. */
   readonly applicants = new Map<AidText, Applicant>();
   #nextEventAt: Millis = 0;
 
@@ -105,7 +105,10 @@ export class Authenticator {
     this.#core.out.stands.push({ connection: line.session.id, stand: { line: this.#end, to, challenge } });
   }
 
-  /** Continues with the signatures of the local voters that could be reached. */
+  /**
+   * Continues authenticating connection `id` once the reachable local voters have signed the peer's challenge. `words`
+   * holds their signatures.
+   */
   onStood(id: number, words: readonly SiteSignature[]): void {
     const line = this.#core.lines.get(id);
     const { seats, home } = this.#core;

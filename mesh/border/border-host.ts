@@ -39,11 +39,11 @@ export interface ConnectionHandlers {
 
 const NO_TAG = new Uint8Array(8);
 
-/** The peer's rate limit until its mesh is known. */
+/** The rate limit for a peer whose mesh has not been authenticated yet. */
 export const FIRST_RATE = LEVEL_RATES[1] ?? { framesPerSecond: 2, bytesPerSecond: 8_192 };
 const ANCHOR = labelled('HCTH1:site');
 
-/** Creates an ephemeral identity for one run. */
+/** Creates an ephemeral identity that lasts until the agent stops. */
 function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
   const nothing = new Uint8Array(32);
   const { identity } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), {
@@ -174,7 +174,7 @@ export class BorderHost implements SessionHost {
     this.#handlers.onEnded(session, ending);
   }
 
-  // Nothing of a member is known or shown here.
+  // Connections between meshes neither know nor reveal anything about members, so the methods below return nothing.
 
   establishedOf(): undefined {
     return undefined;

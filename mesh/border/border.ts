@@ -51,7 +51,7 @@ export class Border implements ConnectionHandlers {
     this.#announcer = new Announcer(this.#core);
   }
 
-  /** Handles one input. Perform the effects in the order of their fields. */
+  /** Handles one input and returns its effects, which the caller must perform in the order of their fields. */
   step(input: BorderInput, now: Instant): BorderEffects {
     this.#core.begin(now);
     this.#host.now = now.wall;
@@ -88,7 +88,7 @@ export class Border implements ConnectionHandlers {
     }
   }
 
-  /** All sites, as seen from here. */
+  /** Returns the connection state and trust of every federated mesh. */
   readings(): readonly SiteReading[] {
     return [...this.#core.neighbours.values()].map(({ site, line, why, since, trust, news }) => ({
       aid: site.text,
@@ -102,12 +102,15 @@ export class Border implements ConnectionHandlers {
     }));
   }
 
-  /** Meshes that want to federate, the newest first. */
+  /** Returns the meshes that have asked to federate but have not been added, newest first. */
   applicants(): readonly Applicant[] {
     return [...this.#authenticator.applicants.values()].toReversed();
   }
 
-  /** The sites on the way to a mesh, this one first; undefined where none is known. */
+  /**
+   * Returns the shortest known route to another mesh, as a list of sites that starts with this site. Undefined if no
+   * route is known.
+   */
   wayTo(target: Aid): readonly Aid[] | undefined {
     return this.#announcer.wayTo(target);
   }
@@ -216,14 +219,21 @@ export class Border implements ConnectionHandlers {
     this.#announcer.announce(neighbour);
   }
 
-  /** A newer connection wins, because its site has just been proved. After a simultaneous dial, the one from the lower site wins. */
+  /**
+   * Whether to keep the existing connection to a site instead of a new one. Normally the new connection wins, because
+   * its site has just been authenticated. After a simultaneous dial, the connection dialled by the site with the lower
+   * id wins.
+   */
   #keeps(former: SiteConnection, line: SiteConnection, { site }: Neighbour): boolean {
     const { own, now } = this.#core;
     const atOnce = former.session.initiator !== line.session.initiator && now.mono - former.openedAt < SIMULTANEOUS_MS;
     return atOnce && own !== null && former.session.initiator === aidText(own) < site.text;
   }
 
-  /** With `why` null, the connection is reopened at once. */
+  /**
+   * Records that the connection to a site has closed, and schedules the next dial. A null `why` means a planned
+   * renewal, which redials at once.
+   */
   #down(neighbour: Neighbour, why: string | null): void {
     neighbour.closed(
       why,

@@ -40,23 +40,26 @@ export class BorderCore {
     this.now = now;
   }
 
-  /** Starts a step. */
+  /** Starts a step of the state machine: sets the time and clears the effects. */
   begin(now: Instant): void {
     this.now = now;
     this.out = nothing();
   }
 
-  /** This mesh's site keys; null until it has a federation identity. */
+  /** The keys of the voters that sign for this mesh in a federation; null until the mesh has a federation identity. */
   get seats(): SiteKeys | null {
     return this.home?.sites.seats ?? null;
   }
 
-  /** This mesh's federation identity. */
+  /** This mesh's federation identity; null if it has none. */
   get own(): Aid | null {
     return this.seats?.site ?? null;
   }
 
-  /** A connection's site once it is proved; before that, the site that was dialled. */
+  /**
+   * Returns the mesh at the other end of a connection: the authenticated site or, before authentication, the site that
+   * was dialled.
+   */
   siteOf(line: SiteConnection): Neighbour | undefined {
     return this.neighbours.get(line.site ?? line.wanted ?? '');
   }

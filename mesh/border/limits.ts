@@ -2,48 +2,57 @@
 import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const BORDER_LIMITS = {
-  /** Federation connections, authenticated or not; more are closed at once. */
+  /** The most federation connections, authenticated or not; more are closed at once. */
   linesMax: 64,
-  /** Time from the first byte to mutual authentication; then the connection is closed. */
+  /**
+   * The longest time from the first byte of a federation connection to mutual authentication; then the connection is
+   * closed.
+   */
   meetingMsMax: 20 * SECOND,
-  /** Age at which a connection is closed and authenticated again. */
+  /** The age at which a federation connection is closed and authenticated again. */
   lineMsMax: HOUR,
-  /** First delay between connection attempts; it doubles each time. */
+  /** The first delay between attempts to connect to a site; it doubles after each failure. */
   redialMsMin: SECOND,
-  /** Longest delay between connection attempts. */
+  /** The longest delay between attempts to connect to a site. */
   redialMsMax: MINUTE,
-  /** After a site refuses a connection, the backoff starts at this many doublings. */
+  /** The number of doublings at which the reconnect delay starts after a site has refused a connection. */
   refusalsMin: 3,
-  /** Unacknowledged messages are resent after this time. */
+  /** The time after which unacknowledged federation messages are resent. */
   mailMsMax: 15 * SECOND,
-  /** Messages written to the log from a site with any permission, in bursts of `messagesWaitingMax`. The rest stay queued at the sender. */
+  /**
+   * The rate at which messages from a site with any permission are written to the log, in bursts of
+   * `messagesWaitingMax`. Further messages stay queued at the sender.
+   */
   messagesPerSecond: 1,
-  /** Replaces `messagesPerSecond` for a site without any permission. */
+  /** The hourly rate at which messages from a site without any permission are written to the log. */
   messagesPerHourOfStrangers: 6,
-  /** The peer's read position is recorded with the next entry, or after this time. */
+  /**
+   * The longest delay before a site's acknowledgement of messages is recorded in the log. An earlier entry for that
+   * site records it sooner.
+   */
   readMsMax: 10 * SECOND,
   /** Shortest interval between announcements of this mesh's capabilities. */
   newsMsMin: 5 * SECOND,
-  /** A connection that is silent for this long is closed. */
+  /** The time without a message after which a federation connection is closed. */
   silentMsMax: 45 * SECOND,
-  /** Time between pings on a connection. */
+  /** The time between pings on a federation connection. */
   pingMs: 15 * SECOND,
-  /** A site's trust history is saved when its level changes, and at this interval. */
+  /** The interval at which a site's trust history is saved. It is also saved when the site's trust level changes. */
   trustMsMax: 6 * HOUR,
-  /** Unanswered task calls on one connection, in each direction. */
+  /** The most unanswered task calls on one federation connection, in each direction. */
   callsMax: 128,
-  /** Size of one task call. */
+  /** The largest task call between sites. */
   callBytesMax: 60_000,
-  /** Payload of one frame. */
+  /** The largest payload of one frame on a federation connection. */
   payloadBytesMax: 65_536,
-  /** Unknown meshes that asked to federate; the oldest is forgotten. */
+  /** The most unknown meshes that are remembered after asking to federate; the oldest is forgotten. */
   applicantsMax: 8,
   /** Shortest interval between events about unknown meshes that ask to federate. */
   applicantsToldMs: MINUTE,
-  /** Routes remembered per neighbouring mesh; more are ignored. */
+  /** The most routes that are announced to or accepted from one neighbouring mesh. */
   routesMax: 64,
-  /** Skills in a site's summary. */
+  /** The most skills in the capability summary that a site announces. */
   skillsMax: 32,
-  /** Bytes of one announcement to a neighbour; the farthest meshes are left out. */
+  /** The largest announcement to a neighbouring mesh; the farthest meshes are left out to fit. */
   newsBytesMax: 32_768,
 } as const;

@@ -72,7 +72,7 @@ export class MessageTransfer {
     this.work(neighbour);
   }
 
-  /** The peer is busy. The messages stay queued and are resent. */
+  /** Handles a `busy` response from the other mesh: the messages stay queued, and are resent after a short delay. */
   onBusy(neighbour: Neighbour): void {
     neighbour.mailUntil = this.#core.soon(LIMITS.redialMsMin);
   }
@@ -112,7 +112,10 @@ export class MessageTransfer {
     this.#core.out.enter.push({ kind: 'site-mail', from: site.aid, first: next, letters: [], read: { epoch, number } });
   }
 
-  /** Time has passed. */
+  /**
+   * Runs the timers of one site: records its read position in the log, and resends unacknowledged messages, when each
+   * is due.
+   */
   tick(neighbour: Neighbour, mono: Millis): void {
     if (neighbour.line === null) return;
     if (mono >= neighbour.readAt) this.#writeRead(neighbour);

@@ -20,7 +20,10 @@ export const BORDER_CALLS = ['site.meet', 'site.prove', 'site.mail', 'site.news'
 
 export type BorderCall = (typeof BORDER_CALLS)[number];
 
-/** `site.meet`: the site that the caller wants, and its own key log. The response is a challenge. */
+/**
+ * The body of a `site.meet` call, which names the mesh that the caller wants to reach and carries the caller's own key
+ * log. The response is a challenge.
+ */
 export interface Meeting {
   readonly wanted: Aid;
   readonly siteKeyLog: readonly SiteKeysEvent[];
@@ -29,7 +32,10 @@ export interface Meeting {
   readonly name: string;
 }
 
-/** `site.mail`: messages, and the sender's read position. The response is the receiver's read position. */
+/**
+ * The body of a `site.mail` call: federation messages, and how far the sender has read the receiver's messages. The
+ * response is the receiver's read position.
+ */
 export interface Mail {
   readonly first: Omit<Mark, 'head'>;
   readonly letters: readonly Uint8Array[];
@@ -54,7 +60,7 @@ export function readMeeting(body: Uint8Array): Meeting | undefined {
   return fields.sound ? meeting : undefined;
 }
 
-/** The answer to a meeting. */
+/** Encodes the response to `site.meet`: a challenge for the caller's voters to sign. */
 export function encodeChallenge(challenge: Uint8Array): Uint8Array {
   return encodeFields({ c: challenge });
 }
@@ -65,7 +71,10 @@ export function readChallenge(body: Uint8Array): Uint8Array | undefined {
   return fields.sound ? challenge : undefined;
 }
 
-/** `site.prove` and its response: the voters' signatures. The response also has the site key log. */
+/**
+ * Encodes the body of `site.prove` or of its response: the voters' signatures. The response also has the site's key
+ * log.
+ */
 export function encodeProof(words: readonly SiteSignature[], siteKeyLog: readonly SiteKeysEvent[] = []): Uint8Array {
   return encodeFields({ w: wordsInput(words), l: siteKeyLogInput(siteKeyLog) });
 }
@@ -106,7 +115,7 @@ export function decodeMark(body: Uint8Array): Mark | undefined {
   return fields.sound ? mark : undefined;
 }
 
-/** `site.news`. */
+/** Encodes announcements as the body of a `site.news` call. */
 export function encodeNews(news: readonly SiteNews[]): Uint8Array {
   return encodeFields({ s: newsInput(news) });
 }

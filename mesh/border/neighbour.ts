@@ -40,28 +40,37 @@ export class Neighbour {
   site: Site;
   readonly trust: PeerTrust;
   readonly meter: SlotMeter;
-  /** The mutually authenticated connection. */
+  /** The mutually authenticated connection to this mesh; null while there is none. */
   line: SiteConnection | null = null;
-  /** The id of the connection being dialled. */
+  /** The id of the connection that is being dialled; null if no dial is in progress. */
   dialling: number | null = null;
   dialAt: Millis;
   failures = 0;
-  /** The site was added again during a dial, so that attempt's failure does not count for back-off. */
+  /** Whether the site was added again while a dial was in progress. A failure of that dial then resets the backoff. */
   isChanged = false;
   why: string | null = 'not connected yet';
   since: Millis;
-  /** Its last reported read position. */
+  /**
+   * How far the other mesh has read this mesh's messages, as last reported on this connection; null before its first
+   * report.
+   */
   theirs: Mark | null = null;
   /** When the unacknowledged messages are resent. */
   mailUntil: Millis = NEVER;
-  /** Its `site.mail` call that waits for the log to commit. */
+  /**
+   * The other mesh's `site.mail` call that will be acknowledged once its messages are committed to the log; null if
+   * none is waiting.
+   */
   owed: { readonly call: number; readonly epoch: number; readonly number: number } | null = null;
   readAt: Millis = NEVER;
   trustAt: Millis;
-  /** The rate limit of its messages into the log. */
+  /** Limits the rate at which the other mesh's messages are written to the log. */
   readonly room: TokenBucket;
   news: readonly SiteNews[] = [];
-  /** The digest and time of the last announcement sent to it, and when the next is due. */
+  /**
+   * The digest of the last announcement sent to the other mesh. `announcedAt` is when it was sent, and `newsAt` when
+   * the next is due.
+   */
   announced = '';
   announcedAt: Millis = 0;
   newsAt: Millis = NEVER;
@@ -78,7 +87,7 @@ export class Neighbour {
     this.room = new TokenBucket(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
   }
 
-  /** Credits the finished slots. Returns whether the level changed. */
+  /** Credits the site's trust for the time slots that have ended. Returns whether its trust level changed. */
   advance(now: Millis): boolean {
     let changed = false;
     for (const event of this.meter.advance(now)) changed = this.trust.record(event) || changed;
@@ -131,7 +140,7 @@ export class Neighbour {
     this.failures += 1;
   }
 
-  /** When something is due. */
+  /** The monotonic time of the next timer for this site. */
   get wakeAt(): Millis {
     const always = Math.min(this.trustAt, this.meter.wakeAt);
     if (this.line !== null) return Math.min(always, this.mailUntil, this.readAt, this.newsAt);
@@ -157,7 +166,7 @@ export class Neighbour {
     };
   }
 
-  /** Whether it has read further than the log records. */
+  /** Whether the other mesh has acknowledged more messages than the log records. */
   get hasReadMore(): boolean {
     return (
       this.theirs !== null && this.theirs.epoch === this.site.read.epoch && this.theirs.number > this.site.read.number

@@ -24,13 +24,13 @@ export interface SiteNews {
   /** The route, from the announcing neighbour to the mesh itself. */
   readonly way: readonly Aid[];
   readonly name: string;
-  /** Null if it does not share them. */
+  /** The announced mesh's total capabilities; null if that mesh does not share them. */
   readonly summary: SiteSummary | null;
-  /** The receiver may pass it on, and forward others' requests to it. */
+  /** Whether the receiver may pass this announcement on, and forward other meshes' requests to the announced mesh. */
   readonly open: boolean;
 }
 
-/** For the wire. */
+/** Converts announcements to their wire format. */
 export function newsInput(news: readonly SiteNews[]): RmpInput {
   return news.map(({ way, name, summary, open }) => ({
     w: way,
@@ -71,7 +71,9 @@ function readSummary(item: Fields): SiteSummary {
   return summary;
 }
 
-/** Filters a neighbour's announcements to routes that start at it, avoid this mesh and are short enough. */
+/**
+ * Keeps those of a neighbour's announcements whose route starts at that neighbour, avoids this mesh and has no loop.
+ */
 export function heardFrom(own: Aid, neighbour: Aid, news: readonly SiteNews[]): readonly SiteNews[] {
   return news.filter(({ way }) => {
     const [first] = way;

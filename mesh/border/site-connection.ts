@@ -13,13 +13,13 @@ export class SiteConnection {
   /** A random challenge, which the other mesh's voters sign. */
   readonly challenge: Uint8Array;
   readonly openedAt: Millis;
-  /** The caller has sent `site.meet`, which it may do once. */
+  /** Whether the caller has sent `site.meet`, which it may do only once. */
   hasMet = false;
   /** The caller's claimed site keys and challenge, if its site is known here. */
   claimed: { readonly seats: SiteKeys; readonly challenge: Uint8Array } | null = null;
   /** The id of the call to answer once the local voters have signed. */
   proving: number | null = null;
-  /** The site at the other end, once it is proven. */
+  /** The site at the other end; null until it is authenticated. */
   site: AidText | null = null;
   heardAt: Millis;
   pingAt: Millis = 0;
@@ -27,7 +27,7 @@ export class SiteConnection {
   rttMs: number | null = null;
   /** The tickets of this side's unanswered task calls, by call id. */
   readonly tickets = new Map<number, number>();
-  /** Task calls of the other side that await a response. */
+  /** The number of task calls from the other side that await a response. */
   serving = 0;
   readonly #calls = new Map<number, BorderCall>();
   #next = 1;
@@ -53,7 +53,10 @@ export class SiteConnection {
     );
   }
 
-  /** The timeout action that is due: close the connection, or ping. */
+  /**
+   * Returns the timer action that is due, or null. `late`: authentication timed out. `old`: the connection must be
+   * renewed. `silent`: the peer timed out. `ping`: send a ping.
+   */
   due(mono: Millis): 'late' | 'old' | 'silent' | 'ping' | null {
     if (this.session.state !== 'open') return null;
     if (this.site === null) return mono >= this.openedAt + LIMITS.meetingMsMax ? 'late' : null;

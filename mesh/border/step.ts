@@ -12,14 +12,17 @@ import type { SiteNews, SiteSummary } from './news.ts';
 
 /** The local mesh, while this node is its gateway. */
 export interface Home {
-  /** Its default name in other meshes. */
+  /** The local mesh's name, which other meshes use for it by default. */
   readonly name: string;
   readonly sites: Sites;
   readonly summary: SiteSummary;
   readonly profile: TrustProfile;
 }
 
-/** `unreachable`: the call may or may not have arrived. `unsupported`: the other mesh runs a release without task calls. */
+/**
+ * The ways in which a task call to another mesh can fail. `unreachable`: the call may or may not have arrived.
+ * `unsupported`: the other mesh runs a release without task calls.
+ */
 export const CALL_FAILURES = ['unreachable', 'not-allowed', 'unsupported'] as const;
 export type CallResult = Uint8Array | (typeof CALL_FAILURES)[number];
 
@@ -50,12 +53,12 @@ export interface BorderEffects {
   readonly send: readonly { readonly connection: number; readonly bytes: Uint8Array }[];
   readonly close: readonly { readonly connection: number }[];
   readonly dial: readonly { readonly connection: number; readonly address: Address }[];
-  /** Requests for the voters' signatures, answered by `stood`. */
+  /** Requests for the local voters to sign a peer's challenge. The signatures come back in a `stood` input. */
   readonly stands: readonly { readonly connection: number; readonly stand: Stand }[];
-  /** Entries to commit. The result shows in the next `home`. */
+  /** Changes to commit to the log. Their result arrives in the next `home` input. */
   readonly enter: readonly SiteChange[];
   readonly events: readonly BorderEvent[];
-  /** Task calls of sites that may run commands here. */
+  /** Incoming task calls, from sites that are permitted to run commands in this mesh. */
   readonly calls: readonly {
     readonly connection: number;
     readonly id: number;
@@ -80,11 +83,11 @@ export interface SiteReading {
   readonly up: boolean;
   /** Why there is no connection. */
   readonly why: string | null;
-  /** How long it has been up or down. */
+  /** How long the connection has been in its current state, up or down. */
   readonly sinceMs: Millis;
   readonly rttMs: number | null;
   readonly score: number;
   readonly level: number;
-  /** Its announcements about itself and the meshes behind it. */
+  /** The site's announcements about itself and the meshes that are reachable through it. */
   readonly news: readonly SiteNews[];
 }
