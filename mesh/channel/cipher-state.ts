@@ -13,16 +13,16 @@ const KEY_BYTES = 32;
 const REKEY_NONCE = Uint8Array.of(0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255);
 
 /**
- * A key with its counter.
- * Invariants: no two seals use one (key, nonce); `records` never decreases, also not over {@link rekey}.
+ * The encryption key and nonce counter for one direction of a session. Invariants: no two records are encrypted with
+ * the same key and nonce; `records` never decreases, even across {@link rekey}.
  */
 export class CipherState {
   readonly #crypto: CryptoPort;
   #key: AeadKey;
   #records = 0;
-  // Reused: 32 zero bits, then the counter as 64 bits little-endian (Noise specification §12.3).
+  // The reused nonce buffer: 32 zero bits, then the counter as 64 bits little-endian (Noise specification §12.3).
   readonly #nonce = new Uint8Array(12);
-  /** For the current key and counter only. */
+  /** A cipher that was set up ahead of time. It is valid only for the current key and counter. */
   #sealer: Sealer | undefined;
   #opener: Opener | undefined;
 
@@ -31,7 +31,7 @@ export class CipherState {
     this.#key = crypto.aeadKey(rawKey);
   }
 
-  /** Records sealed or opened so far: the next nonce. */
+  /** The number of records encrypted or decrypted so far, which is also the next nonce. */
   get records(): number {
     return this.#records;
   }
@@ -51,7 +51,7 @@ export class CipherState {
     this.#opener ??= this.#crypto.prepareOpen?.(this.#key, this.#nextNonce());
   }
 
-  /** Encrypt the next record: `headroom` zero bytes, ciphertext, tag. */
+  /** Encrypts the next record. Returns `headroom` zero bytes, then the ciphertext, then the tag. */
   seal(aad: Uint8Array, plaintext: Uint8Array, headroom = 0): Uint8Array {
     assert(!this.isExhausted, 'a session ends before 2^32 records');
     const sealer = this.#sealer;

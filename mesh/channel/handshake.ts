@@ -18,11 +18,11 @@ export interface HandshakeOptions {
   readonly initiator: boolean;
   /** Data that both ends must agree on. Changing it in transit fails the handshake. */
   readonly prologue: Uint8Array;
-  /** Needed by every pattern with an `s` token. */
+  /** This side's long-term key, which every pattern with an `s` token needs. */
   readonly staticKey?: DhKey;
-  /** Fresh for this handshake, made by the caller from its entropy; never used twice. */
+  /** A key that the caller generates for this handshake. It must never be used twice. */
   readonly ephemeral: DhKey;
-  /** 32 bytes, for the psk patterns. */
+  /** The 32-byte pre-shared key, for the psk patterns only. */
   readonly psk?: Uint8Array;
 }
 
@@ -42,7 +42,8 @@ export function createHandshake(crypto: CryptoPort, options: HandshakeOptions): 
 }
 
 /**
- * Invariants: messages alternate and each is read or written once; after a failed read nothing can be read or written.
+ * One side of a Noise handshake. Invariants: messages alternate, and each is read or written once; after a failed read
+ * nothing can be read or written.
  */
 export class Handshake {
   readonly #crypto: CryptoPort;
@@ -67,12 +68,15 @@ export class Handshake {
     this.#hashBeforePayload = this.#symmetric.hash;
   }
 
-  /** `h` now: after the last message it names the session (channel binding). */
+  /** The current transcript hash `h`. After the last message it uniquely identifies the session (channel binding). */
   get hash(): Uint8Array {
     return this.#symmetric.hash;
   }
 
-  /** `h` at the moment the last written or read payload was sealed: what a signature inside that payload covers. */
+  /**
+   * The transcript hash `h` just before the last payload was encrypted or decrypted. A signature inside that payload
+   * covers this value.
+   */
   get hashBeforePayload(): Uint8Array {
     return this.#hashBeforePayload;
   }
@@ -92,7 +96,10 @@ export class Handshake {
     return !this.#failed && !this.isComplete && (this.#step % 2 === 0) === this.#options.initiator;
   }
 
-  /** The next message. A payload that must sign the handshake is given as a function of `h`. */
+  /**
+   * Returns this side's next handshake message. A payload that signs the handshake is given as a function of the
+   * transcript hash.
+   */
   write(payload: Uint8Array | ((hash: Uint8Array) => Uint8Array) = new Uint8Array(0)): Uint8Array {
     assert(this.isOurTurn, 'handshake messages alternate');
     const parts: Uint8Array[] = [];
@@ -109,7 +116,7 @@ export class Handshake {
     return message;
   }
 
-  /** Take the other side's next message. */
+  /** Verifies the other side's next handshake message and returns its payload. */
   read(message: Uint8Array): HandshakeRead {
     if (this.#failed || this.isComplete || this.isOurTurn) return this.#fail('a handshake message came out of turn');
     if (message.length > NOISE_MESSAGE_BYTES_MAX)
@@ -131,7 +138,7 @@ export class Handshake {
     return { kind: 'ok', payload };
   }
 
-  /** The transport keys; once, after the last message. */
+  /** Derives the transport keys. Call it once, after the last handshake message. */
   split(): TransportStates {
     assert(this.isComplete, 'keys are split after the last message');
     const [forward, backward] = this.#symmetric.split();
@@ -158,7 +165,7 @@ export class Handshake {
     return undefined;
   }
 
-  /** Offset behind the token, or undefined when it does not verify. */
+  /** Processes one token of a received message. Returns the offset after it, or undefined if it is invalid. */
   #readToken(token: Token, message: Uint8Array, offset: number): number | undefined {
     if (token === 'e') {
       const end = offset + DH_BYTES;

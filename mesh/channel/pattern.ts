@@ -2,7 +2,7 @@
  * Noise handshake patterns as data (Noise specification §7, §9): the tokens of each message, in order. The suite is fixed: 25519, ChaChaPoly, SHA256.
  */
 
-/** What one token of a message does. */
+/** A token of a Noise handshake pattern: a key to send, a Diffie-Hellman operation, or the pre-shared key. */
 export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 
 /** Patterns this implementation knows; XX and XXpsk0 are used on the wire, the others check it against public vectors. */

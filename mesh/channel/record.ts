@@ -12,7 +12,7 @@ import type { CipherState } from './cipher-state.ts';
 export type Opened = { readonly kind: 'ok'; readonly plaintext: Uint8Array } | Refused;
 
 /**
- * Seal a plaintext into a complete frame. The result's first 20 bytes are what the link chain hashes with the plaintext.
+ * Encrypts a payload into a complete frame. The link's hash chain covers the frame's first 20 bytes and the plaintext.
  */
 export function sealRecord(
   checksum: Checksum,
@@ -29,7 +29,7 @@ export function sealRecord(
   return frame;
 }
 
-/** Open a received frame. A failure is a link alarm and never held against the peer. */
+/** Decrypts a received frame. A failure is a fault of the link, and never lowers the trust in the peer. */
 export function openRecord(cipher: CipherState, frame: Frame): Opened {
   if ((frame.flags & FLAG.ENC) === 0) return refused('AEAD_FAIL', 'a frame inside the session was not sealed');
   const plaintext = cipher.open(frame.covered, frame.payload);

@@ -9,7 +9,10 @@ const ONE = Uint8Array.of(1);
 const TWO = Uint8Array.of(2);
 const THREE = Uint8Array.of(3);
 
-/** Invariant: `h` commits to the protocol name, the prologue and every byte of every message so far. */
+/**
+ * The transcript hash and keys of a Noise handshake. Invariant: the hash `h` covers the protocol name, the prologue and
+ * every byte of every message so far.
+ */
 export class SymmetricState {
   readonly #crypto: CryptoPort;
   #hash: Uint8Array;
@@ -25,7 +28,7 @@ export class SymmetricState {
     this.#chainingKey = padded;
   }
 
-  /** `h`. */
+  /** The transcript hash, which the Noise specification calls `h`. */
   get hash(): Uint8Array {
     return this.#hash;
   }
