@@ -13,7 +13,7 @@ export const ENTRY_LABEL = concat(utf8('HCTH1:log'), new Uint8Array(1));
 const VERSION = 1;
 export const KIND_BYTES_MAX = 32;
 const FIELDS = 10;
-/** Reused by every call. */
+/** The buffer that every call of `sealEntry` reuses. */
 const scratch = new RmpWriter(1_024);
 
 export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): SealedEntry {
@@ -42,7 +42,7 @@ export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): Se
   };
 }
 
-/** Decodes without verifying the signature. Undefined if malformed. */
+/** Decodes a log entry without verifying its signature. Returns undefined if it is malformed. */
 export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint8Array): SealedEntry | undefined {
   const reader = new RmpReader(bytes);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -106,12 +106,12 @@ export function verifyEntry(crypto: CryptoPort, key: Uint8Array | undefined, sea
   return key !== undefined && crypto.verify(key, sealed.signature, ENTRY_LABEL, sealed.bytes);
 }
 
-/** One entry as stored in the ledger file or carried inside a message. */
+/** Encodes a signed entry as it is stored in the journal or carried inside a message. */
 export function packEntry(sealed: Pick<SealedEntry, 'bytes' | 'signature'>): Uint8Array {
   return packObject({ body: sealed.bytes, sig: sealed.signature });
 }
 
-/** The counterpart of {@link packEntry}. */
+/** Decodes the output of {@link packEntry} without verifying the signature. Returns undefined if it is malformed. */
 export function unpackEntry(crypto: CryptoPort, record: Uint8Array): SealedEntry | undefined {
   const object = unpackObject(record, record.length);
   return object === undefined ? undefined : openEntry(crypto, object.body, object.sig);

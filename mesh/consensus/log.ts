@@ -5,7 +5,10 @@
 import type { Millis } from '#core/time/time.ts';
 import { LOG_LIMITS } from './limits.ts';
 
-/** Kind of the entries of the key-value store. Only these may be large, and are written to disk in the background. */
+/**
+ * The kind of the key-value store's log entries. Only these entries may be large, and they are written to disk in the
+ * background.
+ */
 export const STORE_ENTRY = 'store';
 /** Kind of an empty entry after which every node takes a snapshot. */
 const CHECKPOINT_ENTRY = 'checkpoint';
@@ -43,7 +46,7 @@ export interface LogEntry {
   readonly kind: string;
   readonly body: Uint8Array;
   readonly key: ProposalKey;
-  /** The wall clock of the voter that created it, for display and expiry. */
+  /** The wall clock of the voter that created the entry, for display and expiry. */
   readonly at: Millis;
   readonly voter: Uint8Array;
 }
@@ -68,7 +71,7 @@ export interface LogEnd {
   readonly term: number;
 }
 
-/** The last compacted entry; index 0 if there is none. */
+/** The position and digest of the last entry that a snapshot replaced; index 0 if there is no snapshot. */
 export interface LogBase extends LogEnd {
   readonly digest: Uint8Array;
 }
@@ -101,5 +104,5 @@ export type LogMessage =
     }
   /** A follower forwards a proposal. It is appended in this term or not at all. */
   | { readonly kind: 'propose'; readonly term: number; readonly proposal: Proposal }
-  /** The leader did not append it. */
+  /** The leader refused to append a forwarded proposal. */
   | { readonly kind: 'refused'; readonly term: number; readonly key: ProposalKey; readonly why: string };

@@ -9,7 +9,10 @@ export function proposalText(key: ProposalKey): string {
   return `${hex(key.aid)}/${key.incarnation}/${key.request}`;
 }
 
-/** In the order of application; the oldest are forgotten. */
+/**
+ * Maps the key of each applied proposal to its log index, to detect retries. When the table is full, the oldest keys
+ * are forgotten.
+ */
 export class ProposalTable {
   readonly #applied = new Map<string, number>();
 
@@ -37,7 +40,7 @@ export class ProposalTable {
     }
   }
 
-  /** Undefined if malformed. */
+  /** Reads a table that `encodeInto` wrote. Returns undefined if it is malformed. */
   static decodeFrom(reader: RmpReader): ProposalTable | undefined {
     const count = reader.arrayHead();
     if (count === undefined || count > LOG_LIMITS.proposalsMax) return undefined;

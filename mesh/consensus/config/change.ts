@@ -16,7 +16,7 @@ export type ConfigChange =
   /** Makes a voter a learner. With `promote`, it votes again once it has caught up. */
   | { readonly kind: 'demote'; readonly id: ServerId; readonly promote: boolean }
   | { readonly kind: 'remove'; readonly id: ServerId }
-  /** Null for the majority. */
+  /** Sets the number of votes needed to elect and commit; null restores the majority. */
   | { readonly kind: 'set-quorum'; readonly quorum: number | null };
 
 /** The resulting configuration, or why the change is invalid. */

@@ -6,15 +6,18 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { CONFIG_LIMITS as LIMITS } from './limits.ts';
 
-/** Text form of a server's AID. */
+/** A Raft server's identity (AID) in text form. */
 export type ServerId = string;
 
 /** A server that receives the log and does not vote. */
 export interface Learner {
   readonly id: ServerId;
-  /** The leader promotes it by itself as soon as it has caught up (C-17). */
+  /** Whether the leader makes this learner a voter automatically once it has caught up (C-17). */
   readonly promote: boolean;
-  /** Its incarnation when it became a learner, as known to the leader. State lost up to that incarnation no longer disqualifies it (C-22). */
+  /**
+   * The server's incarnation when it became a learner, as known to the leader. State lost up to that incarnation no
+   * longer disqualifies it from voting (C-22).
+   */
   readonly incarnation: number;
 }
 
@@ -64,7 +67,7 @@ export function isVoter(config: Configuration, id: ServerId): boolean {
   return config.voters.includes(id);
 }
 
-/** Whether the server is there to vote only (C-42). */
+/** Whether the server is a witness: a voter that leads only if no other voter can (C-42). */
 export function isWitness(config: Configuration, id: ServerId): boolean {
   return config.witnesses?.includes(id) ?? false;
 }
@@ -78,7 +81,7 @@ export function serversOf(config: Configuration): readonly ServerId[] {
 export function encodeConfiguration(config: Configuration): Uint8Array {
   const writer = new RmpWriter(256);
   const witnesses = config.witnesses ?? [];
-  // Without a witness the bytes are those of earlier versions.
+  // Without a witness, the encoding is the same as in earlier versions.
   writer.arrayHead(witnesses.length === 0 ? 4 : 5);
   writer.int(VERSION);
   writer.arrayHead(config.voters.length);
@@ -96,7 +99,7 @@ export function encodeConfiguration(config: Configuration): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if malformed or invalid. */
+/** Decodes the body of a configuration entry. Returns undefined if it is malformed or invalid. */
 export function decodeConfiguration(body: Uint8Array): Configuration | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

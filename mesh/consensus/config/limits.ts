@@ -1,13 +1,13 @@
 /** Limits of a Raft configuration. */
 export const CONFIG_LIMITS = {
-  /** Voters of one mesh; a further one is refused. */
+  /** The most voters of one mesh; a further voter is refused. */
   votersMax: 7,
-  /** Learners to which the leader pushes the log; further nodes fetch it. */
+  /** The most learners to which the leader replicates the log; further nodes fetch it. */
   learnersMax: 16,
-  /** Bytes of a server id. */
+  /** The longest Raft server id. */
   idBytesMax: 80,
-  /** Entries that a learner may lag and still be promoted. */
+  /** The most entries by which a learner may lag and still be promoted to voter. */
   promoteEntriesMax: 64,
-  /** How long a learner must stay within that lag before promotion. */
+  /** How long a learner must stay within `promoteEntriesMax` of the leader before it is promoted. */
   promoteMs: 10_000,
 } as const;

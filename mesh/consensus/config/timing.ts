@@ -9,11 +9,14 @@ export interface Timing {
    * 99th percentile of fsync.
    */
   readonly electionMsMin: Millis;
-  /** The upper bound. The closer it is to the lower bound, the more often votes split; twice is a good value. */
+  /**
+   * The upper bound of the random election timeout. The closer it is to the lower bound, the more often votes split;
+   * twice the lower bound is a good value.
+   */
   readonly electionMsMax: Millis;
   /** How long a confirmed heartbeat lets the leader act alone: ≤ electionMsMin · (1 − clockErrorPercent/100) − heartbeat. */
   readonly leaseMs: Millis;
-  /** An idle leader writes at this interval to check its disk. Each write wears an SD card. */
+  /** The interval at which an idle leader writes to check its disk. Each write wears an SD card. */
   readonly probeMs: Millis;
   /** How much faster one machine's clock may run than another's, in per cent. */
   readonly clockErrorPercent: number;
@@ -22,7 +25,7 @@ export interface Timing {
 }
 
 export const TIMING_PROFILES = {
-  /** Wired network, disks that confirm within some milliseconds. */
+  /** The profile for a wired network and disks that sync within a few milliseconds. */
   lan: {
     heartbeatMs: 100,
     electionMsMin: 1_000,
@@ -31,7 +34,7 @@ export const TIMING_PROFILES = {
     probeMs: 5_000,
     clockErrorPercent: 5,
   },
-  /** Wi-Fi and SD cards, which stall for a quarter of a second now and then. */
+  /** The profile for Wi-Fi and SD cards, which occasionally stall for a quarter of a second. */
   sdcard: {
     heartbeatMs: 500,
     electionMsMin: 3_000,

@@ -4,6 +4,9 @@ export const GROWTH_LIMITS = {
   steps: [1, 3, 5],
   /** Mesh score, in ten-thousandths, below which a voter is demoted. */
   scoreMin: 4_000,
-  /** A node with less memory votes only if no better node can. Boards with 512 MB are below it, and those with 1 GB above. */
+  /**
+   * The memory below which a node becomes a voter only if no better node can. Boards with 512 MB are below it, and
+   * those with 1 GB above.
+   */
   memoryBytesMin: 640 * 1_024 * 1_024,
 } as const;

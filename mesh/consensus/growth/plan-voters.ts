@@ -11,31 +11,34 @@ import { GROWTH_LIMITS as LIMITS } from './limits.ts';
 /** A member as the leader sees it. */
 export interface Candidate {
   readonly id: ServerId;
-  /** Its role allows voting, and no user has removed its vote. */
+  /** Whether the member's role allows voting, and no user has removed its vote. */
   readonly mayVote: boolean;
-  /** The owner verified it and it is online, so it needs no earned trust. */
+  /** Whether the member is verified by the owner and online. Such a member needs no earned trust to vote. */
   readonly isVerified: boolean;
-  /** Its class is laptop. */
+  /** Whether the member's class is laptop, so that it is expected to sleep. */
   readonly sleeps: boolean;
-  /** Its class is edge, so it votes only on the owner's command. */
+  /** Whether the member's class is edge, so that it votes only on the owner's command. */
   readonly isEdge?: boolean;
-  /** 0 for a wired node with enough memory, and higher for a less suitable one. */
+  /**
+   * How unsuitable the member's hardware is for voting: 0 for a wired node with enough memory, and higher for worse
+   * hardware.
+   */
   readonly weakness?: number;
-  /** It keeps a vote that it has, even if a spare has better hardware. */
+  /** Whether the member stays a voter even if a non-voter has better hardware. */
   readonly keepsVote?: boolean;
-  /** Mesh score in ten-thousandths; 0 for none. */
+  /** The member's mesh-wide trust score in ten-thousandths; 0 if it has none. */
   readonly score: number;
-  /** For how long it has been a member without its score falling. */
+  /** How long the node has been a member without a fall in its trust score. */
   readonly steadyMs: Millis;
-  /** How long it has been online; 0 if offline. */
+  /** How long the member has been online; 0 if it is offline. */
   readonly upMs: Millis;
-  /** How long it has been offline; 0 if online. */
+  /** How long the member has been offline; 0 if it is online. */
   readonly awayMs: Millis;
-  /** Nothing is known to be wrong with its disk, its power or its clock. */
+  /** Whether the member has no known problem with its disk, power or clock. */
   readonly isSound: boolean;
-  /** It is being drained, and only its vote remains. */
+  /** Whether the member is being drained, and only its vote remains to be moved. */
   readonly isLeaving: boolean;
-  /** Its failure domain, from its labels; null if unknown. */
+  /** The member's failure domain, from its labels; null if unknown. */
   readonly place: string | null;
 }
 
@@ -47,7 +50,7 @@ export interface SelectionInputs {
   readonly pinned?: readonly ServerId[];
   /** The configured quorum, if a user has set one. */
   readonly quorum: number | null;
-  /** Score from which a member may vote: 0.60, less in a young mesh. */
+  /** The lowest trust score, in ten-thousandths, at which a member may vote: 6,000, or less in a young mesh. */
   readonly scoreMin: number;
   /** The age of the mesh. */
   readonly ageMs: Millis;
@@ -57,20 +60,23 @@ export interface SelectionInputs {
   readonly dayMs: Millis;
 }
 
-/** Votes to give or one to take, with a reason for display; null if no change is needed. */
+/**
+ * A change of the voters: members to add (`give`) or one to remove (`take`), with a reason for display. Null if no
+ * change is needed.
+ */
 export type VoterStep = {
   readonly kind: 'give' | 'take';
   readonly ids: readonly ServerId[];
   readonly why: string;
 } | null;
 
-/** The next step, if any. */
+/** Returns the next change to make to the set of voters, or null if none is needed. */
 export function planVoters(members: readonly Candidate[], inputs: SelectionInputs): VoterStep {
   const { voters: ids, coming, dayMs, grownMs } = inputs;
   const known = new Map(members.map((member) => [member.id, member]));
   const stuck = coming.filter((id) => (known.get(id)?.awayMs ?? 0) >= dayMs / 24).slice(0, 1);
   if (stuck.length > 0) return { kind: 'take', ids: stuck, why: 'it went offline before it could vote' };
-  // One step at a time.
+  // Wait for pending promotions, so that only one change is in progress.
   if (coming.length > 0) return null;
   const voters = ids.flatMap((id) => known.get(id) ?? []);
   const spares = members.filter((each) => !ids.includes(each.id) && each.isEdge !== true && isEligible(each, inputs));
@@ -102,10 +108,10 @@ export function planVoters(members: readonly Candidate[], inputs: SelectionInput
   }
   const exchange = replaceWeakVoter(voters, alwaysOn, inputs);
   if (exchange !== null) return exchange;
-  // Three voters are worth a weak one, but five are not.
+  // A node with weak hardware is accepted to reach three voters, but not to reach five.
   const leastWeakness = Math.min(...voters.map(weaknessOf));
   const suitable = count < 3 ? alwaysOn : alwaysOn.filter((spare) => weaknessOf(spare) <= leastWeakness);
-  // One machine that sleeps may be the third voter; two would take the quorum with them.
+  // One machine that sleeps may be the third voter. With two, the quorum would be lost while they sleep.
   const mayAddSleeper = count < 3 && spares.length > alwaysOn.length && !voters.some(({ sleeps }) => sleeps);
   const wanted = LIMITS.steps.findLast((step) => step <= count + suitable.length + Number(mayAddSleeper)) ?? 1;
   // Grow to the next odd number, at most once a day. The first step is immediate.
@@ -118,7 +124,10 @@ const weaknessOf = ({ weakness = 0 }: Candidate): number => weakness;
 
 type Grow = (by: number, why: string) => VoterStep;
 
-/** Takes the vote of an edge node, even if that leaves fewer voters. A mesh of edge nodes alone keeps its voters. */
+/**
+ * Returns the next step in replacing a voter that is an edge node, even if that leaves fewer voters. A mesh of only
+ * edge nodes keeps its voters.
+ */
 function replaceEdgeNode(
   voters: readonly Candidate[],
   spareCount: number,
@@ -221,7 +230,10 @@ function faultOf(
     : undefined;
 }
 
-/** Prefers machines that stay on, then better hardware, then places without a voter, then higher trust. Ties go to the lower id. */
+/**
+ * Picks `count` new voters from the spares. Prefers machines that stay on, then better hardware, then failure domains
+ * with fewer voters, then higher trust. Ties go to the lower id.
+ */
 function choose(spares: readonly Candidate[], voters: readonly Candidate[], count: number): readonly ServerId[] {
   const alike = ({ place }: Candidate): number =>
     place === null ? 0 : voters.filter((voter) => voter.place === place).length;

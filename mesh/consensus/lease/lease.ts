@@ -11,7 +11,7 @@ export class Lease {
   readonly #timing: Timing;
   readonly #sent = new Map<number, Instant>();
   #round = 0;
-  /** Rounds up to this one give no lease. */
+  /** The newest heartbeat round that was voided. Acknowledgements of this round or earlier rounds give no lease. */
   #voidRound = 0;
   #forfeited = false;
 
@@ -53,7 +53,7 @@ export class Lease {
   }
 }
 
-/** Detects breaks in time: a clock that was set, a suspended machine or a stalled event loop. */
+/** Detects discontinuities in time: a clock that was set, a suspended machine or a stalled event loop. */
 export class PresenceWatch {
   readonly #timing: Timing;
   #last: Instant | null = null;
@@ -62,7 +62,10 @@ export class PresenceWatch {
     this.#timing = timing;
   }
 
-  /** Describes any break since the last step, given when this step was due; null if there was none. */
+  /**
+   * Returns a description of any clock jump or pause since the last call, or null if there was none. `dueAt` is when
+   * this call was scheduled.
+   */
   look(now: Instant, dueAt: Millis): string | null {
     const last = this.#last;
     this.#last = now;

@@ -16,7 +16,10 @@ export class StallWatch {
     this.#timing = timing;
   }
 
-  /** Records a heartbeat or its reply, also one of a leader that has just been replaced. */
+  /**
+   * Records a heartbeat or its reply from a server, even from a leader that has just been replaced, and extends the
+   * timeouts after a long gap.
+   */
   heard(server: string, term: number, now: Millis): void {
     const { electionMsMin, slackMsMax = 0 } = this.#timing;
     const last = this.#lastHeard.get(server);

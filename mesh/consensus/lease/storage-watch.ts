@@ -5,10 +5,13 @@
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { LEASE_LIMITS as LIMITS } from './limits.ts';
 
-/** `high`: no snapshots and no bulk writes. `full`: no voting and no leading. */
+/**
+ * How full the disk is. `high`: the node takes no snapshots and makes no bulk writes. `full`: the node neither votes
+ * nor leads.
+ */
 export type Fullness = 'ample' | 'high' | 'full';
 
-/** `high` from 90 % and `full` from 95 %, unless much space remains, as on a large disk. */
+/** Classifies a disk as `high` from 90 % use and as `full` from 95 %, unless much space remains, as on a large disk. */
 export function fullnessOf({ bytes, freeBytes }: { readonly bytes: number; readonly freeBytes: number }): Fullness {
   const used = 1 - freeBytes / bytes;
   if (used >= 0.95 && freeBytes < LIMITS.fullBytesMax) return 'full';
@@ -37,7 +40,7 @@ export class StorageWatch {
     return this.#issued;
   }
 
-  /** Every write up to this one is on the disk. */
+  /** The id up to which all writes are durable. */
   get confirmed(): number {
     return this.#confirmed;
   }
@@ -58,7 +61,7 @@ export class StorageWatch {
     return this.#issued;
   }
 
-  /** The disk has confirmed every write up to this one. */
+  /** Records that all writes up to the id `upTo` are durable. */
   confirm(upTo: number): void {
     for (const { id, at } of this.#waiting) if (id <= upTo) this.#freshAt = Math.max(this.#freshAt, at);
     this.#waiting = this.#waiting.filter(({ id }) => id > upTo);

@@ -1,11 +1,11 @@
-/** Tells linked members what is committed. */
+/** Notifies connected members of committed entries. */
 import { STORE_ENTRY } from '../log.ts';
 import { ENTRY_KINDS } from '../raft/config-history.ts';
 import type { LogReplica } from './log-replica.ts';
 
-/** Entries of this size fit into the smallest frame that a member accepts. */
+/** The bytes of entries that fit into the smallest frame that a member accepts. */
 const LINK_BYTES_MIN = 3_000;
-/** Room for the fields around the entries of a message. */
+/** The space reserved in a message for the fields other than its entries. */
 const MESSAGE_HEAD_BYTES = 256;
 
 /** Announces a change of commit index, term or leader to observers. The leader includes the entries. */
@@ -19,7 +19,7 @@ export function announceCommit(replica: LogReplica): void {
   // Servers learn of store commits from the leader; a notice for each would double their traffic.
   const isRoutine = fresh.length > 0 && fresh.every(({ entry }) => entry.kind === STORE_ENTRY);
   for (const peer of replica.linked.keys()) {
-    // A member that has just become a server still observes, and learns of it here.
+    // A member that has just become a server still acts as an observer, and learns of the change from this notice.
     const observes = !replica.isServer(peer) || isChange;
     if (isRoutine && !observes) continue;
     // As much as fits into one frame; the peer fetches the rest.
@@ -34,7 +34,10 @@ export function announceCommit(replica: LogReplica): void {
   }
 }
 
-/** If the sole voter is cloned, each copy reaches only some members, so every member forwards what it learns (C-68). */
+/**
+ * Forwards this node's commit notice to its peers if every voter may be cloned. Each copy of a cloned sole voter
+ * reaches only some members, so the members must compare what they have (C-68).
+ */
 export function passOn(replica: LogReplica): void {
   const { isDoubtful } = replica.options;
   if (!replica.config.voters.every(isDoubtful)) return;

@@ -21,13 +21,17 @@ export interface CommittedEnd {
   readonly index: number;
   readonly digest: Uint8Array;
   readonly config: Configuration;
-  /** Set when a peer's snapshot intervenes: the previously trusted configuration, and the index of the entry that commits the snapshot's digest. */
+  /**
+   * Set if the entries follow a peer's snapshot. Holds the configuration that this node trusted before, and the index
+   * of the entry that commits the snapshot's digest.
+   */
   readonly bridge?: { readonly config: Configuration; readonly named: number };
 }
 
 /**
- * How many pending entries are committed. `alone` means that the last trusted voters cannot be asked. The signatures then lead from the former voters to the
- * current ones, who must be as many.
+ * Returns how many of the pending entries are confirmed as committed. `alone` means that the voters this node last
+ * trusted are unreachable. The entries' signatures must then lead from those voters to the current voters, of whom at
+ * least the old quorum must confirm.
  */
 export function believable(
   believed: CommittedEnd,
@@ -39,7 +43,10 @@ export function believable(
   return countConfirmed(believed, pending, notices, { alone, voicesMin });
 }
 
-/** How many pending entries their own voters confirm, whatever the trusted ones say. Only the owner may act on this (C-81). */
+/**
+ * Returns how many of the pending entries the voters named in them confirm, ignoring the voters that this node trusts.
+ * Only the owner may act on this count (C-81).
+ */
 export function claimed(
   believed: CommittedEnd,
   pending: readonly SealedEntry[],

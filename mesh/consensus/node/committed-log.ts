@@ -40,7 +40,7 @@ export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly 
   );
 }
 
-/** Signature and framing of an entry in the journal. */
+/** An upper estimate of the bytes that signature and framing add to each entry in the journal. */
 const RECORD_HEAD_BYTES = 128;
 
 export class CommittedLog {
@@ -122,7 +122,7 @@ export class CommittedLog {
     return this.#proposals;
   }
 
-  /** An upper estimate of the size on disk. */
+  /** An upper estimate of the log's size on disk, including its snapshot. */
   get bytes(): number {
     return (
       this.#bytes +
@@ -145,7 +145,7 @@ export class CommittedLog {
     return this.#log.at(index) ?? this.#snapshot?.kept.find(({ entry }) => entry.index === index);
   }
 
-  /** Undefined for a compacted or unknown entry. */
+  /** Returns the digest of the entry at `index`, or undefined if that entry is compacted or unknown. */
   digestAt(index: number): Uint8Array | undefined {
     return this.#log.digestAt(index) ?? this.at(index)?.digest;
   }

@@ -13,7 +13,10 @@ export function maybeFetch(replica: LogReplica, peer: string, now: Instant): voi
   if (known.ask(from, now.mono)) replica.out.send.push({ to: peer, message: { kind: 'fetch', from } });
 }
 
-/** The download continues at its offset with the member that responds first. */
+/**
+ * Gives up the current source of a snapshot download and asks the other members. The download resumes at its offset
+ * with the member that responds first.
+ */
 export function changeSnapshotSource(replica: LogReplica, now: Instant): void {
   for (const peer of replica.snapshotSource.release()) {
     const known = replica.linked.get(peer);
@@ -28,8 +31,9 @@ export function isReplicatedTo(replica: LogReplica, now: Instant): boolean {
 }
 
 /**
- * A server that has not heard a leader for long may have been removed while unreachable. It then fetches like an observer. A voter accepts from that only its
- * own removal; other entries must come from a leader.
+ * Whether this server has not heard from a leader for several election timeouts. It may then have been removed while
+ * unreachable, so it fetches entries like an observer. A voter accepts fetched entries only if they remove it; other
+ * entries must come from a leader. If a leader has been heard, this call drops the fetched pending entries.
  */
 export function isLeaderSilent(replica: LogReplica, { mono }: Instant): boolean {
   if (replica.machine === null || replica.isOnlyVoter) return false;

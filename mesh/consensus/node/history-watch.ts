@@ -16,19 +16,21 @@ import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-histor
 export interface HistoryWatchOptions {
   readonly crypto: CryptoPort;
   readonly log: CommittedLog;
-  /** Whether the sole voter is convicted, and so cannot choose between histories. */
+  /**
+   * Whether the sole voter is proven to have signed conflicting statements, and so may not choose between histories.
+   */
   readonly isVoiceless: () => boolean;
-  /** Each server's commit notice. */
+  /** Returns the latest commit notice of each server. */
   readonly words: () => ReadonlyMap<string, CommittedNotice>;
 }
 
-/** What is to be done next; `undefined` for nothing. */
+/** The next action in comparing a peer's log history with the local history. */
 export type HistoryStep =
   | { readonly kind: 'ask'; readonly peer: string; readonly from: number }
   | { readonly kind: 'fault'; readonly fault: LogFault }
   /** The histories do not diverge: fetch the peer's entries normally. */
   | { readonly kind: 'follow'; readonly peer: string }
-  /** The peer's history loses. Send it our position, so that it finds out. */
+  /** The local history wins. Send the peer this node's commit notice, so that it detects the divergence too. */
   | { readonly kind: 'tell'; readonly peer: string }
   | { readonly kind: 'forked'; readonly fork: Fork }
   /** The divergence lies in compacted entries, so the histories cannot be compared. */
@@ -39,7 +41,9 @@ export class HistoryWatch {
   readonly #options: HistoryWatchOptions;
   #other: { readonly history: OtherHistory; readonly askedAt: Millis } | null = null;
   #fork: Fork | null = null;
-  /** Peers already reported, so that each is reported once. */
+  /**
+   * The peers whose history diverges within compacted entries. They are remembered so that each is reported only once.
+   */
   readonly #covered = new Set<string>();
   /** A divergence in which neither history has a quorum yet, with when it began and when it was last checked. */
   #undecided: { readonly fork: Fork; readonly since: Millis; readonly lookedAt: Millis } | null = null;
@@ -62,7 +66,10 @@ export class HistoryWatch {
     return this.#other?.history.from === peer;
   }
 
-  /** Call when the peer's history matches again, or the peer disconnects. */
+  /**
+   * Clears the divergence recorded for a peer. Call it when the peer's history matches again, or with `gone` when the
+   * peer disconnects.
+   */
   isOver(peer: string, gone: boolean): void {
     this.#covered.delete(peer);
     if (gone && this.isAsked(peer)) this.#other = null;
@@ -95,7 +102,9 @@ export class HistoryWatch {
     return { kind: 'ask', peer: history.from, from: history.wants };
   }
 
-  /** Call when the peer has compacted the entries to be compared. */
+  /**
+   * Records that a peer has compacted the entries that would be compared. Returns a `covered` step the first time only.
+   */
   isCovered(peer: string): HistoryStep | undefined {
     if (this.isAsked(peer)) this.#other = null;
     if (this.#covered.has(peer)) return undefined;
@@ -168,7 +177,10 @@ export class HistoryWatch {
     );
   }
 
-  /** With several voters, the history that a quorum holds wins. No single key decides. */
+  /**
+   * Chooses between two histories in a mesh with several voters: the history that a quorum confirms wins. Returns
+   * `later` while more confirmations may arrive, and undefined after that.
+   */
   #chooseByQuorum(
     believed: CommittedEnd,
     fork: Fork,

@@ -21,10 +21,16 @@ export interface LineageOptions {
   readonly own: readonly SealedEntry[];
 }
 
-/** Not a fault of the peer: the snapshot belongs to a divergent history of the same mesh (C-40). */
+/**
+ * The reason given for a snapshot from a divergent history of the same mesh (C-40). It does not count as misbehaviour
+ * of the peer.
+ */
 export const OTHER_HISTORY = "it belongs to a different mesh history than this node's";
 
-/** Returns the reason if the lineage is invalid. */
+/**
+ * Verifies the entries that a snapshot retains, from the genesis on. Returns them with the resulting signing keys, or
+ * the reason why they are invalid.
+ */
 export function lineageOf(
   options: LineageOptions,
   content: SnapshotContent,

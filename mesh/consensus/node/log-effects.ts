@@ -5,7 +5,10 @@ import type { ConsensusMessage } from '../raft/messages.ts';
 import type { LogState } from './committed-log.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** Names a background write. Compared by identity, so one from before a restart confirms nothing. */
+/**
+ * Identifies a background write. Tickets are compared by object identity, so a ticket from before the Raft machine
+ * restarted confirms nothing.
+ */
 export interface WriteTicket {
   readonly id: number;
 }
@@ -21,10 +24,13 @@ export interface LogOutput {
   readonly send: readonly { readonly to: string; readonly message: LogMessage | ConsensusMessage }[];
   /** Snapshots from which to reset the application state, before `committed` is applied. */
   readonly restored: readonly LogState[];
-  /** Handle these before applying other entries. */
+  /** Local histories that a peer's divergent history has replaced. Handle these before applying other entries. */
   readonly replaced: readonly Replaced[];
   readonly forks: readonly Fork[];
-  /** Newly committed entries, in order. Skip those marked `again`, which repeat a proposal. After one marked `capture`, hand back the state. */
+  /**
+   * Newly committed entries, in order. Skip those marked `again`, which repeat a proposal. After applying an entry
+   * marked `capture`, pass the application state to `MeshLog.captured` for a snapshot.
+   */
   readonly committed: readonly { readonly sealed: SealedEntry; readonly again: boolean; readonly capture: boolean }[];
   /** Uncommitted entries that a new leader has overwritten. */
   readonly discarded: readonly SealedEntry[];
@@ -34,7 +40,7 @@ export interface LogOutput {
   readonly events: readonly ConsensusEvent[];
 }
 
-/** A peer sent data that it cannot have verified. */
+/** A report that a peer sent log data which it cannot have verified, such as a forged entry. */
 export interface LogFault {
   readonly from: string;
   readonly why: string;
@@ -43,15 +49,18 @@ export interface LogFault {
 /** A peer's divergent history, while neither history has been chosen (C-40). */
 export interface Fork {
   readonly from: string;
-  /** The number of entries in common. */
+  /** The number of entries that the two histories have in common. */
   readonly common: number;
-  /** The peer's entries after those. */
+  /** The peer's entries after the common prefix. */
   readonly theirs: readonly SealedEntry[];
   /** The signing keys at the end of the peer's history. */
   readonly keys: LogKeyPort;
 }
 
-/** A peer's history won. `dropped` holds the local entries after the common prefix. */
+/**
+ * A report that a peer's divergent history replaced the local history. `dropped` holds the local entries after the
+ * common prefix.
+ */
 export interface Replaced {
   readonly common: number;
   readonly dropped: readonly SealedEntry[];

@@ -54,7 +54,10 @@ export class LogJournal {
     return this.#log.between(index, this.#log.lastIndex + 1);
   }
 
-  /** Clamps the commit index to the last entry, so that every prefix of the file is a valid state. */
+  /**
+   * Sets the Raft hard state (term, vote and commit index) in memory. The commit index is clamped to the last entry, so
+   * that every prefix of the file is a valid state.
+   */
   setHard(hard: HardState): void {
     this.#hard = { ...hard, commit: Math.min(hard.commit, this.#log.lastIndex) };
   }
@@ -74,7 +77,10 @@ export class LogJournal {
     }
   }
 
-  /** Appends without making the step wait for the disk. Term and vote must be unchanged. Snapshots keep these hard states from piling up. */
+  /**
+   * Appends entries and a hard state without making the step wait for the disk. Term and vote must be unchanged. The
+   * hard states do not count towards a rewrite, because snapshots remove them.
+   */
   appendInBackground(entries: readonly SealedEntry[], hard: HardState | null, ticket: WriteTicket): void {
     for (const sealed of entries) {
       this.#log.append(sealed);

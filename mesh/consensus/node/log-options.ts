@@ -25,7 +25,9 @@ export interface MeshLogOptions {
   readonly founded: Configuration;
   /** Creates the key state before the first entry. */
   readonly keys: () => LogKeyPort;
-  /** Whether the sole voter is convicted, and so cannot choose between histories. */
+  /**
+   * Whether the sole voter is proven to have signed conflicting statements, and so may not choose between histories.
+   */
   readonly isVoiceless: () => boolean;
   /** Whether a server's identity, possibly this node's, is in use on two machines. */
   readonly isDoubtful: (server: string) => boolean;
@@ -38,19 +40,22 @@ export interface MeshLogOptions {
   readonly fullness: Fullness;
   /** The largest message that the link to a peer accepts. Without it, messages fit the smallest link. */
   readonly messageBytesMax?: (peer: string) => number | undefined;
-  /** The runner syncs store entries in the background and reports back with `persisted`. */
+  /** Whether the caller syncs store entries in the background, and reports each sync with `persisted`. */
   readonly groupCommit?: boolean;
   /** Overrides the snapshot interval, for tests. */
   readonly snapshots?: SnapshotPace;
   /** Whether this version understands the state of a snapshot. */
   readonly understands: (content: SnapshotContent) => boolean;
-  /** The first entry that a new leader must append; null in most terms. */
+  /** Returns the entry that a new leader must append first; null in most terms. */
   readonly opening: () => { readonly kind: string; readonly body: Uint8Array } | null;
   /** A private random number in [0, 1). */
   readonly chance: () => number;
 }
 
-/** The entries between snapshots, and how many entries are kept before one. */
+/**
+ * How often snapshots are taken: the number of entries between two snapshots, and the number of earlier entries kept
+ * with a snapshot.
+ */
 export interface SnapshotPace {
   readonly captureEntries: number;
   readonly keptEntriesMax: number;

@@ -17,13 +17,13 @@ interface Source {
   readonly bytesMax: number;
 }
 
-/** Exists as long as the link. */
+/** The log's state for one connected member. It is discarded when the link closes. */
 export class LogPeer {
   commit: number;
   fetchedAt: Millis = Number.NEGATIVE_INFINITY;
   fetchedFrom = 0;
   #servedBytes = 0;
-  /** The newest entry that it was sent on request. */
+  /** The index of the newest entry that this peer has fetched. */
   #servedIndex = 0;
   #servedSince: Millis;
 

@@ -26,7 +26,10 @@ export class LogReplica {
   readonly limits: Omit<typeof RAFT_LIMITS, keyof SnapshotPace> & SnapshotPace;
   readonly log: CommittedLog;
   readonly journal: LogJournal;
-  /** A peer's snapshot, whose proof precedes the pending entries. It is installed when they commit. */
+  /**
+   * A snapshot from a peer that is not installed yet; null if there is none. The pending entries start with its proof,
+   * and it is installed when they commit.
+   */
   ahead: Judged<LogKeyPort> | null = null;
   /** Entries that are verified but not yet known to be committed. */
   pending: SealedEntry[];
@@ -38,7 +41,7 @@ export class LogReplica {
   machine: ConsensusMachine | null = null;
   /** Caches the decoded last configuration in the journal. */
   #lastAppended: { readonly sealed: SealedEntry; readonly config: Configuration | undefined } | null = null;
-  /** When this server began to serve. */
+  /** The monotonic time at which this node started its Raft machine. */
   servesSince: Millis = 0;
   /** When this server lost its leader; null while it has or is one. */
   leaderlessSince: Millis | null = null;
@@ -47,20 +50,29 @@ export class LogReplica {
   readonly notices = new Map<string, Notice>();
   /** The last notice of each voter that has since disconnected. It still confirms the change that let that voter leave. */
   readonly partingNotices = new Map<string, Notice>();
-  /** Since when the pending entries lack only the confirmation of former voters (C-81); null if they do not. */
+  /**
+   * The time since which the pending entries lack only the confirmation of former voters (C-81); null if they are not
+   * blocked in this way.
+   */
   blockedSince: Millis | null = null;
   told = '';
-  /** Background writes of the running machine. */
+  /** The tickets of the background writes that the current Raft machine issued. */
   tickets = new WeakSet<WriteTicket>();
-  /** When a store entry was last committed, unless the journal has recorded that since. */
+  /** When a store entry was last committed; NEVER if the journal has recorded the commit index since. */
   storeCommitAt: Millis = NEVER;
-  /** The node joined in this run and has not caught up, so all voters that it knows may have left. */
+  /**
+   * Whether the node joined since the agent started and has not caught up yet. All the voters that it knows may then
+   * have left.
+   */
   isNew: boolean;
   /** When a quorum of the known voters was last linked. */
   heardAt: Millis | null = null;
   out: ReturnType<typeof noOutput> = noOutput();
 
-  /** Injected, because replacing a history restarts the Raft machine that reports it. */
+  /**
+   * Acts on a peer's divergent history. It is injected to avoid an import cycle: replacing a history restarts the Raft
+   * machine that reports the divergence.
+   */
   readonly onHistoryStep: HistoryHandler;
 
   constructor(options: MeshLogOptions, onHistoryStep: HistoryHandler) {
@@ -184,13 +196,13 @@ export class LogReplica {
     return voters.length > 1 ? { ...this.config, voters } : this.config;
   }
 
-  /** The commit notice of each server, including this node. */
+  /** The latest commit notice of each connected peer and of this node, without those whose identity may be cloned. */
   get words(): ReadonlyMap<string, Notice> {
     const { self, isDoubtful } = this.options;
     return new Map([...this.notices, [self.text, this.notice] as const].filter(([server]) => !isDoubtful(server)));
   }
 
-  /** {@link words}, and the last notices of voters that have disconnected. */
+  /** The commit notices of {@link words}, plus the last notices of voters that have disconnected. */
   get confirmations(): ReadonlyMap<string, Notice> {
     const parted = [...this.partingNotices].filter(([voter]) => !this.options.isDoubtful(voter));
     return new Map([...parted, ...this.words]);

@@ -19,12 +19,12 @@ export class LogView {
     return this.replica.commitIndex;
   }
 
-  /** The last entry on the disk, committed or not. */
+  /** The index of the last entry on disk, committed or not. */
   get storedIndex(): number {
     return this.replica.journal.lastIndex;
   }
 
-  /** An upper estimate of the size on disk. */
+  /** An upper estimate of the log's size on disk, including its snapshot. */
   get bytes(): number {
     return this.replica.log.bytes;
   }
@@ -66,7 +66,7 @@ export class LogView {
     return this.replica.log.isRepeat(index);
   }
 
-  /** The committed entry that was proposed under a key. */
+  /** Returns the index of the committed entry that was proposed with this idempotency key, if it is remembered. */
   indexOf(key: ProposalKey): number | undefined {
     return this.replica.log.proposals.indexOf(key);
   }
@@ -89,7 +89,7 @@ export class LogView {
     return this.replica.term;
   }
 
-  /** Text form of the leader, as far as known here. */
+  /** The leader's identity in text form; null if this node knows of no leader. */
   get leader(): string | null {
     return this.replica.leader;
   }
@@ -129,12 +129,15 @@ export class LogView {
     return this.replica.machine?.view.caughtUp ?? [];
   }
 
-  /** The sole voter has learners but has not started its Raft machine, so they receive nothing yet. */
+  /**
+   * Whether this node is a sole voter that has learners but has not started its Raft machine, so that they receive
+   * nothing yet.
+   */
   get isDormant(): boolean {
     return this.replica.machine === null && this.replica.isOnlyVoter && this.config.learners.length > 0;
   }
 
-  /** Whether something can be proposed here: by the leader, and by servers that are linked with it. */
+  /** Whether this node can propose entries: it is the leader, or a server that is connected to the leader. */
   get proposes(): boolean {
     return (
       this.decides || (this.replica.machine !== null && this.leader !== null && this.replica.linked.has(this.leader))
@@ -175,7 +178,7 @@ export class LogView {
     return this.replica.repairs;
   }
 
-  /** All that the disk holds, committed or not. */
+  /** The snapshot, entries and hard state on disk, including uncommitted entries. */
   get stored(): MeshLogOptions['stored'] {
     const { snapshot } = this.replica.log;
     return {
@@ -209,7 +212,7 @@ export class LogView {
     return this.replica.appended;
   }
 
-  /** Committed entries from an index on, at most `bytesMax` of them. */
+  /** Returns the committed entries from `index` on, up to a total size of `bytesMax`. */
   entriesFrom(index: number, bytesMax: number): readonly SealedEntry[] {
     return this.replica.entriesFrom(index, bytesMax);
   }

@@ -61,7 +61,10 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** Raft ReadIndex: answered `readable` once this node is known to have led after the call. Call only while it {@link decides}. */
+  /**
+   * Starts a linearizable read (Raft ReadIndex). A `readable` result follows once this node is confirmed to have been
+   * the leader after this call. Call it only while {@link decides} is true.
+   */
   read(id: number, now: Instant): LogOutput {
     if (this.replica.machine?.isAlone ?? this.replica.isOnlyVoter)
       this.replica.out.answers.push({ kind: 'readable', id, index: this.commitIndex });
@@ -69,13 +72,13 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** A background write, and every write before it, is durable. */
+  /** Reports that a background write, and every write before it, is durable. */
   persisted(ticket: WriteTicket, now: Instant): LogOutput {
     if (this.replica.tickets.has(ticket)) runMachine(this.replica, { kind: 'persisted', upTo: ticket.id }, now);
     return this.replica.take();
   }
 
-  /** Call before stopping. A leader transfers leadership (C-61). */
+  /** Prepares for shutdown: a leader transfers its leadership (C-61), and the commit index is saved. */
   giveWay(now: Instant): LogOutput {
     if (this.replica.leads) runMachine(this.replica, { kind: 'give-way' }, now);
     if (this.replica.storeCommitAt !== NEVER) recordCommit(this.replica);
@@ -95,7 +98,7 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** Lets the other voters stand first in later elections. It has no effects to perform, and a restart undoes it. */
+  /** Lets the other voters become candidates first in later elections. The setting lasts until a restart. */
   deferElections(defers: boolean): void {
     this.replica.machine?.deferElections(defers);
   }
@@ -142,8 +145,9 @@ export class MeshLog extends LogView {
   }
 
   /**
-   * Call when the disk was restored from a copy, and may have lost confirmed writes. One of several voters then stops voting until the mesh has made it a
-   * learner (C-22).
+   * Marks the local log as possibly incomplete. Call it when the disk was restored from a copy and may have lost
+   * confirmed writes. A server in a mesh with several voters then stops voting until the mesh has made it a learner
+   * (C-22).
    */
   distrust(): LogOutput {
     if (this.config.voters.length > 1 && this.isServer(this.replica.options.self.text)) {
@@ -166,7 +170,10 @@ export class MeshLog extends LogView {
     return this.replica.take();
   }
 
-  /** The owner has chosen the sole voter's history. It continues in a later term, which takes precedence (C-41). */
+  /**
+   * Applies the owner's choice of this sole voter's history over a divergent one. The log continues in a later term,
+   * which takes precedence (C-41).
+   */
   assertOwn(now: Instant): LogOutput {
     if (this.replica.isOnlyVoter) {
       maybeServe(this.replica, now);

@@ -161,12 +161,18 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
   if (!replica.isOnlyVoter) maybeServe(replica, now);
 }
 
-/** A sole voter observes until its next proposal. Its Raft machine holds no state that is not on disk. */
+/**
+ * Stops a sole voter's Raft machine, so that it follows fetched entries until its next proposal. The machine holds no
+ * state that is not on disk.
+ */
 function pauseSoleVoter(replica: LogReplica): void {
   if (replica.isOnlyVoter) replica.machine = null;
 }
 
-/** Whether the first `count` pending entries remove this node's vote. If so, it stops serving. */
+/**
+ * Whether this node may commit the first `count` pending entries as an observer. A running Raft server may only if it
+ * has no vote after them, and its Raft machine is then stopped.
+ */
 function isOut(replica: LogReplica, count: number, config: Configuration): boolean {
   if (replica.machine === null) return true;
   const configs = new ConfigHistory({ index: replica.front.index, config });
@@ -176,7 +182,10 @@ function isOut(replica: LogReplica, count: number, config: Configuration): boole
   return true;
 }
 
-/** Whether this node has no trusted voters to ask: it is new, has not heard a quorum for long, or knows only itself. */
+/**
+ * Whether this node cannot get confirmation from voters that it trusts: it is new, has had no contact with a quorum for
+ * long, or is a sole voter restored from an old disk.
+ */
 function isAlone(replica: LogReplica, { mono }: Instant): boolean {
   // The snapshot has several voters, which only this sole voter can have signed for. So this disk was restored from before that.
   const hasForgotten = replica.isOnlyVoter && replica.ahead !== null && replica.ahead.content.config.voters.length > 1;

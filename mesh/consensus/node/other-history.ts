@@ -21,17 +21,21 @@ export interface LogKeyPort extends SignerKeys {
 
 /** The properties by which a divergent history is ranked. */
 export interface Claim {
-  /** How many keys the sole voter has had. Only the owner can rotate to a later one. */
+  /**
+   * How many keys the sole voter has had in this history. A history with more keys wins, because only the owner can
+   * rotate the key.
+   */
   readonly keys: number;
-  /** The term of its last entry. Resolving an identity conflict raises it. */
+  /** The term of the history's last entry. Resolving an identity conflict raises it. */
   readonly term: number;
   readonly index: number;
   readonly digest: Uint8Array;
 }
 
 /**
- * Which history wins; undefined if undecided. `voiceless` means that the sole voter is convicted: the longer history then wins, and the lower digest breaks a
- * tie.
+ * Decides which of two divergent histories wins: that with more key rotations, then that with the later term. Returns
+ * undefined for a tie. `voiceless` means that the sole voter is proven to have signed conflicting statements; the
+ * longer history then breaks the tie, and after that the lower digest.
  */
 export function weigh(ours: Claim, theirs: Claim, voiceless: boolean): 'ours' | 'theirs' | undefined {
   const difference =
@@ -54,7 +58,7 @@ export type Taken =
 
 export interface OwnHistory {
   readonly length: number;
-  /** Undefined for a compacted or unknown entry. */
+  /** Returns the digest of the entry at `index`, or undefined if that entry is compacted or unknown. */
   digestAt(index: number): Uint8Array | undefined;
   /** The signing keys after `count` entries. */
   keysAfter(count: number): LogKeyPort;
@@ -90,7 +94,7 @@ export class OtherHistory {
     return this.#common ?? 0;
   }
 
-  /** The keys at its end. */
+  /** The signing keys after the last fetched entry of the peer's history. */
   get keys(): LogKeyPort {
     return this.#keys ?? this.#own.keysAfter(this.common);
   }

@@ -8,7 +8,10 @@ import type { StoredSnapshot } from '../snapshot/snapshot.ts';
 import type { LogReplica } from './log-replica.ts';
 import { beginFromSnapshot, keepSnapshot } from './snapshots.ts';
 
-/** Writes the hard state first, with a commit index no later than the preceding entries, so that every prefix of the journal is valid. */
+/**
+ * Queues a write of the Raft machine that must be durable before the step's other effects. The hard state goes first,
+ * with a commit index no later than the preceding entries, so that every prefix of the journal is valid.
+ */
 export function writeNow(
   replica: LogReplica,
   { truncateFrom, append, hard, snapshot }: Write,
@@ -30,7 +33,10 @@ export function writeNow(
   else if (truncateFrom !== null) journal.rewrite();
 }
 
-/** Takes a write that only appends store entries. The machine holds back whatever depends on it until {@link persisted}. */
+/**
+ * Queues a write for a background sync if it only appends store entries, and returns whether it did. The Raft machine
+ * holds back whatever depends on the write until {@link persisted}.
+ */
 export function writeInBackground(replica: LogReplica, { id, truncateFrom, append, hard, snapshot }: Write): boolean {
   if (replica.options.groupCommit !== true || truncateFrom !== null || snapshot !== null) return false;
   if (append.length === 0 || !append.every(({ entry }) => entry.kind === STORE_ENTRY)) return false;
@@ -49,7 +55,10 @@ export function writeInBackground(replica: LogReplica, { id, truncateFrom, appen
   return true;
 }
 
-/** The commit index normally reaches the disk with the next entry. Without this, a restart with no quorum would hide the last write from local reads. */
+/**
+ * Writes the commit index to the journal. It normally reaches the disk only with the next entry, so a restart without a
+ * quorum would hide the last write from local reads.
+ */
 export function recordCommit(replica: LogReplica): void {
   const { hard } = replica.journal;
   replica.storeCommitAt = NEVER;

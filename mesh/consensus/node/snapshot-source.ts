@@ -1,4 +1,7 @@
-/** Every linked member offers its snapshot to an observer that lags. This keeps the download to one of them at a time. */
+/**
+ * Keeps a snapshot download to one source at a time. Every connected member offers its snapshot to an observer that
+ * lags.
+ */
 import { nextBackoffMs } from '#core/time/backoff.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { LOG_LIMITS as LIMITS } from '../limits.ts';
@@ -8,17 +11,23 @@ export class SnapshotSource {
   wakeAt: Millis = NEVER;
   /** The piece that was last requested. */
   #awaited: { readonly peer: string; readonly index: number; readonly offset: number } | null = null;
-  /** Members whose offers were ignored meanwhile. */
+  /** The members whose snapshot offers were ignored because a download from another member was in progress. */
   readonly #passedOver = new Set<string>();
   #patienceMs: Millis = LIMITS.fetchMsMin;
   #turnEndsAt: Millis = NEVER;
 
-  /** Asking that member again would only bring its first piece once more. */
+  /**
+   * Whether this peer has already offered its snapshot during the current download. Fetching from it again would only
+   * repeat its first piece.
+   */
   hasOfferOf(peer: string): boolean {
     return this.#awaited !== null && (this.#awaited.peer === peer || this.#passedOver.has(peer));
   }
 
-  /** False for another member's piece, and for a repeated one. The source may have taken a newer snapshot. */
+  /**
+   * Whether to use a received snapshot piece. False for a piece from a member other than the current source, and for a
+   * repeated piece. A piece of a newer snapshot from the source is accepted.
+   */
   accepts(peer: string, piece: { readonly index: number; readonly offset: number }): boolean {
     const awaited = this.#awaited;
     if (awaited === null) return true;
@@ -28,20 +37,26 @@ export class SnapshotSource {
   }
 
   requested(peer: string, next: { readonly index: number; readonly offset: number }, now: Millis): void {
-    // However a source trickles, the others get their turn.
+    // One source gets a limited time, so that a slow source cannot block the others.
     if (this.#awaited === null) this.#turnEndsAt = now + LIMITS.snapshotTurnMs;
     this.#awaited = { peer, ...next };
     this.wakeAt = Math.min(this.#turnEndsAt, now + this.#patienceMs);
   }
 
-  /** The others are asked next, in case the snapshot is refused. */
+  /**
+   * Records that the download is complete. The other members are asked shortly afterwards, in case the snapshot is
+   * refused.
+   */
   completed(now: Millis): void {
     this.#awaited = null;
     this.#patienceMs = LIMITS.fetchMsMin;
     this.wakeAt = now + LIMITS.fetchMsMin;
   }
 
-  /** Call at `wakeAt`. Returns the members to ask again. The link may just be slow, so the next wait is longer. */
+  /**
+   * Gives up the current source and returns the members to ask again. Call it at `wakeAt`. After a stall the next
+   * timeout is longer, because the link may just be slow.
+   */
   release(): readonly string[] {
     const peers = [...this.#passedOver];
     if (this.#awaited !== null) {

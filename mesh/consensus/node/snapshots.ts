@@ -8,7 +8,10 @@ import { hasRepairs, lineageOf, OTHER_HISTORY } from './lineage.ts';
 import type { LogReplica } from './log-replica.ts';
 import type { LogKeyPort } from './other-history.ts';
 
-/** Not a fault of the peer. */
+/**
+ * The reason given for a snapshot whose state format this release cannot read. It does not count as misbehaviour of the
+ * peer.
+ */
 export const UNKNOWN_STATE = 'this version does not understand its state';
 
 /** Resets the committed log and the application state to a peer's snapshot. */

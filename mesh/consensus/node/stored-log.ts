@@ -24,10 +24,10 @@ const HARD_VERSION = 1;
 const HARD_FIELDS = 5;
 const PIECE_VERSION = 2;
 const PIECE_FIELDS = 3;
-/** Well below the size limit of a record. */
+/** The size of the pieces in which a snapshot is stored, well below the size limit of a journal record. */
 const PIECE_BYTES = 524_288;
 
-/** One record of the journal. */
+/** Encodes the Raft hard state (term, vote and commit index) as one journal record. */
 export function packHardState({ term, vote, commit, damagedSince }: HardState): Uint8Array {
   const writer = new RmpWriter(128);
   writer.arrayHead(HARD_FIELDS);
@@ -41,7 +41,7 @@ export function packHardState({ term, vote, commit, damagedSince }: HardState): 
   return writer.copy();
 }
 
-/** Undefined if the record is not a hard state. */
+/** Decodes a journal record as a hard state. Returns undefined if it is another kind of record. */
 export function unpackHardState(record: Uint8Array): HardState | undefined {
   const reader = new RmpReader(record);
   if (reader.arrayHead() !== HARD_FIELDS || reader.uint(HARD_VERSION) !== HARD_VERSION) return undefined;
@@ -54,7 +54,7 @@ export function unpackHardState(record: Uint8Array): HardState | undefined {
   return { term, vote, commit, damagedSince };
 }
 
-/** The records of a snapshot, each with the number of those that follow. */
+/** Splits a snapshot into journal records. Each record holds the number of pieces that follow it. */
 export function packSnapshotPieces({ bytes }: Pick<StoredSnapshot, 'bytes'>): readonly Uint8Array[] {
   const count = Math.ceil(bytes.length / PIECE_BYTES);
   return Array.from({ length: count }, (_, at) => {

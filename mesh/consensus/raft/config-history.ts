@@ -27,7 +27,10 @@ interface Step {
   readonly config: Configuration;
 }
 
-/** Never empty: the first step is that of the base. */
+/**
+ * The Raft configurations in the log, each with the index from which it applies. Never empty: the first is that of the
+ * snapshot, or of the founders.
+ */
 export class ConfigHistory {
   #steps: Step[];
 

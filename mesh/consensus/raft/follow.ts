@@ -15,8 +15,9 @@ import { becomeFollower, resetElection, setLeader } from './roles.ts';
 import { isProperlyNamed, tellState } from './take-snapshot.ts';
 
 /**
- * Follows the sender if it leads the current term, and returns whether it does. A stale leader is told the term but not its round: it may lead the new term by
- * now, where that round number means another heartbeat (C-12).
+ * Becomes a follower of the sender if it leads the current term or a later one, and returns whether it does. The reply
+ * to a stale leader has round 0: that server may lead the new term by now, in which its old round number would mean
+ * another heartbeat (C-12).
  */
 export function heed(node: RaftNode, from: ServerId, term: number): boolean {
   node.stalls.heard(from, term, node.now.mono);

@@ -17,7 +17,7 @@ export interface Present extends Instant {
   readonly chance: number;
 }
 
-/** Importance of a proposal: bulk is refused first when the disk fills. */
+/** The priority of a proposal. `bulk` proposals are refused first when the disk fills up. */
 export type ProposalClass = 'ordinary' | 'bulk';
 
 export type ConsensusInput =
@@ -28,7 +28,10 @@ export type ConsensusInput =
   | { readonly kind: 'receive'; readonly from: ServerId; readonly message: ConsensusMessage }
   /** A new link to a server, which may now be a different machine: a clone or a restored disk. */
   | { readonly kind: 'linked'; readonly server: ServerId }
-  /** Every write up to this id is on the disk. A write that failed is not an input: the process ends (C-1). */
+  /**
+   * Every write up to this id is durable. A failed write is never reported as an input, because it ends the process
+   * (C-1).
+   */
   | { readonly kind: 'persisted'; readonly upTo: number }
   | { readonly kind: 'propose'; readonly proposal: Proposal; readonly class: ProposalClass }
   | { readonly kind: 'change'; readonly key: ProposalKey; readonly change: ConfigChange }
@@ -42,24 +45,27 @@ export type ConsensusInput =
   | { readonly kind: 'storage'; readonly fullness: Fullness }
   /** The machine was suspended, or its clock is unreliable. */
   | { readonly kind: 'suspended' }
-  /** The state as it was just after the entry with `capture` was applied. */
+  /** The application state just after the entry marked `capture` was applied. */
   | { readonly kind: 'captured'; readonly index: number; readonly captured: CapturedState };
 
-/** The persistent state besides the entries. */
+/** The Raft state that is stored durably besides the log entries. */
 export interface HardState {
   readonly term: number;
   /** The server that this one voted for in `term`, if any. */
   readonly vote: ServerId | null;
-  /** Known to be committed; may lag behind. */
+  /** The highest index known to be committed. The stored value may lag behind the true commit index. */
   readonly commit: number;
-  /** Incarnation since which this server must not vote nor be counted; null for none (C-22). */
+  /**
+   * The incarnation in which this server lost confirmed writes, after which it must not vote or count towards a quorum
+   * (C-22). Null if it is intact.
+   */
   readonly damagedSince: number | null;
 }
 
 /** An atomic write, ordered after earlier ones. Its parts apply in field order; null or empty parts are skipped. */
 export interface Write {
   readonly id: number;
-  /** Replaces the previous snapshot. Entries up to its index may be deleted. */
+  /** A snapshot that replaces the stored one. Entries up to its index may be deleted. */
   readonly snapshot: StoredSnapshot | null;
   /** Delete the entries from this index on. */
   readonly truncateFrom: number | null;
@@ -70,13 +76,15 @@ export interface Write {
 /** A committed entry. They are delivered in order. */
 export interface Committed {
   readonly sealed: SealedEntry;
-  /** The same proposal was applied before, at this index: it must not be applied again (C-24). */
+  /**
+   * The index at which the same proposal was already applied, or null. A duplicate must not be applied again (C-24).
+   */
   readonly duplicateOf: number | null;
-  /** Capture the state after this one and hand it back. */
+  /** Whether the caller must capture the application state after this entry, and pass it back in a `captured` input. */
   readonly capture: boolean;
 }
 
-/** Why a proposal, a change or a read was refused; the state is as it was. */
+/** Why a proposal, a configuration change or a read was refused. A refusal changes nothing. */
 export interface Refusal {
   readonly code:
     | 'not-leader'
@@ -129,7 +137,10 @@ export type ConsensusEvent =
 export interface ConsensusOutput {
   readonly write: Write | null;
   readonly send: readonly { readonly to: ServerId; readonly message: ConsensusMessage }[];
-  /** The state of a snapshot: it replaces whatever there is, before `committed` is applied to it. */
+  /**
+   * A snapshot's application state, which replaces the current state before `committed` is applied. Null if there is
+   * none.
+   */
   readonly restore: { readonly index: number; readonly state: Uint8Array } | null;
   readonly committed: readonly Committed[];
   readonly answers: readonly Answer[];
@@ -142,9 +153,9 @@ export interface Fence {
   readonly index: number;
 }
 
-/** The right of the leader to act alone. */
+/** A valid leader lease: the right of the leader to act without asking a quorum. */
 export interface HeldLease {
-  /** Monotonic. */
+  /** The monotonic time at which the lease expires. */
   readonly until: Millis;
   readonly fence: Fence;
 }

@@ -82,7 +82,7 @@ function isStorageFresh(node: RaftNode, now: Present['mono']): boolean {
   return now - node.storage.freshAt <= node.timing.probeMs + node.timing.electionMsMin;
 }
 
-/** The lease as it stands at an instant; null for none. */
+/** Returns the leader's lease at the time `now`, or null if it holds no valid lease. */
 export function leaseAt(node: RaftNode, now: Pick<Present, 'mono' | 'wall'>): HeldLease | null {
   const { leading } = node;
   if (leading === null || !isReady(node) || !isStorageFresh(node, now.mono)) return null;
@@ -91,7 +91,7 @@ export function leaseAt(node: RaftNode, now: Pick<Present, 'mono' | 'wall'>): He
   return left > 0 ? { until: now.mono + left, fence: { term: node.term, index: node.commit } } : null;
 }
 
-/** Answer the reads that may be answered now. */
+/** Answers the pending reads whose heartbeat a quorum has acknowledged and whose index is applied. */
 export function releaseReads(node: RaftNode): void {
   const { leading } = node;
   if (leading === null || leading.reads.length === 0 || !isReady(node)) return;
@@ -214,7 +214,7 @@ function hasCaughtUp(node: RaftNode, progress: Progress | undefined): boolean {
   );
 }
 
-/** Learners that could vote now. */
+/** Returns the learners that have caught up with the leader and could be promoted now. */
 export function caughtUp(node: RaftNode): readonly ServerId[] {
   const { leading } = node;
   return leading === null

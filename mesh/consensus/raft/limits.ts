@@ -1,21 +1,24 @@
 /** Limits of Raft. */
 export const RAFT_LIMITS = {
-  /** Unanswered append messages to one server; further entries wait for an answer. */
+  /** The most unanswered append messages to one server; further entries wait for a reply. */
   inflightMessagesMax: 8,
-  /** Bytes of entries in one message; a heartbeat never waits behind more. */
+  /** The most bytes of entries in one message, so that a heartbeat never waits long behind it. */
   appendBytesMax: 32_768,
-  /** Entries that are proposed and not yet committed; further proposals are refused (`busy`). */
+  /** The most entries that are proposed and not yet committed; further proposals are refused (`busy`). */
   uncommittedEntriesMax: 512,
-  /** Entries kept before a snapshot for servers that lag slightly; others get the snapshot. */
+  /**
+   * The most entries from before a snapshot that are kept for servers that lag slightly; servers that lag further get
+   * the snapshot.
+   */
   keptEntriesMax: 256,
-  /** Entries between state captures, whose digest is committed. */
+  /** The number of log entries between two snapshots. */
   captureEntries: 1_000,
-  /** Entries between a snapshot and the one that names its digest; with more the snapshot is not used. */
+  /** The most entries between a snapshot and the entry that commits its digest; with more, the snapshot is not used. */
   proofEntriesMax: 256,
-  /** Bytes of one snapshot chunk. */
+  /** The size of the pieces in which a snapshot is sent. */
   snapshotPieceBytes: 32_768,
-  /** Bytes of a snapshot, and of all its pieces; a larger state is not captured, and the log is kept. */
+  /** The largest snapshot; for a larger state no snapshot is taken, and the log is kept. */
   snapshotBytesMax: 16_777_216,
-  /** Reads that wait for a heartbeat's answer; further ones are refused (`busy`). */
+  /** The most reads that wait for a heartbeat's acknowledgement; further reads are refused (`busy`). */
   readsMax: 1_024,
 } as const;

@@ -48,7 +48,7 @@ export interface ConsensusView {
   readonly votes: boolean;
   readonly damaged: boolean;
   readonly recovered: boolean;
-  /** It leads, and an entry of its term is committed (C-10). */
+  /** Whether this server is the leader and has committed an entry of its term (C-10). */
   readonly ready: boolean;
   /** Learners that have kept up with this leader and could vote (C-17). */
   readonly caughtUp: readonly ServerId[];
@@ -61,7 +61,7 @@ export class ConsensusMachine {
     this.#node = new RaftNode(options, now);
   }
 
-  /** Earliest instant (monotonic) at which the machine wants a `tick`. */
+  /** The earliest monotonic time at which the machine needs a `tick` input. */
   get wakeAt(): Millis {
     const { electionAt, recoverAt, leading } = this.#node;
     return Math.min(electionAt, recoverAt, leading?.heartbeatAt ?? Number.POSITIVE_INFINITY);
@@ -75,12 +75,12 @@ export class ConsensusMachine {
     return this.#node.leader;
   }
 
-  /** Whether it leads and has committed an entry of its term. */
+  /** Whether this server is the leader and has committed an entry of its term. */
   get ready(): boolean {
     return isReady(this.#node);
   }
 
-  /** Whether it is the only server and has no uncommitted entries. */
+  /** Whether this server is the only server, leads, and has no uncommitted entries. */
   get isAlone(): boolean {
     const { config, commit, log } = this.#node;
     return config.voters.length === 1 && config.learners.length === 0 && commit === log.lastIndex && this.ready;
@@ -106,13 +106,15 @@ export class ConsensusMachine {
     };
   }
 
-  /** The lease at this instant. Check it again before every use. */
+  /** Returns the leader lease at this instant, or null if none is held. Check it again before every use. */
   lease(now: Instant): HeldLease | null {
     return leaseAt(this.#node, now);
   }
 
-  /** Advance by one input. */
-  /** Takes effect with the next election timeout that is drawn. */
+  /**
+   * Sets whether this server waits longer than the other voters before it starts an election. Takes effect with the
+   * next election timeout that is drawn.
+   */
   deferElections(defers: boolean): void {
     this.#node.defers = defers;
   }

@@ -12,14 +12,20 @@ export interface PreVoteRequest {
   readonly end: LogEnd;
 }
 
-/** `term` is the requested term if granted, else the responder's own. */
+/**
+ * The reply to a pre-vote request. `term` is the requested term if the pre-vote is granted, and otherwise the
+ * responder's own term.
+ */
 export interface PreVoteReply {
   readonly kind: 'pre-vote-reply';
   readonly term: number;
   readonly granted: boolean;
 }
 
-/** `transfer`: the leader is handing over and has given up its lease. */
+/**
+ * Requests a vote in an election. `transfer` means that the leader is handing over to this candidate and has given up
+ * its lease.
+ */
 export interface VoteRequest {
   readonly kind: 'vote-request';
   readonly term: number;
@@ -27,7 +33,10 @@ export interface VoteRequest {
   readonly transfer: boolean;
 }
 
-/** A grant carries the signed vote. It is also sent to other servers, so that they can remind the voter of it after a restart. */
+/**
+ * The reply to a vote request: the signed vote, or null for a refusal. A granted vote also goes to the other voters, so
+ * that they can remind the voter of it after a restart.
+ */
 export interface VoteReply {
   readonly kind: 'vote-reply';
   readonly term: number;
@@ -45,8 +54,9 @@ export interface AppendRequest {
 }
 
 /**
- * Sent once the entries are persisted. If `accepted`, the log matches the leader's up to `match`. Otherwise `match` is the index that did not match, and `hint`
- * the newest one that might.
+ * A follower's reply to an append request, sent once the entries are persisted. If `accepted`, its log matches the
+ * leader's up to `match`. Otherwise `match` is the index that did not match, and `hint` is the newest position that
+ * might.
  */
 export interface AppendReply {
   readonly kind: 'append-reply';
@@ -55,7 +65,7 @@ export interface AppendReply {
   readonly accepted: boolean;
   readonly match: number;
   readonly hint: LogEnd;
-  /** The sender's incarnation. Replies from earlier ones are void. */
+  /** The sender's incarnation, which rises at each start. The leader ignores replies from earlier incarnations. */
   readonly incarnation: number;
   /** The sender lost persisted state, so it must not count towards a quorum (C-22). */
   readonly damaged: boolean;
@@ -82,7 +92,7 @@ export interface StateReport {
   readonly signature: Uint8Array;
 }
 
-/** How many bytes of the snapshot at `index` have arrived. */
+/** A follower's reply to a snapshot piece. `offset` is how many bytes of the snapshot at `index` it has received. */
 export interface SnapshotReply {
   readonly kind: 'snapshot-reply';
   readonly term: number;
@@ -106,7 +116,10 @@ export interface RecoverRequest {
   readonly nonce: number;
 }
 
-/** The highest known term, and the requester's newest vote. */
+/**
+ * The reply to a restarted voter's recovery request: the highest known term, and the requester's newest vote that the
+ * responder has seen.
+ */
 export interface RecoverReply {
   readonly kind: 'recover-reply';
   readonly term: number;

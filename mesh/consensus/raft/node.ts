@@ -24,7 +24,7 @@ import type { Progress } from './progress.ts';
 import { ProposalTable } from '#mesh/consensus/proposal-table.ts';
 import { NO_BASE, RaftLog } from './raft-log.ts';
 
-/** What a server starts from. */
+/** The identity, dependencies and stored state with which a Raft server starts. */
 export interface ConsensusOptions {
   readonly crypto: CryptoPort;
   /** The mesh's id, 32 bytes. */
@@ -35,13 +35,19 @@ export interface ConsensusOptions {
     readonly incarnation: number;
     readonly signKey: SignKey;
   };
-  /** The key that must have signed an entry or a state report; `undefined` if no key is valid. */
+  /**
+   * Returns the public key that must have signed an entry or, if `entry` is null, a state report. Returns `undefined`
+   * if no key is valid.
+   */
   readonly keyOf: (
     signer: Uint8Array | ServerId,
     entry: LogEntry | null,
     uncommitted: readonly SealedEntry[],
   ) => Uint8Array | undefined;
-  /** The signer keys of another server's snapshot, or why it cannot belong to this mesh. */
+  /**
+   * Returns the signing keys that follow from another server's snapshot, or the reason why the snapshot cannot belong
+   * to this mesh.
+   */
   readonly lineage: (content: SnapshotContent) => SignerKeys | string;
   /** Whether these signers suffice to replace this server's state. */
   readonly areTrusted: (signers: readonly ServerId[]) => boolean;
@@ -50,7 +56,10 @@ export interface ConsensusOptions {
   readonly limits: { readonly [Name in keyof typeof RAFT_LIMITS]: number };
   /** Bytes of entries or snapshot that fit into one message on the link to a server. */
   readonly linkBytes?: (server: ServerId) => number;
-  /** The first entry of this server's term as leader, in place of the empty one. Others use it to verify its later entries. */
+  /**
+   * Returns the entry that this server appends first when it becomes leader, or null for the usual empty entry. Other
+   * servers need it to verify this leader's later entries.
+   */
   readonly opening?: () => { readonly kind: string; readonly body: Uint8Array } | null;
   /** The configuration of an empty log: the founders. */
   readonly founded: Configuration;
@@ -73,10 +82,10 @@ export interface Leading {
   readonly progress: Map<ServerId, Progress>;
   readonly lease: Lease;
   heartbeatAt: Millis;
-  /** The first entry of this term. */
+  /** The index of the first entry of this leader's term. */
   readonly firstIndex: number;
   transfer: { readonly to: ServerId; readonly until: Millis; sent: boolean } | null;
-  /** When a witness hands over leadership. */
+  /** The earliest time at which a witness that leads tries again to hand over the leadership. */
   yieldAt: Millis;
   /** Reads that wait for the answers to a heartbeat. */
   reads: { readonly id: number; readonly round: number; readonly index: number }[];
@@ -92,7 +101,7 @@ export interface Leading {
 const NOTHING_TO_SEND = new Uint8Array(0);
 const NOTHING: ConsensusOutput = { write: null, send: [], restore: null, committed: [], answers: [], events: [] };
 
-/** Mutable; owned by the machine. */
+/** The mutable state of one Raft server. Only its `ConsensusMachine` changes it. */
 export class RaftNode {
   readonly options: ConsensusOptions;
   readonly self: ServerId;
@@ -102,7 +111,10 @@ export class RaftNode {
   readonly configs: ConfigHistory;
   readonly storage: StorageWatch;
   readonly stalls: StallWatch;
-  /** It waits as long as a witness before it stands, but keeps the lead once elected. */
+  /**
+   * Whether this server waits as long as a witness before it starts an election. Unlike a witness, it stays leader once
+   * elected.
+   */
   defers = false;
   readonly presence: PresenceWatch;
   readonly recovery = new VoteRecovery();
@@ -118,12 +130,17 @@ export class RaftNode {
   leader: ServerId | null = null;
   commit: number;
   applied: number;
-  /** The log is on the disk up to here. */
+  /** The index up to which the log is durable on disk. */
   persisted: number;
   damagedSince: number | null;
-  /** The mesh has handled this incarnation's data loss, so replies that still report it are stale. */
+  /**
+   * Whether the mesh has handled this incarnation's data loss, so that replies which still report the loss are stale.
+   */
   isForgiven = false;
-  /** No votes before this time, because a restart may have forgotten a promise to honour the lease (C-19). */
+  /**
+   * The time before which this server does not vote, because a restart may have made it forget a promise to honour the
+   * leader's lease (C-19).
+   */
   abstainUntil: Millis;
   /** When a leader was last heard. */
   heardAt: Millis = Number.NEGATIVE_INFINITY;
@@ -139,7 +156,10 @@ export class RaftNode {
   readonly taker: SnapshotTaker;
   /** When this voter last reported its state to the leader. */
   toldStateAt: Millis = Number.NEGATIVE_INFINITY;
-  /** Pieces of a snapshot that is arriving. */
+  /**
+   * The snapshot that is being received from the leader, with the number of bytes so far in `offset`. Null if there is
+   * none.
+   */
   incoming: {
     readonly from: ServerId;
     readonly term: number;
@@ -152,7 +172,7 @@ export class RaftNode {
   #truncateFrom: number | null = null;
   #append: SealedEntry[] = [];
   #snapshot: StoredSnapshot | null = null;
-  /** Built on demand. */
+  /** The cached encoding of the snapshot for peers, built on first use. */
   #encodedSnapshot: { readonly of: StoredSnapshot; readonly bytes: Uint8Array } | null = null;
   /** The last log index of each unconfirmed write. */
   #unconfirmed: { readonly id: number; lastIndex: number }[] = [];
@@ -231,7 +251,7 @@ export class RaftNode {
     return this.config.voters.length === 1 && this.isVoter;
   }
 
-  /** Whether this server may give votes now, itself included (C-19, C-22, C-26). */
+  /** Whether this server may vote now, even for itself (C-19, C-22, C-26). */
   get mayVote(): boolean {
     const patient = this.isAlone || this.now.mono >= this.abstainUntil;
     return patient && this.recovery.isDone && this.damagedSince === null && this.storage.fullness !== 'full';
@@ -274,7 +294,7 @@ export class RaftNode {
     this.#truncateFrom = Math.min(this.#truncateFrom ?? from, from);
   }
 
-  /** Keep a snapshot; with `reset` it replaces the whole log. */
+  /** Stores a snapshot with this step's write. With `reset`, the snapshot replaces the whole log. */
   keepSnapshot(snapshot: StoredSnapshot, reset: boolean): void {
     this.snapshot = snapshot;
     this.#snapshot = snapshot;

@@ -1,7 +1,10 @@
 /** The leader's view of one follower's replication progress. It lasts for one term. */
 import type { Millis } from '#core/time/time.ts';
 
-/** `probe`: one message at a time until the logs match. `stream`: pipelined. `snapshot`: sending a snapshot in pieces. */
+/**
+ * How the leader replicates to a follower. `probe`: one message at a time until the logs match. `stream`: pipelined.
+ * `snapshot`: it sends a snapshot in pieces.
+ */
 export type Pace = 'probe' | 'stream' | 'snapshot';
 
 export class Progress {
@@ -10,15 +13,18 @@ export class Progress {
   match = 0;
   /** The index of the next entry to send. */
   next: number;
-  /** Newest heartbeat that it has answered. */
+  /** The newest heartbeat round that the follower has acknowledged. */
   round = 0;
   heardAt: Millis;
   incarnation = 0;
-  /** The follower has lost confirmed writes, and counts towards no quorum (C-22). */
+  /** Whether the follower has lost confirmed writes, and so counts towards no quorum (C-22). */
   damaged = false;
-  /** Since when it has been nearly caught up; null if it is not. */
+  /** The time since which the follower has been nearly caught up; null if it is not. */
   caughtUpSince: Millis | null = null;
-  /** Which snapshot it is being sent, and how much of it has arrived. */
+  /**
+   * The index of the snapshot being sent to the follower, and how many bytes of it have arrived. Null if none is being
+   * sent.
+   */
   snapshot: { readonly index: number; offset: number } | null = null;
   #inflight = 0;
 

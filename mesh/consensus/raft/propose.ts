@@ -56,7 +56,10 @@ export function onChange(node: RaftNode, key: ProposalKey, change: ConfigChange)
   maybeCommit(node);
 }
 
-/** Answers after a quorum has acknowledged a heartbeat that is sent now (Ongaro §6.4). The lease is not enough: all clocks of a paused VM stand still. */
+/**
+ * Handles a linearizable read, which is answered after a quorum has acknowledged a heartbeat sent now (Ongaro §6.4).
+ * The lease is not enough, because all clocks of a paused VM stand still.
+ */
 export function onRead(node: RaftNode, id: number): void {
   const { leading } = node;
   const refuse = (code: Refusal['code'], why: string): void =>

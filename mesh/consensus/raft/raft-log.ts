@@ -7,7 +7,10 @@ import type { LogBase, LogEnd, SealedEntry } from '../log.ts';
 /** The base of a log that was never compacted. */
 export const NO_BASE: LogBase = { index: 0, term: 0, digest: new Uint8Array(32) };
 
-/** Invariants: entry i + 1 names the digest of entry i; terms never fall. */
+/**
+ * The log entries after the snapshot, in memory. Invariants: each entry holds the digest of the previous entry, and
+ * terms never decrease.
+ */
 export class RaftLog {
   #base: LogBase;
   #entries: SealedEntry[];
@@ -62,7 +65,10 @@ export class RaftLog {
     this.#entries.length = Math.min(this.#entries.length, from - this.#base.index - 1);
   }
 
-  /** How far to compact for a snapshot at `index`, sparing at most `entriesMax` entries and `keptBytesMax` bytes before it. */
+  /**
+   * Returns the index through which to compact the log for a snapshot at `index`, keeping at most `entriesMax` entries
+   * and `keptBytesMax` bytes before the snapshot.
+   */
   compactionPoint(index: number, entriesMax: number): number {
     let bytes = 0;
     for (let at = index; at > Math.max(this.#base.index, index - entriesMax); at -= 1) {
@@ -91,7 +97,7 @@ export class RaftLog {
     return this.#entries.slice(Math.max(0, after - this.#base.index), Math.max(0, before - this.#base.index - 1));
   }
 
-  /** Entries from an index on, as many as fit; at least one where there is one. */
+  /** Returns as many entries from `index` on as fit the limits, and at least one if that entry exists. */
   from(index: number, limits: { readonly entriesMax: number; readonly bytesMax: number }): readonly SealedEntry[] {
     const out: SealedEntry[] = [];
     let bytes = 0;

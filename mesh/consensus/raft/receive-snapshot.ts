@@ -31,7 +31,8 @@ export function onSnapshotRequest(node: RaftNode, from: ServerId, message: Snaps
   const verdict = judgeSnapshot({ ...node.options, proofEntriesMax: node.limits.proofEntriesMax }, incoming.bytes);
   if (typeof verdict === 'string') return refuse(node, index, verdict);
   if (verdict.stored.base.index !== index) return refuse(node, index, 'it is another one');
-  // Single servers wrote the snapshot's configuration. A dishonest one could name itself the only voter and sign alone.
+  // The snapshot's configuration was written by single servers. A dishonest server could name itself the only voter and
+  // sign alone.
   if (!node.options.areTrusted(verdict.signers))
     return refuse(node, index, 'fewer than two trusted voters have signed its digest');
   install(node, verdict);

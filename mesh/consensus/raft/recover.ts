@@ -10,8 +10,8 @@ import type { RaftNode } from './node.ts';
 import { becomeFollower } from './roles.ts';
 
 /**
- * Asks the voters that have not answered, once per heartbeat interval. It keeps asking all of them while voting is blocked anyway, because the holder of a lost
- * vote may answer late.
+ * Sends a recovery request to each voter that has not answered, once per heartbeat interval. While voting is blocked
+ * after a start it continues even with a quorum of answers, because the voter that saw a lost vote may answer late.
  */
 export function recover(node: RaftNode): void {
   finish(node);

@@ -24,8 +24,8 @@ export function appendOwn(node: RaftNode, kind: string, body: Uint8Array, key: P
 }
 
 /**
- * Tracks progress for every server in the configuration. Until a change is committed that includes the previous one, whose servers must acknowledge it and
- * learn of their removal.
+ * Adds and removes progress records to match the servers in the configuration. Until a change is committed, the servers
+ * of the previous configuration stay, because they must acknowledge the change and learn of their removal.
  */
 export function syncProgress(node: RaftNode): void {
   if (node.leading === null) return;

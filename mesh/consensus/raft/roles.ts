@@ -18,7 +18,7 @@ export function resetElection(node: RaftNode): void {
     : NEVER;
 }
 
-/** Follow a term, and its leader if known. */
+/** Makes this server a follower in `term`, of `leader` if that is known. */
 export function becomeFollower(
   node: RaftNode,
   term: number,
@@ -49,7 +49,7 @@ export function resume(node: RaftNode): boolean {
   return true;
 }
 
-/** Takes office and appends a first entry of the new term (C-10). */
+/** Makes this server the leader, and appends the first entry of its term (C-10). */
 export function becomeLeader(node: RaftNode): void {
   lead(node, node.log.lastIndex + 1);
   const { kind, body } = node.options.opening?.() ?? { kind: ENTRY_KINDS.noop, body: new Uint8Array(0) };

@@ -88,7 +88,7 @@ function isNamed({ log }: RaftNode, index: number): boolean {
   );
 }
 
-/** If enough other voters agree on a different digest, the leader's own state is wrong. */
+/** Marks the leader's own state as wrong, and steps down, if a quorum of other voters agrees on a different digest. */
 function maybeDoubt(
   node: RaftNode,
   index: number,

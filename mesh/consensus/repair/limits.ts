@@ -1,15 +1,23 @@
 /** Limits of quorum repair. */
 export const REPAIR_LIMITS = {
-  /** Connected voters without a leader for this many maximum election timeouts count as having lost quorum. */
+  /**
+   * The number of maximum election timeouts without a leader after which connected voters count as having lost quorum.
+   */
   stalledElections: 10,
-  /** Election timeouts after startup during which a node considers no voter lost. */
+  /** The number of election timeouts after startup during which a node considers no voter lost. */
   startElections: 3,
-  /** Election timeouts for a member to report its position or send the next part of its log; then it is asked again. */
+  /**
+   * The number of election timeouts that a member has to report its position or send the next part of its log; then it
+   * is asked again.
+   */
   answerElections: 1,
-  /** Consecutive unanswered requests after which fetching a log is abandoned. */
+  /** The number of consecutive unanswered requests after which fetching a member's log is abandoned. */
   fetchTriesMax: 5,
-  /** How long the log that a plan was made from is kept for its confirmation. */
+  /** How long the log on which a repair plan is based is kept while the plan awaits confirmation. */
   plannedMs: 600_000,
-  /** Terms that a repair skips, so that the lost voters' last commands are ordered before later ones. */
+  /**
+   * The number of Raft terms that a repair skips, so that the lost voters' last commands are ordered before later
+   * commands.
+   */
   termsSkipped: 1_000,
 } as const;

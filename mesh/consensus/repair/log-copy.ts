@@ -20,7 +20,10 @@ import { endOf, type WholeLog } from './whole-log.ts';
 /** The inputs for verifying a log of this mesh. */
 export type CopyOptions = Pick<MeshLogOptions, 'crypto' | 'mesh' | 'founded' | 'keys' | 'understands'>;
 
-/** The result of receiving a part. `stale`: it is not the requested part. */
+/**
+ * The result of receiving part of a log: `more` is needed, the part was `stale` (not the one requested), the copy is
+ * `whole`, or the reason why the log is invalid.
+ */
 export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
 
 export class LogCopy implements WholeLog {
@@ -41,7 +44,10 @@ export class LogCopy implements WholeLog {
     this.#keys = options.keys();
   }
 
-  /** Continues a whole copy, for a member whose log may have grown. Returns whether it is still whole. */
+  /**
+   * Sets a new target length for a completed copy, because the member's log may have grown. Returns whether the copy is
+   * still complete.
+   */
   extendTo(length: number): boolean {
     this.#length = length;
     return endOf(this).index >= length;

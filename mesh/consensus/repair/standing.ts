@@ -12,14 +12,14 @@ export interface RepairMark {
 
 export interface Standing {
   readonly kind: 'standing';
-  /** The sender requests the receiver's position. */
+  /** Whether the sender requests the receiver's log position in return. */
   readonly asks: boolean;
-  /** The latest repair in its log. */
+  /** The latest quorum repair in the sender's log; null if there has been none. */
   readonly repair: RepairMark | null;
   readonly commit: number;
-  /** The last entry on its disk, committed or not. */
+  /** The last entry on the sender's disk, committed or not. */
   readonly end: { readonly index: number; readonly term: number };
-  /** It is a voter, and leads or has recently heard a leader. */
+  /** Whether the sender is a voter that leads or has recently heard from a leader. */
   readonly isLed: boolean;
 }
 
@@ -27,7 +27,7 @@ const KIND = 8;
 const FIELDS = 6;
 const MARK_FIELDS = 2;
 
-/** Body of a RAFT message. */
+/** Encodes a log position report as the body of a RAFT frame. */
 export function encodeStanding({ asks, repair, commit, end, isLed }: Standing): Uint8Array {
   const writer = new RmpWriter(128);
   writer.arrayHead(repair === null ? FIELDS : FIELDS + MARK_FIELDS);
@@ -36,7 +36,7 @@ export function encodeStanding({ asks, repair, commit, end, isLed }: Standing): 
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes a log position report. Returns undefined if it is malformed. */
 export function decodeStanding(body: Uint8Array): Standing | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

@@ -5,10 +5,10 @@ import type { HardState } from '../raft/inputs.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import type { LogBase } from '../log.ts';
 
-/** Verified from the genesis on. */
+/** A complete log, as a snapshot and the entries after it, that has been verified from the genesis on. */
 export type WholeLog = Pick<StoredLog, 'snapshot' | 'entries'>;
 
-/** Its last entry. */
+/** Returns the index, term and digest of the log's last entry, or of its snapshot if no entry follows. */
 export function endOf({ snapshot, entries }: WholeLog): LogBase {
   const last = entries.at(-1);
   return last === undefined
@@ -16,14 +16,17 @@ export function endOf({ snapshot, entries }: WholeLog): LogBase {
     : { index: last.entry.index, term: last.entry.term, digest: last.digest };
 }
 
-/** Marks the whole log committed. Term and vote are preserved, so that the server cannot vote twice in a term. */
+/**
+ * Returns a hard state that marks the whole log as committed. Term and vote are preserved, so that the server cannot
+ * vote twice in a term.
+ */
 export function hardStateFor(log: WholeLog, before: HardState | null, damagedSince: number | null): HardState {
   const end = endOf(log);
   const term = Math.max(end.term, before?.term ?? 0);
   return { term, vote: before?.term === term ? before.vote : null, commit: end.index, damagedSince };
 }
 
-/** The records of `ledger.journal`. */
+/** Encodes a log and its hard state as the records of `ledger.journal`. */
 export function recordsOf({ snapshot, entries }: WholeLog, hard: HardState): readonly Uint8Array[] {
   return [
     ...(snapshot === null ? [] : packSnapshotPieces(snapshot.stored)),

@@ -42,7 +42,7 @@ export interface JudgeOptions<Keys extends SignerKeys> {
   readonly lineage: (content: SnapshotContent) => Keys | string;
 }
 
-/** Returns the reason if the snapshot is invalid. */
+/** Decodes and verifies a snapshot from a peer. Returns the verified snapshot, or the reason why it is invalid. */
 export function judgeSnapshot<Keys extends SignerKeys>(
   options: JudgeOptions<Keys>,
   packed: Uint8Array,

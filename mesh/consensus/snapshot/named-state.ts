@@ -27,7 +27,7 @@ export interface NamedState {
 
 const FIELDS = 4;
 
-/** Body of the entry. */
+/** Encodes a state digest and its signatures as the body of a `raft-digest` log entry. */
 export function encodeNamedState({ index, form, digest, words }: NamedState): Uint8Array {
   const writer = new RmpWriter(1_024);
   writer.arrayHead(FIELDS);
@@ -42,7 +42,7 @@ export function encodeNamedState({ index, form, digest, words }: NamedState): Ui
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes the body of a `raft-digest` log entry. Returns undefined if it is malformed. */
 export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
@@ -72,7 +72,7 @@ export function isSignedByQuorum(
   return signersOf(options, named, keyOf).filter((voter) => isVoter(config, voter)).length >= quorumOf(config);
 }
 
-/** The distinct signers. */
+/** Returns the distinct servers whose signatures on the state digest are valid. */
 export function signersOf(
   { crypto, mesh }: { readonly crypto: CryptoPort; readonly mesh: Uint8Array },
   { digest, words }: NamedState,

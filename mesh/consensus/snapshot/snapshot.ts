@@ -16,12 +16,12 @@ export interface SnapshotContent {
   readonly proposals: ProposalTable;
   /** The entries up to the base that are retained, in order. */
   readonly kept: readonly PackedEntry[];
-  /** The application state's format version. It and the state are opaque here. */
+  /** The format version of the application state. The consensus code interprets neither this number nor the state. */
   readonly form: number;
   readonly state: Uint8Array;
 }
 
-/** A snapshot as it is kept: bytes, their digest, and what proves that the digest was committed. */
+/** A stored snapshot: its encoded bytes, their digest, and the log entries that prove that the digest was committed. */
 export interface StoredSnapshot {
   readonly base: LogBase;
   readonly bytes: Uint8Array;
@@ -34,7 +34,7 @@ const LABEL = concat(utf8('HCTH1:snap'), new Uint8Array(1));
 const VERSION = 2;
 const FIELDS = 9;
 
-/** Everything in one array; the same bytes on every server that has applied the same entries. */
+/** Encodes a snapshot. Every server that has applied the same entries produces the same bytes. */
 export function encodeSnapshot(
   content: Omit<SnapshotContent, 'proposals'> & { readonly proposals: Uint8Array },
 ): Uint8Array {
@@ -52,7 +52,7 @@ export function encodeSnapshot(
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes a snapshot without verifying it. Returns undefined if it is malformed. */
 export function decodeSnapshot(bytes: Uint8Array): SnapshotContent | undefined {
   const reader = new RmpReader(bytes);
   if (reader.arrayHead() !== FIELDS || reader.uint(VERSION) !== VERSION) return undefined;
@@ -73,7 +73,7 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent | undefined {
     : { base: { index, term, digest: digest.slice() }, config, proposals, kept, form, state: state.slice() };
 }
 
-/** Snapshot and proof as they travel, in pieces. */
+/** Encodes a snapshot together with its proof entries, for transfer to a peer. */
 export function packSnapshot({ bytes, proof }: Pick<StoredSnapshot, 'bytes' | 'proof'>): Uint8Array {
   const writer = new RmpWriter(bytes.length + 4_096);
   writer.arrayHead(2);
@@ -82,7 +82,10 @@ export function packSnapshot({ bytes, proof }: Pick<StoredSnapshot, 'bytes' | 'p
   return writer.copy();
 }
 
-/** Decodes without verifying (see judge.ts). */
+/**
+ * Splits a transferred snapshot into its bytes and proof entries, without verifying them (see judge.ts). Returns
+ * undefined if it is malformed.
+ */
 export function unpackSnapshot(
   packed: Uint8Array,
 ): { readonly bytes: Uint8Array; readonly proof: readonly PackedEntry[] } | undefined {
@@ -116,7 +119,10 @@ function readPacked(reader: RmpReader): readonly PackedEntry[] | undefined {
   return entries;
 }
 
-/** Call when the snapshot's entry is applied, because the table keeps changing. */
+/**
+ * Encodes the proposal table for a snapshot. Call it when the snapshot's last entry is applied, because the table keeps
+ * changing.
+ */
 export function encodeProposals(proposals: ProposalTable): Uint8Array {
   const writer = new RmpWriter(1_024);
   proposals.encodeInto(writer);

@@ -66,7 +66,10 @@ export class SnapshotTaker {
     if (state !== undefined) this.#named = { state, by };
   }
 
-  /** Returns the result once, when both the state and the committed digest are known. */
+  /**
+   * Compares the captured state with the committed digest for the same index. Returns the result only once, and null
+   * until both are known.
+   */
   settle(): Settled | null {
     const candidate = this.#candidate;
     const named = this.#named;
@@ -78,7 +81,7 @@ export class SnapshotTaker {
     return { kind: bytesEqual(named.state.digest, candidate.digest) ? 'same' : 'other', candidate, by: named.by };
   }
 
-  /** Call when the log is replaced. */
+  /** Discards any snapshot in progress. Call it when the log is replaced. */
   forget(): void {
     this.#asked = null;
     this.#candidate = null;

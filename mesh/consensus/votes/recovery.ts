@@ -14,18 +14,21 @@ export class VoteRecovery {
     return this.#done;
   }
 
-  /** No vote is given in terms up to this one. */
+  /** The highest term that other voters have reported. This server gives no vote in that term or an earlier term. */
   get floor(): number {
     return this.#floor;
   }
 
-  /** Records an answer, even after a quorum is reached. */
+  /** Records the term that a voter reported, even after a quorum has answered. */
   take(from: ServerId, term: number): void {
     this.#answered.add(from);
     this.#floor = Math.max(this.#floor, term);
   }
 
-  /** Whether a quorum of distinct voters has answered. `isLate`: the time for answers has passed. */
+  /**
+   * Whether a quorum of distinct voters has answered. `isLate` means that the normal time for answers has passed, so
+   * that pending promotions count too.
+   */
   check(config: Configuration, self: ServerId, isLate: boolean): boolean {
     if (this.#done) return true;
     if (config.voters.length === 0) return false;

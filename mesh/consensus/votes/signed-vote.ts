@@ -20,15 +20,18 @@ export interface SignedVote extends Vote {
   readonly object: SignedObject;
 }
 
-/** What the machine needs of the statement log. */
+/** Signs and verifies votes for the Raft machine, using the nodes' statement logs. */
 export interface VotePort {
-  /** Appends to this node's statement log. It is durable with the current step's write. */
+  /** Signs a vote and appends it to this node's statement log. It becomes durable with the current step's write. */
   sign(vote: Vote): SignedObject;
-  /** The vote in a statement of this voter; `undefined` where it is none, of another mesh, or not signed by the voter. */
+  /**
+   * Verifies and decodes a voter's signed vote. Returns `undefined` if the object is not a vote, is for another mesh,
+   * or is not signed by that voter.
+   */
   open(voter: ServerId, object: SignedObject): SignedVote | undefined;
 }
 
-/** Verify and decode; see {@link VotePort.open}. */
+/** Verifies a signed vote with the voter's public key and decodes it; see {@link VotePort.open}. */
 export function openVote(
   crypto: CryptoPort,
   mesh: Uint8Array,

@@ -21,7 +21,7 @@ export class VoteBook {
     return this.#newest.get(voter);
   }
 
-  /** Forget those that no longer vote. */
+  /** Drops the stored votes of servers that are not in `voters`. */
   keep(voters: readonly ServerId[]): void {
     for (const voter of this.#newest.keys()) if (!voters.includes(voter)) this.#newest.delete(voter);
   }

@@ -7,7 +7,7 @@ import { LOG_LIMITS } from '../limits.ts';
 const KIND = 9;
 const FIELDS = 3;
 const HEAD_BYTES = 16;
-/** Every piece but the last has at least this size, which bounds their number. */
+/** The smallest size of every fragment but the last, which bounds the number of fragments. */
 const PIECE_BYTES_MIN = 1_024;
 const BODY_BYTES_MAX = LOG_LIMITS.storeBodyBytesMax + 1_024;
 
@@ -29,7 +29,10 @@ export function fragment(body: Uint8Array, bytesMax: number): readonly Uint8Arra
 export class Reassembler {
   readonly #partial = new WeakMap<object, readonly Uint8Array[]>();
 
-  /** The whole body, or null while fragments are missing. Anything but a valid fragment is returned unchanged. */
+  /**
+   * Adds a received frame body. Returns the reassembled body, or null while fragments are missing. A body that is not a
+   * valid fragment is returned unchanged.
+   */
   take(link: object, body: Uint8Array): Uint8Array | null {
     if (body[1] !== KIND) return body;
     const reader = new RmpReader(body);

@@ -18,10 +18,10 @@ const REFUSED = 5;
 const FETCH_SNAPSHOT = 6;
 const SNAPSHOT = 7;
 
-/** Reused by every call. */
+/** The buffer that every call of `encodeLogMessage` reuses. */
 const scratch = new RmpWriter(1_024);
 
-/** Body of a RAFT message. */
+/** Encodes a log message as the body of a RAFT frame. */
 export function encodeLogMessage(message: LogMessage): Uint8Array {
   const writer = scratch.reset();
   switch (message.kind) {
@@ -81,7 +81,7 @@ export function encodeLogMessage(message: LogMessage): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes a log message. Returns undefined if it is malformed. */
 export function decodeLogMessage(body: Uint8Array): LogMessage | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();

@@ -26,7 +26,7 @@ const KINDS = {
   'state-told': 27,
 } as const satisfies Record<ConsensusMessage['kind'], number>;
 
-/** Elements of each array, the kind included. */
+/** The number of elements in the encoded array of each message, including its kind. */
 const FIELDS: Readonly<Record<ConsensusMessage['kind'], number>> = {
   'pre-vote-request': 4,
   'pre-vote-reply': 3,
@@ -46,10 +46,10 @@ const kindOf = new Map<number, ConsensusMessage['kind']>(
   Object.entries(KINDS).map(([kind, number]) => [number, kind as ConsensusMessage['kind']]),
 );
 
-/** Reused by every call. */
+/** The buffer that every call of `encodeConsensusMessage` reuses. */
 const scratch = new RmpWriter(1_024);
 
-/** Body of a RAFT frame. */
+/** Encodes a Raft message as the body of a RAFT frame. */
 export function encodeConsensusMessage(message: ConsensusMessage): Uint8Array {
   const writer = scratch.reset();
   writer.arrayHead(FIELDS[message.kind]);
@@ -104,7 +104,7 @@ function writeRest(writer: RmpWriter, message: ConsensusMessage): void {
   }
 }
 
-/** Undefined if malformed. The result shares no memory with `body`. */
+/** Decodes a Raft message. Returns undefined if it is malformed. The result shares no memory with `body`. */
 export function decodeConsensusMessage(body: Uint8Array): ConsensusMessage | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
