@@ -7,19 +7,22 @@ import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 export interface AlarmHost {
   /** The earliest deadline, or undefined while there is nothing to wake. */
   wakeAt(): Millis | undefined;
-  /** The event loop stalled. */
+  /** Called when the timer fired `lagMs` late because the event loop stalled. */
   stalled(lagMs: Millis): void;
-  /** The wall clock jumped against the monotonic clock, by this many real milliseconds. */
+  /** Called when the wall clock has jumped against the monotonic clock, by this many real milliseconds. */
   jumped(jumpMs: Millis): void;
   ring(now: Instant): void;
 }
 
-/** The alarm may be this late; finer deadlines do not exist. */
+/** How late the timer may fire. No deadline needs more precision. */
 const ALARM_SLACK_MS = 20;
-/** Clock jumps and stalls are looked for at least this often. */
+/** The longest time between two wake-ups, so that clock jumps and stalls are detected. */
 const ALARM_MS_MAX = 5 * SECOND;
 
-/** Invariant: at most one timer for the deadline and one for the review. */
+/**
+ * Wakes its host at the host's earliest deadline. Invariant: at most one timer is set for that deadline, and one for
+ * rechecking it.
+ */
 export class Alarm {
   readonly #clock: DriverClock;
   readonly #host: AlarmHost;
@@ -47,7 +50,10 @@ export class Alarm {
     this.#timer = setTimeout(this.#onTimer, Math.max(0, Math.ceil(this.#clock.realDelay(at - now))));
   }
 
-  /** Checks for new deadlines at most once per slack interval; a timer covers the end of a burst. `now` is the time of the event-loop turn that is ending. */
+  /**
+   * Rechecks the host's earliest deadline, at most once per `ALARM_SLACK_MS`; a timer rechecks it after a burst of
+   * calls. `now` is the time of the event-loop turn that is ending.
+   */
   review(now: Millis): void {
     if (this.#at - now <= ALARM_SLACK_MS || this.#reviewTimer !== null) return;
     if (now >= this.#reviewAt) {

@@ -5,7 +5,10 @@ import type { Command, HighRiskCommand } from '#mesh/node/state/step.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
 export interface Approvals {
-  /** Resolves when the request is in the log; `highRiskRequest` shows its progress. */
+  /**
+   * Requests approval of a high-risk command. Resolves when the request is in the log; `highRiskRequest` shows its
+   * progress.
+   */
   request(command: HighRiskCommand): Promise<Ordered<unknown>>;
   /** Runs the same checks as `request`, and requests nothing. */
   preview(command: HighRiskCommand): Promise<Preview>;

@@ -27,9 +27,9 @@ import { summaryOf } from './site-summary.ts';
 export interface SiteRequest {
   /** The request's unique id, chosen by the requesting mesh. */
   readonly id: Uint8Array;
-  /** This or an earlier gateway may have started it, without its result reaching the log. */
+  /** Whether this or an earlier gateway may already have started the request, without its result reaching the log. */
   readonly mayHaveBegun: boolean;
-  /** The rights of the neighbour that delivered it. */
+  /** The permissions of the neighbouring mesh that delivered the request. */
   readonly rights: readonly string[];
 }
 
@@ -54,11 +54,11 @@ export class BorderKeeper {
   readonly #passages = new Set<{ readonly to: string; readonly ends: readonly Connection[] }>();
   /** The voters for which the site signing keys were last updated. */
   #seated: readonly string[] | null = null;
-  /** A key update is in progress, or has just failed and awaits a retry. */
+  /** Whether an update of the site signing keys is in progress, or has just failed and awaits a retry. */
   #isSeating = false;
   #siteKeyRetryMs: Millis = LIMITS.siteKeyRetryMsMin;
   #toldAt: Millis = 0;
-  /** Inputs held since the lease was lost; null while it is held. */
+  /** The inputs queued since the leader lease was lost; null while this node has the lease. */
   #held: BorderInput[] | null = null;
 
   constructor(port: BorderPort) {
@@ -76,7 +76,7 @@ export class BorderKeeper {
     });
   }
 
-  /** The border, where this node is the gateway. */
+  /** The federation state machine; null unless this node is the gateway. */
   get border(): Border | null {
     return this.#border;
   }
@@ -249,7 +249,10 @@ export class BorderKeeper {
 
   // ---- under the lease (C-60) ----------------------------------------------------------------------------------------
 
-  /** The border pauses without a lease. Its connections stay open, because the next heartbeat usually restores the lease. */
+  /**
+   * Whether the gateway may act, which needs the leader lease. Without it, inputs are queued. Connections stay open,
+   * because the next heartbeat usually restores the lease.
+   */
   #mayAct(): boolean {
     if (this.#held === null && !this.#port.hasLease()) this.#held = [];
     return this.#held === null;
@@ -294,7 +297,10 @@ export class BorderKeeper {
     if (this.#border === border) this.#input({ kind: 'stood', connection, words });
   }
 
-  /** Runs at most one inbound request per node at a time, leaving capacity for local work. The others wait in the log. */
+  /**
+   * Starts inbound requests from other meshes, at most as many at a time as the mesh has nodes, to leave capacity for
+   * local work. The rest wait in the log.
+   */
   #workAll({ inboundRequests }: Sites): void {
     for (const inbound of inboundRequests.values()) this.#work(inbound);
   }

@@ -17,9 +17,9 @@ export interface BorderPort {
   readonly transport: Transport;
   readonly handshakesPerSecond: number;
   readonly listenHosts: readonly string[] | undefined;
-  /** The port for other meshes. */
+  /** The TCP port on which this node listens for other meshes. */
   readonly port: number;
-  /** Other meshes, as the log knows them; null while this node belongs to no mesh. */
+  /** Returns the federation state from the log; null while this node belongs to no mesh. */
   sites(): Sites | null;
   /** The voters. Returns the same array until the configuration changes. */
   voters(): readonly string[];
@@ -31,7 +31,7 @@ export interface BorderPort {
   hasLease(): boolean;
   nodes(): readonly NodeView[];
   mesh(): Pick<Home, 'name' | 'profile'> | null;
-  /** This node's own identity and key, which never cross the border. */
+  /** Returns this node's own identity and signing key, which are never revealed to other meshes. */
   self(): { readonly aid: Aid; readonly signKey: SignKey } | null;
   /** The seed of this node's site signing key, created and stored on first use. */
   siteKeySeed(): Uint8Array;

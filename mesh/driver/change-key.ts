@@ -18,7 +18,7 @@ export interface KeyOwner {
   input(input: SwarmInput): void;
   /** Starts a new incarnation with the new key. */
   restart(): Promise<void>;
-  /** Addresses to try, `host:port`. */
+  /** Tries to connect to these addresses (`host:port`). */
   tryPeers(peers: readonly string[]): void;
 }
 

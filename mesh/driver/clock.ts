@@ -7,7 +7,7 @@ import type { Instant, Millis } from '#core/time/time.ts';
 /** The driver's source of time. */
 export interface DriverClock {
   now(): Instant;
-  /** Real milliseconds to wait for a span of this clock. */
+  /** Converts a duration on this clock, which tests may speed up, to real milliseconds. */
   realDelay(span: Millis): Millis;
   readonly rate: number;
 }

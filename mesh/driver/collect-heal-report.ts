@@ -5,7 +5,10 @@ import { decodeSplitAccount, SPLIT_METHOD, type SplitAccount } from '#mesh/node/
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import type { MeshNode } from './mesh-node.ts';
 
-/** Asks all members in parallel. The report names those that do not answer. */
+/**
+ * Requests every member's record of a network partition in parallel, and combines them. The report names the members
+ * that do not answer.
+ */
 export async function collectHealReport(
   node: Pick<MeshNode, 'status' | 'request'>,
   account: SplitAccount,

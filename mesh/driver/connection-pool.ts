@@ -19,8 +19,9 @@ import { hasPreface, PREFACE } from './operator/protocol.ts';
 import { giveReason, type OfflineReason, type PortAnswer, probeMemberPort, SILENT_CLIENT_MS } from './port-probe.ts';
 
 /**
- * Accepted connections are numbered upwards from 1; dials bring the swarm's own, negative numbers.
- * Invariant: every number that the swarm was told of ends with one `closed`, `released` or `dial-failed`, unless it was dropped.
+ * The node's TCP connections by id. Accepted connections are numbered upwards from 1; dialled connections use the
+ * negative ids that the swarm chooses. Invariant: every id reported to the swarm ends with one `closed`, `released` or
+ * `dial-failed` input, unless `drop` was called.
  */
 export class ConnectionPool {
   /** Takes over the connections of operators' clients. */
@@ -42,7 +43,7 @@ export class ConnectionPool {
     this.#input = input;
   }
 
-  /** The port really listened on; 0 before. */
+  /** The port on which the pool is listening; 0 before it listens. */
   get port(): number {
     return this.#listeners[0]?.address.port ?? 0;
   }
@@ -74,7 +75,10 @@ export class ConnectionPool {
       );
   }
 
-  /** Open connections stay. If the new port cannot be opened, so does the old one. */
+  /**
+   * Moves the listeners to another port, leaving open connections untouched. If the new port cannot be opened, keeps
+   * the old port and throws.
+   */
   async moveTo(hosts: readonly string[] | undefined, port: number): Promise<void> {
     let obsolete = this.#listeners.splice(0);
     try {
@@ -96,7 +100,7 @@ export class ConnectionPool {
     return probeMemberPort(this.#transport, address);
   }
 
-  /** Write; what the transport could not take yet is reported to the swarm. */
+  /** Writes bytes to a connection. If its buffer is full, reports the backlog to the swarm. */
   send(id: number, bytes: Uint8Array): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
@@ -109,7 +113,7 @@ export class ConnectionPool {
     else this.#connections.get(id)?.resume();
   }
 
-  /** Close after what has been written; `abort` closes at once. */
+  /** Closes a connection after its pending data is sent or, with `abort`, at once. */
   close(id: number, abort: boolean): void {
     const connection = this.#connections.get(id);
     if (connection === undefined) return;
@@ -193,7 +197,10 @@ export class ConnectionPool {
     if (isCopied) connection.release?.(bytes);
   }
 
-  /** Until `authenticated` is called, the limits and the deadline for strangers apply to the connection. */
+  /**
+   * Hands the connection to the bulk acceptor if it starts with a TLS hello that a member has announced, and returns
+   * whether it did. Until `authenticated` is called, the limits and deadline for unknown peers apply.
+   */
   #acceptBulk(connection: Connection, chunk: Uint8Array, authenticated: () => void): boolean {
     const acceptor = isTlsHello(chunk) ? this.bulkAcceptor() : undefined;
     if (acceptor === undefined || connection.acceptBulk === undefined) return false;
@@ -227,7 +234,7 @@ export class ConnectionPool {
         operator === undefined ? this.#input({ kind: 'backlog', connection: id, bytes: 0 }) : operator.drained(),
       closed: (reason) => {
         operator?.closed(reason);
-        // A dropped one belongs to an earlier run, in which the same number meant another connection.
+        // A dropped connection belongs to an earlier incarnation, and its id may now mean another connection.
         if (this.#connections.get(id) !== connection) return;
         this.#connections.delete(id);
         this.#input({

@@ -65,7 +65,10 @@ function borderPortOf(env: Environment, lifecycle: NodeLifecycle, node: Member):
   };
 }
 
-/** The seed never leaves this machine. If it is lost, the mesh only has to update its list of site signing keys. */
+/**
+ * Returns the seed of this node's site signing key, creating and storing it on first use. The seed never leaves this
+ * machine. If it is lost, the mesh only has to update its list of site signing keys.
+ */
 function signingSeed(env: Environment, lifecycle: NodeLifecycle): Uint8Array {
   const stored = lifecycle.storage.state?.document('seat');
   if (stored?.length === 32) return stored;

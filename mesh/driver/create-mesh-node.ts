@@ -38,7 +38,7 @@ import { NodeLifecycle } from './node-lifecycle.ts';
 import { OperatorGateway, type OperatorHandler } from './operator/gateway.ts';
 import type { PortAnswer } from './port-probe.ts';
 
-/** A node that has not been started. */
+/** Creates a mesh node, which does nothing until `start` is called. */
 export function createMeshNode(options: MeshNodeOptions): MeshNode {
   return new RunningNode(options);
 }

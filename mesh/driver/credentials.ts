@@ -9,23 +9,29 @@ import type { Swarm } from '#mesh/node/swarm.ts';
 const LABEL = labelled('HCTH1:author');
 
 export interface Credentials {
-  /** By public key in hexadecimal. */
+  /** Returns the operator with this hexadecimal public key, if there is one. */
   operator(key: string): Operator | undefined;
   /** How an identity was removed from the mesh; undefined for a member or an unknown identity. */
   removal(aid: string): 'leave' | 'forget' | 'close' | 'bar' | undefined;
   /** The latest removed identity with this name, fingerprint or id. */
   findRemoved(reference: string): { readonly aid: string; readonly name: string } | undefined;
-  /** `since` is a time of the voters' wall clocks. */
+  /**
+   * Returns the invitations requested on a member, and the members admitted through it, from `since` on. `since` is a
+   * time of the voters' wall clocks.
+   */
   admittedThrough(aid: string, since: number): AdmittedThrough;
   /** The id of the invitation that a member joined with. */
   invitationOf(aid: string): string | undefined;
-  /** Empty without a mesh. */
+  /** Returns the mesh id in hexadecimal, or an empty string if this node is in no mesh. */
   meshId(): string;
-  /** The newest log entry that this node has applied; 0 without a mesh. */
+  /** Returns the index of the newest log entry that this node has applied; 0 if it is in no mesh. */
   commitIndex(): number;
   /** Signs with this node's current key. */
   sign(message: Uint8Array): Uint8Array;
-  /** Accepts every key that the node has had, so that a rotation ends no definition. Undefined if its keys are unknown here. */
+  /**
+   * Whether the signature is valid for any key that the node has had, so that a key rotation invalidates no signed
+   * definition. Undefined if the node's keys are unknown here.
+   */
   verify(aid: string, message: Uint8Array, signature: Uint8Array): boolean | undefined;
 }
 

@@ -37,9 +37,9 @@ interface Pending {
 /** What the loop needs from the node's lifecycle. */
 interface LoopHost {
   readonly isRunning: () => boolean;
-  /** False if the node went offline because the records cannot be written. */
+  /** Writes the records. Returns false if the node went offline because they cannot be written. */
   readonly persist: (records: readonly Persist[]) => boolean;
-  /** Why the disk does not allow this command now. */
+  /** Returns the fault with which to refuse this command because of the disk's state, or undefined if it may run. */
   readonly refusalOf: (command: Command) => Fault | undefined;
   readonly readPeer: (key: string) => Uint8Array | null;
   readonly restart: (atLeast: number, reason: StartReason, fresh: { readonly aside: string | null } | null) => void;
@@ -61,9 +61,12 @@ export class EffectLoop {
     refuse: (call, code, text) => this.input({ kind: 'refuse', call, code, text }),
     onInvalid: (from, method) => this.swarm?.monitor.countInvalid(from, method),
   });
-  /** Null before the start, between incarnations and after a failed write. */
+  /** The node's protocol state machine. Null before the start, between incarnations and after a failed write. */
   swarm: Swarm | null = null;
-  /** While this is set, the swarm is only read: it gets no input, and none of its effects is performed. */
+  /**
+   * The disk fault because of which the node is offline. While it is set, the swarm is only read: it gets no input, and
+   * none of its effects is performed.
+   */
   offline: Fault | undefined;
   readonly #env: Environment;
   readonly #events: NodeEvents;
@@ -97,7 +100,7 @@ export class EffectLoop {
     const swarm = this.swarm;
     if (swarm === null || this.offline !== undefined) return;
     this.#perform(swarm.step(input, this.#now()));
-    // After a failed write its state is ahead of the disk.
+    // After a failed write, the swarm's state is ahead of the disk and must not be published.
     if (this.swarm === swarm) this.#host.onStep(swarm);
   }
 
@@ -193,7 +196,10 @@ export class EffectLoop {
     else process.nextTick(this.#flush);
   }
 
-  /** A caller that just got its reply often writes again: the new entry then shares a frame with the last one's commit. */
+  /**
+   * Runs the queued commands and then flushes. A caller that just got its reply often writes again, and the new entry
+   * then shares a frame with the commit of the previous entry.
+   */
   readonly #decideAndFlush = (): void => {
     this.#decide();
     this.#flush();

@@ -11,10 +11,13 @@ import type { EventRecord } from '#mesh/node/state/views.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const NEWLINE = 10;
-/** A file never exceeds its limit by more than one batch, so a larger one was not written by the agent. */
+/**
+ * The largest event file that is read. A file never exceeds its rotation size by more than one batch, so a larger file
+ * was not written by the agent.
+ */
 const FILE_BYTES_MAX = 2 * LIMITS.eventFileBytesMax;
 
-/** Newest events in memory, all of them (bounded) on disk. */
+/** The node's event log: the newest events in memory, and a longer history in two rotated files. */
 export class EventRing {
   readonly #path: string;
   readonly #rotated: string;
@@ -23,7 +26,7 @@ export class EventRing {
   readonly #listeners = new Set<(event: EventRecord) => void>();
   #bytes = 0;
   #lost = 0;
-  /** The file ends in a torn line, so the next write must start a new one. */
+  /** Whether the file ends in an incomplete line, so that the next write must start a new line. */
   #torn = false;
   /** Why the files could not be read. Events are still kept in memory. */
   readonly problems: string[] = [];
@@ -52,7 +55,7 @@ export class EventRing {
     for (const event of events) for (const listener of this.#listeners) listener(event);
   }
 
-  /** Newest first. */
+  /** Returns the latest `limit` events, newest first. */
   recent(limit: number): readonly EventRecord[] {
     return this.#recent.slice(-limit).reverse();
   }

@@ -9,10 +9,10 @@ import type { StoredEvidence } from '#mesh/node/state/step.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
 const CONVICTION = 'proof-';
-/** Other files in the folder are ignored. */
+/** Matches the names of evidence files. Other files in the folder are ignored. */
 const NAME = /^[a-z]+-[0-9a-z]{16,80}$/;
 
-/** Everything that is kept, oldest first. */
+/** Reads all stored evidence, oldest first. */
 export function readEvidence(stateFolder: string, calls: DiskCalls = fs): readonly StoredEvidence[] {
   const out: StoredEvidence[] = [];
   for (const { name, path, bytes } of filesOf(join(stateFolder, 'evidence'), calls)) {
@@ -23,7 +23,10 @@ export function readEvidence(stateFolder: string, calls: DiskCalls = fs): readon
   return out;
 }
 
-/** Keep a piece, or replace the one of the same name; null removes it. */
+/**
+ * Stores an item of evidence, replacing any with the same name and evicting old items if the store is full. A null
+ * `record` removes the item.
+ */
 export function writeEvidence(
   stateFolder: string,
   name: string,

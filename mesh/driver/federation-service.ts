@@ -39,7 +39,9 @@ export class FederationService implements Federation {
     return this.#port.sites() ?? NO_SITES;
   }
 
-  /** `site.view?` */
+  /**
+   * Handles `site.view?` on the gateway: returns the live state of all sites, and the meshes that asked to federate.
+   */
   readonly onView = (): Uint8Array => {
     const { border } = this.#keeper;
     if (border === null) throw new Fault('RN-MESH-019', 'this node is not the gateway');
@@ -47,7 +49,7 @@ export class FederationService implements Federation {
     return encodeAnswer({ sites, applicants: border.applicants() } satisfies Live);
   };
 
-  /** `site.card`: creates the mesh's federation identity if it has none. */
+  /** Handles `site.card` on the leader: returns the mesh's federation identity, creating it if there is none. */
   readonly onCard = async (): Promise<Uint8Array> => {
     if (!this.#port.leads()) throw new Fault('RN-MESH-019', 'this node does not lead');
     if (!(await this.#keeper.seats.areSeated())) await this.#keeper.seats.seat();
@@ -56,7 +58,10 @@ export class FederationService implements Federation {
     return site;
   };
 
-  /** `site.ask`: a member's request, into the log. */
+  /**
+   * Handles `site.ask` on the gateway: commits a member's request to another mesh to the log, and returns the request's
+   * id.
+   */
   readonly onAsk = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     const fields = readFields(body);
     const to = fields.bytes('t', 32);
@@ -78,7 +83,9 @@ export class FederationService implements Federation {
     return id;
   };
 
-  /** `site.task`: a member's task call, passed on to a neighbour. */
+  /**
+   * Handles `site.task` on the gateway: forwards a member's task call to a neighbouring mesh, and returns the result.
+   */
   readonly onCall = async (request: Uint8Array): Promise<Uint8Array> => {
     const fields = readFields(request);
     const site = fields.text('t', 64);

@@ -17,31 +17,31 @@ export interface BehindView {
   readonly capability: SiteSummary | null;
 }
 
-/** What only the gateway knows of another mesh. */
+/** The live state of another mesh and its connection, which only the gateway has. */
 export interface SiteLive extends Omit<SiteReading, 'aid' | 'news'> {
-  /** Its total capabilities; null if it does not report them. */
+  /** The other mesh's total capabilities; null if it does not report them. */
   readonly capability: SiteSummary | null;
   readonly behind: readonly BehindView[];
 }
 
-/** Another mesh: one peer, whatever is behind it. */
+/** A federated mesh, which is seen as a single peer however many machines it has. */
 export interface SiteView {
   readonly aid: string;
   readonly fingerprint: string;
   readonly name: string;
   readonly doors: readonly string[];
-  /** What it may use here. */
+  /** The permissions that the other mesh has in this mesh. */
   readonly exports: readonly string[];
-  /** The requests and responses queued for it. */
+  /** The number of requests and responses that are queued for the other mesh. */
   readonly waiting: number;
-  /** Null while the gateway cannot be asked. */
+  /** The live connection state; null while the gateway cannot be asked. */
   readonly live: SiteLive | null;
 }
 
 /** A request to another mesh. */
 export interface AskedView {
   readonly id: string;
-  /** The mesh that it goes to. */
+  /** The mesh to which the request is addressed. */
   readonly to: { readonly aid: string; readonly name: string };
   readonly job: string;
   readonly by: string;
@@ -58,7 +58,7 @@ export interface AskedView {
 export interface FederationView {
   /** This mesh's federation identity; null if it has none. */
   readonly self: { readonly aid: string; readonly fingerprint: string; readonly seats: number } | null;
-  /** The current gateway, which other meshes never learn. */
+  /** The name of the current gateway node, which other meshes never learn. Null if there is no leader. */
   readonly gateway: string | null;
   readonly sites: readonly SiteView[];
   readonly applicants: readonly Applicant[];
@@ -69,11 +69,14 @@ export interface Federation {
   view(): Promise<FederationView>;
   /** The neighbours in this node's copy of the log, without live state. */
   sites(): readonly SiteView[];
-  /** A task call to the neighbour with this identity. */
+  /** Sends a task call to the neighbouring mesh with this identity, and returns its response or failure. */
   call(site: string, body: Uint8Array): Promise<CallResult>;
   /** Registers the handler of the neighbours' task calls. */
   serve(handler: SiteCallHandler): void;
-  /** The card of this mesh, with these addresses of its border on it. */
+  /**
+   * Returns this mesh's card: the text with its identity, name and these federation addresses, which its owner gives to
+   * another mesh's owner.
+   */
   card(doors: readonly string[]): Promise<string>;
   /** Parses a card, or finds the card of an applicant mesh by its fingerprint. */
   read(typed: string): Promise<SiteCard>;

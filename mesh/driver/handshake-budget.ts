@@ -5,11 +5,11 @@ import type { Entropy } from '#core/random/random.ts';
 import { GATE_LIMITS } from '#mesh/session/limits.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 
-/** The fastest sample is used, because slower ones were disturbed. */
+/** The number of timed handshakes. The fastest is used, because other load slowed the rest. */
 const SAMPLES = 3;
 const PER_SECOND_MIN = 2;
 
-/** Handshakes per second. */
+/** Returns how many handshakes per second this machine can perform within its CPU budget for unknown peers. */
 export function measureHandshakeBudget(crypto: CryptoPort, entropy: Entropy): number {
   const sign = crypto.signKey(entropy(32));
   const other = crypto.dhKey(entropy(32)).publicKey;

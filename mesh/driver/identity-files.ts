@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import { attempt, type DiskCalls, readWholeFile, replaceFile, writeAll } from '#core/node/disk.ts';
 
-/** Bytes of an identity file: cover, facts, a sealed log of 64 events. */
+/** The largest identity file: its header, hardware facts, and an encrypted key log of 64 events. */
 const BYTES_MAX = 49_152;
 
 export class IdentityFiles {
@@ -29,7 +29,9 @@ export class IdentityFiles {
     return readWholeFile(this.#copyPath, BYTES_MAX, this.#calls);
   }
 
-  /** Call `eraseCopy` first, unless `sealed` is the copy. */
+  /**
+   * Replaces the identity file atomically. Call `eraseCopy` first, unless `sealed` is the content of the backup copy.
+   */
   replace(sealed: Uint8Array): void {
     replaceFile(this.path, sealed, undefined, this.#calls);
   }
@@ -53,7 +55,10 @@ export class IdentityFiles {
   }
 }
 
-/** Best effort, because an SD card may keep the old cells (docs/reference/security.md). */
+/**
+ * Overwrites the first `bytes` of a file with zeros, and syncs it. This is best effort, because an SD card may keep the
+ * old cells (docs/reference/security.md).
+ */
 export function wipe(descriptor: number, bytes: number, calls: DiskCalls): void {
   writeAll(descriptor, new Uint8Array(bytes), calls, 0);
   calls.fsyncSync(descriptor);

@@ -62,7 +62,7 @@ export class IdentityKeeper {
     return nextSeed === null ? { where: 'away', ...common, place: nextKeyPlace } : { where: 'device', ...common };
   }
 
-  /** The next key as text; a fault where it has left the device. */
+  /** Returns the key for the next rotation as text. Throws a fault if that key is no longer on this device. */
   nextKeyText(): string {
     const { established, nextSeed } = this.#identity;
     if (nextSeed === null)
@@ -88,7 +88,10 @@ export class IdentityKeeper {
     await this.#store({ ...this.#identity, nextSeed: null, nextKeyPlace: place }, 'wipe former');
   }
 
-  /** Validates a rotation without performing it. Throws if it is not possible. */
+  /**
+   * Validates a key rotation without performing it, and returns the seed of the new key. Throws if the rotation is not
+   * possible.
+   */
   plan(given: NextKey | null, log: Established = this.#identity.established): Uint8Array {
     const wrong = given === null ? undefined : nextKeyFault(this.#crypto, log, given);
     if (wrong !== undefined) throw new Fault('RN-MESH-060', wrong);
@@ -126,7 +129,10 @@ export class IdentityKeeper {
     return { event: rotated.event, number: rotated.identity.established.rotations };
   }
 
-  /** `former`: whether to overwrite the replaced file's contents. That is worth a write only if they hold a key that must leave the device. */
+  /**
+   * Encrypts and stores the identity. `former` selects whether the replaced file's contents are overwritten, which is
+   * worth a write only if they hold a key that must leave the device.
+   */
   async #store(identity: Identity, former: 'wipe former' | 'keep former'): Promise<void> {
     const file = this.#files.read();
     const binding = await bindingFor(this.#source, file);

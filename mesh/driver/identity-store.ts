@@ -20,7 +20,10 @@ import type { LocalIdentity } from '#mesh/session/host.ts';
 import { IdentityFiles } from './identity-files.ts';
 import type { NodeState } from './node-state.ts';
 
-/** The binding itself, or how to get it: a machine must open an identity with the kind it was sealed with. */
+/**
+ * A hardware binding, or a function that returns one. The function receives the kind of the existing identity file,
+ * which must be opened with the kind that it was sealed with.
+ */
 export type BindingSource =
   | HardwareBinding
   | ((existing: BindingKind | null, digest?: Uint8Array) => HardwareBinding | Promise<HardwareBinding>);
@@ -30,7 +33,7 @@ export interface OpenedIdentity {
   readonly origin: 'created' | 'opened' | 'replaced';
   /** Set if the stored identity was sealed on other hardware. */
   readonly mismatch: { readonly aid: Aid; readonly changed: readonly string[] } | null;
-  /** The file was damaged or missing, and its copy has replaced it. */
+  /** Whether the identity file was damaged or missing, and was restored from its copy. */
   readonly isRestored: boolean;
 }
 
@@ -134,8 +137,8 @@ export interface StartedIncarnation {
 }
 
 /**
- * Begin the next incarnation: durable before anything is signed in it.
- * @param atLeast what peers have proved, or 0
+ * Starts the next incarnation, and stores its number durably before anything is signed in it.
+ * @param atLeast the lowest incarnation number allowed by what peers have proved, or 0
  */
 export function startIncarnation(
   state: NodeState,

@@ -24,7 +24,10 @@ export interface NamedIdentity {
 
 export type TrustExplanation = { readonly peer: NodeView } & TrustAccount;
 
-/** Methods that need approval resolve when their request is in the log; `highRiskRequest` shows its progress. */
+/**
+ * The commands of a mesh node. A method that needs approval resolves when its request is in the log; `highRiskRequest`
+ * shows its progress.
+ */
 export abstract class MeshCommands {
   protected abstract command<Value>(command: Command): Promise<Value>;
 
@@ -41,7 +44,9 @@ export abstract class MeshCommands {
     await this.command({ kind: 'revoke-invitation', tokenId });
   }
 
-  /** `fingerprint` must be complete (16 characters, separators optional). */
+  /**
+   * Approves a machine that waits for admission. `fingerprint` must be complete (16 characters, separators optional).
+   */
   async approve(fingerprint: string, replaces?: string): Promise<AdmissionRequest> {
     return this.command<AdmissionRequest>({
       kind: 'approve',
@@ -69,12 +74,12 @@ export abstract class MeshCommands {
     return this.command({ kind: 'bar', who: aidOrName, reason });
   }
 
-  /** Lifts a ban. A conviction remains. */
+  /** Lifts a ban. A ban for signing conflicting statements cannot be lifted. */
   async unbar(aidOrName: string): Promise<Ordered<NamedIdentity>> {
     return this.command({ kind: 'unbar', who: aidOrName });
   }
 
-  /** Adds a voter once it has caught up with the log, or removes one. The last cannot be removed. A `witness` leads only if no other voter can. */
+  /** Makes a member a voter once it has caught up with the log. A `witness` leads only if no other voter can. */
   async addVoter(aidOrName: string, witness: boolean): Promise<Ordered<NamedIdentity>> {
     return this.command({ kind: 'add-voter', who: aidOrName, witness });
   }
@@ -152,12 +157,12 @@ export abstract class MeshCommands {
     return this.command({ kind: 'set-quorum', command, quorum });
   }
 
-  /** The history from which a peer's trust follows, and its offline-checkable export. */
+  /** Returns the history from which a peer's trust score is computed, with an export that can be verified offline. */
   async explainTrust(aidOrName: string): Promise<TrustExplanation> {
     return this.command<TrustExplanation>({ kind: 'explain-trust', who: aidOrName });
   }
 
-  /** Round trip through the authenticated link; used by `doctor` and the benchmarks. */
+  /** Measures the round-trip time to a member over the authenticated link. Used by `doctor` and the benchmarks. */
   async ping(aidOrName: string): Promise<{ rttMs: number }> {
     return this.command<{ rttMs: number }>({ kind: 'ping', who: aidOrName });
   }

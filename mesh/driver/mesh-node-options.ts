@@ -15,41 +15,49 @@ export interface MeshNodeOptions {
   /** State folder, made with mode 0700 where it does not exist. */
   readonly stateDirectory: string;
   readonly binding: BindingSource;
-  /** What this machine is called until `announceSelf` says otherwise. */
+  /** The node's name until `announceSelf` sets another. */
   readonly name: string;
-  /** TCP port; 0 for any. */
+  /** The TCP port for members; 0 for any free port. */
   readonly port?: number;
-  /** TCP port for other meshes, used as soon as one is known. */
+  /** The TCP port for federated meshes. It is opened only once this mesh has a federation identity. */
   readonly borderPort?: number;
   /** Addresses to listen on; all of the machine's by default. */
   readonly listenHosts?: readonly string[];
-  /** `robonet 0.1.0`, for the boot event. */
+  /** The software name and version to record in the boot event, such as `robonet 0.1.0`. */
   readonly software?: string;
   readonly capabilities?: Capabilities;
-  /** Typed addresses of members. */
+  /** Addresses of members that the user has configured, to be tried at startup. */
   readonly peers?: readonly string[];
-  /** Speeds up the clock. Refused unless the mesh's trust profile is `lab`. */
+  /**
+   * The factor by which the clock is sped up. A rate other than 1 is refused unless the mesh's trust profile is `lab`.
+   */
   readonly clockRate?: number;
   readonly clock?: DriverClock;
   readonly crypto?: CryptoPort;
   readonly entropy?: Entropy;
   readonly transport?: Transport;
-  /** The disk under the state folder; tests record what goes through it, or let it fail. */
+  /** The system calls used on the state folder. Tests substitute calls that record or fail. */
   readonly disk?: DiskCalls;
-  /** What members may send per second by level T0 … T4 (default: `LEVEL_RATES`). */
+  /** The rate limits for members, by trust level T0 to T4. Defaults to `LEVEL_RATES`. */
   readonly rates?: readonly LevelRate[];
   /** The minimum trust level of every member, for tests and benchmarks. */
   readonly levelFloor?: TrustLevel;
   /** Overrides the snapshot interval, for tests. All members must use the same value. */
   readonly snapshots?: SnapshotPace;
   readonly log?: Log;
-  /** With this listener the node outlasts a full or unwritable disk. Without it, a failed write is fatal. */
+  /**
+   * Called when the disk's state changes. If this listener is set, the node survives a full or unwritable disk;
+   * otherwise a failed write is fatal.
+   */
   readonly onDiskState?: (state: DiskState) => void;
-  /** The node cannot go on (state could not be written). By default the error is thrown outside of any caller. */
+  /**
+   * Called when the node must stop because its state could not be written. Without it, the error is only thrown,
+   * outside of any caller.
+   */
   readonly fatal?: (error: unknown) => void;
 }
 
-/** The default port. */
+/** The default TCP port for connections between members. */
 export const MESH_PORT = 7_411;
 
 /** The default port for other meshes: the only one that has to be reachable from outside. */

@@ -36,18 +36,18 @@ import type { Store } from './store/store.ts';
 export interface AddressHint {
   readonly host: string;
   readonly port: number;
-  /** Mesh tag (16 hex digits) the hint claims, null for unknown. */
+  /** The mesh tag (16 hex digits) to which the node at this address claims to belong; null if unknown. */
   readonly meshTag: string | null;
   readonly origin: 'mdns' | 'typed' | 'cache' | 'gossip';
 }
 
 /** The options of a key rotation. */
 export interface RotationOrder {
-  /** The next key, where it is not on the device. */
+  /** The key to rotate to; null to use the next key that is stored on the device. */
   readonly nextKey: NextKey | null;
-  /** Sign with the next key alone, because the current one may be stolen or lost. */
+  /** Whether to sign the rotation with the next key alone, because the current key may be stolen or lost. */
   readonly recovery: boolean;
-  /** Recovery on another device: the identity to take over. */
+  /** The identity to take over, for a recovery on another device; otherwise null. */
   readonly document: ReadIdentity | null;
   readonly dryRun: boolean;
 }
@@ -55,28 +55,31 @@ export interface RotationOrder {
 export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   /** Load state, advance the incarnation durably, listen. Throws a Fault when state cannot be trusted or written. */
   start(): Promise<void>;
-  /** Say BYE on every link, flush, close. */
+  /** Sends BYE on every link, flushes the pending data and closes the node. */
   stop(): Promise<void>;
-  /** The port really listened on. */
+  /** The TCP port on which the node is listening. */
   readonly port: number;
 
-  /** Takes time in proportion to the number of members. */
+  /** Returns the status of this node and all members. Takes time in proportion to the number of members. */
   status(): StatusView;
   ownStatus(): OwnStatusView;
-  /** One entry of `status().nodes`. */
+  /** Returns one member's entry of `status().nodes` without building the whole status; undefined if it is unknown. */
   memberView(aid: string): NodeView | undefined;
   /** The remaining leader lease: 0 without one, unlimited for a sole voter. */
   leaseMs(): Millis;
   /** The remote host of the link to a member, as observed by this node; null without a link. */
   linkedHost(aid: string): string | null;
-  /** Newest first, at most `limit`. */
+  /** Returns the latest `limit` events, newest first. */
   recentEvents(limit: number): readonly EventRecord[];
   /** Calls back for every new event until the returned function is called. */
   onEvent(listener: (event: EventRecord) => void): () => void;
 
-  /** Found a mesh of one. Fault when this node already belongs to one. */
+  /** Founds a new mesh with this node as its only member. Rejects if the node already belongs to a mesh. */
   found(options: FoundOptions): Promise<StatusView>;
-  /** Resolves when admitted with a token, or when waiting in a lobby. Rejects with the refusal. */
+  /**
+   * Joins a mesh. Resolves when the node is admitted with a token, or is waiting for approval. Rejects if it is
+   * refused.
+   */
   join(options: JoinOptions): Promise<StatusView>;
   /**
    * Leaves the mesh: commits the departure if the log is reachable, then deletes the local mesh state. `votersLost` allows it without a quorum, and only then.
@@ -91,7 +94,7 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
 
   readonly approvals: Approvals;
   readonly credentials: Credentials;
-  /** Receives each connection on which an operator has authenticated. */
+  /** Registers the handler that receives each connection on which an operator has authenticated. */
   serveOperators(handler: OperatorHandler): void;
 
   /** Per-peer traffic counters and signed reports; undefined while the node is not running. */
@@ -99,18 +102,21 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
   /** Replaces the restrictions on peers, by identity. They last until the node's next incarnation. */
   restrict(restrictions: ReadonlyMap<string, Restriction>): void;
 
-  /** Other meshes. */
+  /** The interface to federated meshes. */
   readonly federation: Federation;
 
-  /** Rotations of this node's key so far, and where the key of the next one is. */
+  /** Returns how often this node's key has been rotated, and where the key for the next rotation is stored. */
   identity(): { readonly rotation: number; readonly nextKey: NextKeyWhere };
   /** The public identity document of a member, or of this node (null). */
   identityDocument(aidOrName: string | null): Promise<IdentityDocument>;
-  /** This node's identity document with its next key. A secret, for paper, escrow or a USB stick. */
+  /**
+   * Returns this node's identity document including its next key. The result is a secret, to be kept on paper, in
+   * escrow or on a USB stick.
+   */
   exportNextKey(): Promise<IdentityDocument>;
   /** Deletes the local next key, after it has been stored elsewhere. */
   letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void>;
-  /** Rotate this node's key, or say whether it could be (`dryRun`). */
+  /** Rotates this node's key or, with `dryRun`, only checks that it can be rotated. */
   rotate(order: RotationOrder): Promise<{ readonly rotation: number; readonly aid: string }>;
 
   /** Approves or denies a request on this voter, by id prefix. */
@@ -135,13 +141,16 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
 
   announceSelf(facts: SelfFacts): void;
   hint(address: AddressHint): void;
-  /** Call when an interface changes. Probes every link, and dials all unlinked members at once. */
+  /** Probes every link, and dials all unconnected members at once. Call it when a network interface changes. */
   networkChanged(): void;
   /** Moves to another port and keeps the open links. Throws, and changes nothing, if the port cannot be opened. */
   listenOn(port: number): Promise<void>;
   /** Whether a linked member accepts a new connection on this port. */
   canDial(aid: string, port: number): Promise<boolean>;
-  /** What answers at an offline member's `HOST:PORT`. */
+  /**
+   * Probes an offline member's `HOST:PORT`, and returns whether it is open, closed or unreachable, or which disk fault
+   * the member reports.
+   */
   probePort(address: string): Promise<PortAnswer>;
   /**
    * Calls a method on a peer. The request is encoded before this returns. Byte strings in the response are views into the receive buffer: copy those that are
@@ -159,11 +168,14 @@ export interface MeshNode extends Pick<MeshCommands, keyof MeshCommands> {
     handler: (question: Request, from: string) => Promise<Response> | Response,
     access?: Access,
   ): void;
-  /** Why a member lacks this access here, with the command that resolves it; null where it has it. */
+  /**
+   * Returns why a member lacks this access on this node, with the command that resolves it. Returns null if the member
+   * has the access.
+   */
   accessRefusal(aid: string, access: Access): string | null;
-  /** {@link ask} with opaque bytes. */
+  /** Calls a method on a peer like {@link ask}, with raw bytes as request and response. */
   request(aidOrName: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;
-  /** {@link serve} with opaque bytes. */
+  /** Serves a method like {@link serve}, with raw bytes as request and response. */
   handle(
     verb: string,
     handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array,

@@ -12,7 +12,10 @@ const FRESH_MS = 1_000;
 const MISS_MS = 10;
 const COMPLETE = 0x2;
 
-/** The complete entries of a table in the kernel's form; several interfaces may know one address, the first counts. */
+/**
+ * Parses the text of /proc/net/arp into MAC addresses by IP address, skipping incomplete entries. If several interfaces
+ * list an address, the first entry is used.
+ */
 export function parseNeighbours(text: string): ReadonlyMap<string, string> {
   const macs = new Map<string, string>();
   for (const line of text.split('\n').slice(1)) {
@@ -39,7 +42,7 @@ export class NeighbourTable {
   }
 }
 
-// A system without such a table, or a sandbox without /proc: machines are told apart by address alone.
+// Without /proc/net/arp, as in a sandbox, the table is empty and machines are distinguished by IP address alone.
 function readTable(): ReadonlyMap<string, string> {
   return parseNeighbours(trySystemCall(() => readFileSync(PATH, 'latin1')) ?? '');
 }

@@ -43,7 +43,7 @@ export class NodeLifecycle {
   readonly #calls: DiskCalls;
   #facts: SelfFacts;
   #running = false;
-  /** A write has failed, so nothing more is written. */
+  /** Whether a write has failed fatally, after which nothing more is written. */
   #failed = false;
   #handshakesPerSecond = 2;
   #restarting: Promise<void> | null = null;
@@ -142,7 +142,10 @@ export class NodeLifecycle {
     });
   }
 
-  /** Between incarnations it is the last one's, because features read it from timers, where an error would end the agent. */
+  /**
+   * Returns the node's status, or undefined if it is not running. During a restart it returns the previous
+   * incarnation's status, because features read it from timers, where an error would end the agent.
+   */
   status(): StatusView | undefined {
     return this.loop.swarm?.status() ?? (this.#restarting === null ? undefined : this.#statusBeforeRestart);
   }

@@ -44,7 +44,7 @@ export class NodeState {
   readonly folder: string;
   /** The disk calls, which the identity files use too. */
   readonly calls: DiskCalls;
-  /** The identity that runs on this state; null before it does. */
+  /** The identity that is using this state; null until an incarnation has started. */
   owner: Uint8Array | null = null;
   readonly repairs: Repair[] = [];
   /** Signs the summary of pruned statements. Nothing is pruned without it. */
@@ -107,7 +107,7 @@ export class NodeState {
     return [...this.#peerRecords.values()];
   }
 
-  /** Own statements, oldest first; boot events among them. */
+  /** This node's own signed statements, including its boot events, oldest first. */
   get statements(): readonly Uint8Array[] {
     return this.#statementRecords;
   }
@@ -116,7 +116,7 @@ export class NodeState {
     return this.#documents.get(name) ?? null;
   }
 
-  /** The evidence store; each piece is verified again before it counts. */
+  /** Reads the stored evidence. The caller verifies each item again before using it. */
   evidence(): readonly StoredEvidence[] {
     return readEvidence(this.folder, this.calls);
   }
@@ -223,7 +223,7 @@ export class NodeState {
     if (this.#ledgerRecords.length > 0) this.#ledger.rewriteKeeping(this.#ledgerRecords);
   }
 
-  /** The identity that was leaving when the power went; undefined where none was. */
+  /** The identity whose departure from the mesh was interrupted, as by a power cut; undefined if there is none. */
   get leaving(): Uint8Array | undefined {
     const bytes = readWholeFile(this.#leavingPath, DOCUMENT_BYTES_MAX, this.calls);
     return bytes === undefined ? undefined : (unwrapDocument(this.#crypto, bytes) ?? new Uint8Array(32));

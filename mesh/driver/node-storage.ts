@@ -49,11 +49,14 @@ export class NodeStorage {
     return this.#keeper;
   }
 
-  /** Opens the folder, or opens it again while keeping the lock. A lock taken on a disk that is not durable counts only until then. */
+  /**
+   * Opens the state folder, or reopens it while keeping its lock. With `isDurable` false the lock is not really on
+   * disk, so the next call takes it again.
+   */
   open(folder: string, disk: DiskCalls, isDurable = true): NodeState {
     const earlier = this.#state;
     this.#state = null;
-    // Its fault is why the folder is opened again.
+    // Closing may fail with the very fault because of which the folder is being reopened.
     unlessRefused(() => earlier?.close());
     let state: NodeState;
     try {
@@ -75,7 +78,7 @@ export class NodeStorage {
     return state;
   }
 
-  /** Opens or creates the identity. True if it has run before. */
+  /** Opens or creates the node's identity. Returns true if that identity has run before. */
   async openIdentity(state: NodeState): Promise<boolean> {
     const { stateDirectory, binding } = this.#env.options;
     const opened = await openOrCreateIdentity(
@@ -116,7 +119,7 @@ export class NodeStorage {
     state.departed();
   }
 
-  /** Writes the next incarnation durably and builds its node; null once the folder is closed. */
+  /** Durably starts the next incarnation and returns its state machine. Returns null if the state folder is closed. */
   incarnate(atLeast: number, reason: StartReason, spokenBefore: boolean, live: LiveOptions): Swarm | null {
     const state = this.#state;
     const identity = this.#keeper?.identity;
@@ -221,7 +224,10 @@ export class NodeStorage {
     return isSelf;
   }
 
-  /** On different hardware the stored membership is not this identity's. Request admission under the new one. */
+  /**
+   * Returns the records that discard the stored membership, which belongs to a previous identity, and request admission
+   * under the new identity.
+   */
   #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[] | null): readonly Persist[] {
     const old = aidText(aid);
     const what = changed?.length === 0 ? 'its hardware' : (changed?.join(', ') ?? 'the identity file');

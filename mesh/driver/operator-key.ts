@@ -34,7 +34,7 @@ export function parsePublicKey(text: string): Uint8Array {
   });
 }
 
-/** Null if the user has no key. */
+/** Reads the invoking user's operator key. Returns null if the user has none. */
 export function loadOperatorKey(env: Environment): OperatorKey | null {
   return withKeyFile(env, (path) => (existsSync(path) ? read(path) : null));
 }
@@ -62,7 +62,7 @@ export function ensureOperatorKey(env: Environment): OperatorKey {
   });
 }
 
-/** May ask for the key's passphrase. */
+/** Returns a signer for the invoking user's operator key. May prompt for the key's passphrase. */
 export async function operatorSigner(env: Environment): Promise<Signer> {
   const file = loadOperatorKey(env);
   if (file === null) throw new Fault('RN-MESH-131', 'you have no operator key');

@@ -2,7 +2,10 @@
 import { fixedInterfaces, isContainerInterface } from '#core/node/own-interfaces.ts';
 import { type Address, isLocalAddress } from '#mesh/membership/address-policy.ts';
 
-/** The addresses listened on; for a wildcard, those of the interfaces. Peers keep only the first few, so IPv4 and private ones come first. */
+/**
+ * Returns the addresses on which this node listens; for a wildcard, those of its interfaces. Peers keep only the first
+ * few, so IPv4 and private addresses come first.
+ */
 export function ownAddresses(
   listenHosts: readonly string[] | undefined,
   port: number,

@@ -1,6 +1,7 @@
 /**
- * What the port of an offline member shows. A node that cannot write its state signs nothing, so it gives the reason in one line of plain text
- * to a client that stays silent. The line is not authenticated: it words a problem and decides nothing.
+ * Probes the port of an offline member. A node that cannot write its state signs nothing, so it sends the reason as one
+ * line of plain text to a client that stays silent. The line is not authenticated: it is only shown to users, and
+ * decides nothing.
  */
 import type { Millis } from '#core/time/time.ts';
 import { probePort } from '#mesh/transport/probe.ts';
@@ -9,10 +10,16 @@ import type { Address, Connection, Transport } from '#mesh/transport/transport.t
 const REASONS = ['disk-full', 'disk-read-only'] as const;
 export type OfflineReason = (typeof REASONS)[number];
 
-/** `closed`: a machine refuses the connection. `open`: it accepts, and gives no reason. */
+/**
+ * The result of probing an offline member's port: the disk fault that it reports, `closed` if the connection is
+ * refused, `open` if it is accepted without a reason, or `unreachable`.
+ */
 export type PortAnswer = OfflineReason | 'closed' | 'open' | 'unreachable';
 
-/** Members and operators send their first bytes at once, so they do not get the line. */
+/**
+ * How long a client must stay silent before an offline node sends it the reason. Members and operators send their first
+ * bytes at once, so they never get it.
+ */
 export const SILENT_CLIENT_MS: Millis = 150;
 const PROBE_MS: Millis = 600;
 

@@ -1,4 +1,4 @@
-/** Names an operator in the high-risk requests that some work makes. */
+/** Tracks the operator on whose behalf asynchronous work runs, so that its high-risk requests name that operator. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 const scopes = new AsyncLocalStorage<{ operator: string | undefined }>();

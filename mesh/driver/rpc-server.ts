@@ -10,7 +10,7 @@ import type { Access } from '#mesh/trust/rights.ts';
 export interface ResponsePort {
   answer(call: number, shape: Shape<unknown>, answer: unknown): void;
   refuse(call: number, code: string, text: string): void;
-  /** A peer called an unknown method, or (null) sent a malformed request. */
+  /** Called when a peer calls an unknown method or, with `method` null, sends a malformed request. */
   onInvalid(from: string, method: string | null): void;
 }
 
@@ -36,7 +36,10 @@ export class RpcServer {
     this.#served.set(verb.name, { verb, handler, access });
   }
 
-  /** Any member may learn that a verb is unknown. */
+  /**
+   * Returns the access that a caller needs for a method. An unknown method needs only membership, so any member may
+   * learn that it is unknown.
+   */
   readonly accessOf = (name: string): Access => this.#served.get(name)?.access ?? 'member';
 
   /** Serves a call. Returns whether it was answered synchronously. */

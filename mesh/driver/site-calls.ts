@@ -2,10 +2,10 @@
 import { SECOND } from '#core/time/time.ts';
 import type { BorderEffects, BorderInput, CallResult } from '#mesh/border/step.ts';
 
-/** Shorter than a member's wait for the gateway. */
+/** The timeout of a task call to another mesh. It is shorter than the time that a member waits for the gateway. */
 const CALL_MS_MAX = 12 * SECOND;
 
-/** `site` is the caller's identity. The other mesh never sees why a handler failed. */
+/** Handles a task call from the mesh whose identity is `site`. That mesh never learns why a handler failed. */
 export type SiteCallHandler = (site: string, body: Uint8Array) => Promise<Uint8Array>;
 
 type Input = (input: BorderInput) => void;

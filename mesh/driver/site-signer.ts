@@ -32,10 +32,13 @@ export class SiteSigner {
     return this.#key;
   }
 
-  /** `site.seat`: returns this voter's public site key. */
+  /** Handles `site.seat`: returns this voter's public site signing key. */
   readonly onKeyRequest = (): Uint8Array => this.#seat.publicKey.slice();
 
-  /** `site.sign`: signs a new list of site keys. It asks each voter for its key, because the leader could substitute its own. */
+  /**
+   * Handles `site.sign`: signs a new list of site keys. It first asks each voter for its key, because the leader could
+   * have substituted keys of its own.
+   */
   readonly onSign = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     this.#mustLead(from);
     const { crypto } = this.#port;
@@ -51,7 +54,7 @@ export class SiteSigner {
     });
   };
 
-  /** `site.stand`: signs that the leader represents the mesh on one connection. */
+  /** Handles `site.stand`: signs that the leader represents the mesh on one federation connection. */
   readonly onStand = (body: Uint8Array, from: string): Uint8Array => {
     this.#mustLead(from);
     const seats = this.#port.sites()?.seats;

@@ -43,7 +43,10 @@ function write(path: string, text: string, calls: DiskCalls): boolean {
   }
 }
 
-/** Two processes may find the same stale lock. The second must not remove the lock that the first has since created. */
+/**
+ * Removes a stale lock that contains `holder`. Two processes may find the same stale lock, so a lock that the other has
+ * created since is put back.
+ */
 function removeStale(path: string, holder: string, calls: DiskCalls): void {
   const aside = `${path}.stale-${process.pid}`;
   try {
@@ -86,7 +89,10 @@ function release(path: string, own: string, calls: DiskCalls): void {
   if (read(path, calls) === own) removeFile(path, calls);
 }
 
-/** An incomplete lock can only result from a power cut, because locks are created atomically. */
+/**
+ * Whether the process that wrote a lock is still running. An incomplete lock counts as stale: locks are created
+ * atomically, so only a power cut can cause one.
+ */
 function isAlive(pid: number, started: string | undefined, boot: string | undefined): boolean {
   if (!Number.isInteger(pid) || pid <= 0 || started === undefined || boot !== bootOfMachine()) return false;
   return startTimeOf(pid) === started;
@@ -103,7 +109,10 @@ export function startTimeOf(pid: number): string | undefined {
   return state === 'Z' && threads === '1' ? undefined : startTime;
 }
 
-/** The kernel's name for this boot: process numbers and start times repeat from one boot to the next. */
+/**
+ * Returns the kernel's unique id of this boot, which is needed because process ids and start times repeat from one boot
+ * to the next.
+ */
 export function bootOfMachine(): string {
   return fromKernel('/proc/sys/kernel/random/boot_id')?.trim() ?? 'unknown';
 }

@@ -29,7 +29,7 @@ export class DiskGuard {
   #state: DiskState = { mode: 'ok' };
   #fullness: Fullness = 'ample';
   #timer: NodeJS.Timeout | undefined;
-  /** Recent attempts to resume. Each doubles the wait for the next. */
+  /** The number of recent attempts to resume writing. Each attempt doubles the wait for the next. */
   #attempts = 0;
   #attemptedAt = -Infinity;
 
@@ -39,7 +39,7 @@ export class DiskGuard {
     this.#host = host;
   }
 
-  /** Why nothing is written now. */
+  /** The disk fault because of which the node is not writing; undefined while it writes normally. */
   get fault(): Fault | undefined {
     return 'fault' in this.#state ? this.#state.fault : undefined;
   }
@@ -61,7 +61,7 @@ export class DiskGuard {
     clearInterval(this.#timer);
   }
 
-  /** A new incarnation assumes an ample disk. */
+  /** Reports the disk's fullness again after a restart, because a new incarnation assumes that there is ample space. */
   onIncarnation(): void {
     this.#fullness = 'ample';
     if (this.fault === undefined) this.#look();

@@ -9,7 +9,7 @@ import { Reserve, unlessRefused } from './reserve.ts';
 
 export interface DiskReading {
   readonly fullness: Fullness;
-  /** Why the log should not be written now. */
+  /** The reason why the log should not be written now; undefined if it can be. */
   readonly fault: Fault | undefined;
 }
 
@@ -23,7 +23,10 @@ export class DiskMonitor {
     this.reserve = new Reserve(folder);
   }
 
-  /** Also refills the reserve if there is room. The first look writes only a part of it, to keep the start short. */
+  /**
+   * Measures the disk, and refills the reserve file if there is space. The first call writes only a part of the
+   * reserve, to keep startup short.
+   */
   look(): DiskReading {
     const { bsize = 0, blocks = 0, bavail = 0 } = unlessRefused(() => fs.statfsSync(this.#folder)) ?? {};
     if (blocks === 0) return { fullness: 'ample', fault: undefined };
@@ -47,7 +50,10 @@ export class DiskMonitor {
     return outcome === true;
   }
 
-  /** After an error, ext4 may refuse writes while access(2) still allows them. */
+  /**
+   * Returns a fault if the log file cannot be opened for writing. It really opens the file, because after an error ext4
+   * may refuse writes that access(2) still allows.
+   */
   #readOnlyFault(): Fault | undefined {
     const path = join(this.#folder, 'ledger.journal');
     try {

@@ -3,9 +3,9 @@ import { type Fault, isFault } from '#core/errors/fault.ts';
 import type { Persist } from '#mesh/node/state/step.ts';
 
 /**
- * `full`: everything works, but the node does not lead if another voter can.
- * `paused`: it stays connected, but neither follows the log nor signs a statement.
- * `offline`: it shows what is on its disk and says nothing to other nodes.
+ * How a node operates given the state of its disk. `full`: everything works, but the node does not lead if another
+ * voter can. `paused`: it stays connected, but neither follows the log nor signs statements. `offline`: it serves its
+ * stored state locally, and sends nothing to other nodes.
  */
 export type DiskState =
   | { readonly mode: 'ok' | 'full' }
@@ -15,11 +15,17 @@ export function isWriteFault(error: unknown): error is Fault {
   return (['RN-MESH-102', 'RN-MESH-103', 'RN-MESH-106'] as const).some((code) => isFault(error, code));
 }
 
-/** Records that promise nothing to another node, and that a power cut may lose anyway. */
+/**
+ * Holds records in memory while the disk cannot be written. It takes only records that promise nothing to another node,
+ * and that a power cut may lose anyway.
+ */
 export class DeferredRecords {
   readonly #newest = new Map<string, Persist>();
 
-  /** False if one of them must be durable before the node goes on. */
+  /**
+   * Keeps the records for a later write. Returns false, and keeps none, if any of them must be durable before the node
+   * continues.
+   */
   add(records: readonly Persist[]): boolean {
     const keys = records.map(keyOf);
     if (keys.includes(undefined)) return false;
@@ -37,7 +43,10 @@ export class DeferredRecords {
   }
 }
 
-/** Null for a record that is dropped: a background write of the log, which is then never confirmed. */
+/**
+ * Returns the key under which a record is deferred, or undefined if it cannot be deferred. Returns null for a
+ * background write of the log, which is dropped and never confirmed.
+ */
 function keyOf(record: Persist): string | null | undefined {
   if (record.kind === 'peer') return `peer ${record.key}`;
   if (record.kind === 'evidence') return `evidence ${record.name}`;

@@ -7,7 +7,7 @@ interface File {
 }
 
 export function createMemoryOverlay(): DiskCalls {
-  /** Null for a file that was removed. */
+  /** The contents of each file that was accessed, by path; null for a file that is missing or was removed. */
   const files = new Map<string, File | null>();
   const open = new Map<number, File>();
   let descriptors = 0;

@@ -8,7 +8,7 @@ const BLOCK_BYTES = 4_096;
 
 export class Reserve {
   readonly #path: string;
-  /** Some of it was used since it was last filled. */
+  /** Whether some of the reserve has been used since it was last filled. */
   isSpent = false;
 
   constructor(folder: string) {
@@ -20,7 +20,7 @@ export class Reserve {
     return found?.isFile() === true ? found.size : 0;
   }
 
-  /** The zeros are written out, because a file with holes reserves nothing. */
+  /** Grows the reserve file to `bytes`. The zeros are really written, because a sparse file reserves no space. */
   fill(bytes: number): void {
     unlessRefused(() => {
       const had = this.bytes;
@@ -30,7 +30,10 @@ export class Reserve {
     });
   }
 
-  /** The same calls, drawing on the reserve. A failed fsync is never repeated. */
+  /**
+   * Wraps the disk calls so that a call which finds the disk full frees part of the reserve and is retried. A failed
+   * fsync is never retried.
+   */
   backing(calls: DiskCalls): DiskCalls {
     return {
       ...calls,
@@ -42,7 +45,10 @@ export class Reserve {
     };
   }
 
-  /** Another program may take the freed blocks first, so this repeats. */
+  /**
+   * Runs `call`, shrinking the reserve and retrying while the disk is full. It may take several tries, because another
+   * program may take the freed blocks first.
+   */
   #retry<Result>(bytes: number, call: () => Result): Result {
     for (let wanted = bytes + 2 * BLOCK_BYTES; ; wanted *= 2) {
       try {

@@ -15,7 +15,7 @@ export class OperatorChannel extends Duplex {
   readonly #connection: Connection;
   #received: Uint8Array = EMPTY;
   #keys: TransportStates | undefined;
-  /** Set once the handshake is over. */
+  /** The timer that sends heartbeats and detects a silent peer. It is set once the handshake is over. */
   #heartbeat: NodeJS.Timeout | undefined;
   #silentMs = 0;
   #isPaused = false;
@@ -28,7 +28,7 @@ export class OperatorChannel extends Duplex {
     this.#connection = connection;
   }
 
-  /** The owner of the connection passes its events here. */
+  /** The handlers to which the owner of the connection must pass its events. */
   readonly events: ConnectionEvents = {
     bytes: (chunk) => {
       if (this.destroyed) return;
@@ -56,7 +56,9 @@ export class OperatorChannel extends Duplex {
     this.#keys = keys;
   }
 
-  /** False if the connection's buffer is full. */
+  /**
+   * Sends one length-prefixed message, encrypted once keys are set. Returns false if the connection's buffer is full.
+   */
   send(message: Uint8Array): boolean {
     const frame = this.#keys?.send.seal(EMPTY, message, LENGTH_BYTES) ?? concat(new Uint8Array(LENGTH_BYTES), message);
     const length = frame.length - LENGTH_BYTES;
@@ -75,7 +77,10 @@ export class OperatorChannel extends Duplex {
     }
   }
 
-  /** Ends the handshake. */
+  /**
+   * Ends the handshake and starts the byte stream with its heartbeats. The channel closes if the peer is silent for
+   * `silenceMsMax`.
+   */
   startStream(silenceMsMax: number): void {
     if (this.destroyed) return;
     this.#heartbeat = setInterval(() => {

@@ -34,7 +34,10 @@ export class OperatorGateway {
     this.#host = host;
   }
 
-  /** Until `authenticated` is called, the node's limits and deadline for strangers apply to the connection. */
+  /**
+   * Starts authenticating an operator's connection, and returns the handlers for its events. Until `authenticated` is
+   * called, the node's limits and deadline for unknown peers apply.
+   */
   accept(connection: Connection, authenticated: () => void): ConnectionEvents {
     const channel = new OperatorChannel(connection);
     this.#login(channel, authenticated).then(
@@ -87,7 +90,9 @@ export class OperatorGateway {
     return true;
   }
 
-  /** The public key that the client proved to hold. */
+  /**
+   * Runs the handshake. Returns the hexadecimal public key that the client proved it holds, or undefined on failure.
+   */
   async #authenticate(channel: OperatorChannel): Promise<string | undefined> {
     const { crypto, entropy } = this.#host;
     const first = await channel.receive();

@@ -2,20 +2,20 @@
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const OPERATOR_LIMITS = {
-  /** Open connections of one operator to one member; more are refused. */
+  /** The most open connections of one operator to one member; more are refused. */
   connectionsMax: 64,
-  /** Handshakes that a member performs per second; further clients retry. */
+  /** The most operator handshakes that a member performs per second; further clients retry. */
   handshakesPerSecond: 30,
-  /** Both ends send an empty record this often. */
+  /** The interval at which both ends of an operator's connection send an empty record as a heartbeat. */
   heartbeatMs: 5 * SECOND,
-  /** A client gives up on a member that is silent for this long. */
+  /** The time of silence from a member after which a client closes the connection. */
   memberSilenceMsMax: 30 * SECOND,
-  /** A member closes the connection of a client that is silent for this long. */
+  /** The time of silence from a client after which a member closes the connection. */
   clientSilenceMsMax: 10 * MINUTE,
-  /** The time for one address to connect and complete the handshake. */
+  /** The longest time that a client takes to connect to one address and complete the handshake. */
   connectMsMax: 8 * SECOND,
-  /** A client also tries the next member after this long. */
+  /** The delay after which a connecting client also tries the next member. */
   nextMemberMs: 300,
-  /** Members that a client remembers per mesh, online ones first. */
+  /** The most members that a client remembers per mesh, preferring those that are online. */
   membersMax: 200,
 } as const;

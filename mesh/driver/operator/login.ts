@@ -37,14 +37,19 @@ export interface LoginOptions {
   readonly signal: AbortSignal;
 }
 
-/** A busy member and an older agent both do this. */
+/**
+ * Thrown when a member closes the connection before the login completes, as a busy member and an older agent both do.
+ */
 export class ClosedEarly extends Error {
   constructor() {
     super('it closed the connection (it is busy, or its agent is too old for operators)');
   }
 }
 
-/** Throws a Fault if a key is refused, and an Error if the member is unavailable. */
+/**
+ * Connects to a member and logs in with an operator key. Throws a Fault if either side's key is refused, and a plain
+ * Error if the member is unavailable.
+ */
 export async function login(address: Address, options: LoginOptions): Promise<Login> {
   const deadline = AbortSignal.timeout(LIMITS.connectMsMax);
   const signal = AbortSignal.any([options.signal, deadline]);

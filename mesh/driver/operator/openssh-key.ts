@@ -8,7 +8,7 @@ const KEY_BYTES = 32;
 
 export interface OpenSshKey {
   readonly publicKey: Uint8Array;
-  /** Null if the file is encrypted, or holds only the public key. */
+  /** The private key's seed. Null if the file is encrypted, or holds only the public key. */
   readonly seed: Uint8Array | null;
   readonly isEncrypted: boolean;
 }

@@ -2,14 +2,19 @@
 import { bytesEqual, concat, utf8 } from '#core/bytes/bytes.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 
-/** The client's first bytes, and the Noise prologue. An older agent closes the connection on them. */
+/**
+ * The first bytes that an operator's client sends, which are also the Noise prologue. An older agent closes the
+ * connection when it receives them.
+ */
 export const PREFACE = utf8('RNOP/1\r\n');
 
 export function hasPreface(chunk: Uint8Array): boolean {
   return bytesEqual(chunk.subarray(0, PREFACE.length), PREFACE);
 }
 
-/** What an operator signs to log in. The hash binds it to one connection and one member. */
+/**
+ * Returns the message that an operator signs to log in. The handshake hash binds it to one connection and one member.
+ */
 export function loginMessage(handshakeHash: Uint8Array): Uint8Array {
   return concat(labelled('HCTH1:operator-login'), handshakeHash);
 }
@@ -18,8 +23,11 @@ export interface KnownMember {
   readonly aid: string;
   readonly name: string;
   readonly address: string | null;
-  /** Digest of its latest key rotation, in hexadecimal. Older keys are refused. */
+  /** The hexadecimal digest of the member's latest key event. The client refuses the member's older keys. */
   readonly establishment: string | null;
-  /** False for a member that is not verified, which can carry few commands. Earlier releases do not send it. */
+  /**
+   * Whether the member may start work. False for an unverified member, through which few commands can run. Earlier
+   * releases do not send this field.
+   */
   readonly mayStartWork?: boolean | undefined;
 }

@@ -18,10 +18,13 @@ interface KeyFile {
   readonly key: OpenSshKey;
 }
 
-/** By file content, so that a command asks for the passphrase once. */
+/** The signers of decrypted keys, by the key file's content, so that a command asks for a passphrase only once. */
 const decrypted = new Map<string, Signer>();
 
-/** Undefined if the key needs its passphrase. */
+/**
+ * Returns a signer for the key without prompting: from the file itself, an earlier prompt or the SSH agent. Undefined
+ * if none of these has the private key.
+ */
 export async function unlockQuietly(file: KeyFile, env: Environment): Promise<Signer | undefined> {
   const { seed } = file.key;
   if (seed !== null) {

@@ -19,7 +19,10 @@ export function hasContexts(env: Environment): boolean {
   return asInvokingUser(env, (folder) => existsSync(join(folder, CONTEXTS_FILE)));
 }
 
-/** Undefined for a user id without a passwd entry, as in some containers. */
+/**
+ * Returns the current user's login name and home folder. Undefined for a user id without a passwd entry, as in some
+ * containers.
+ */
 export function account(): { readonly username: string; readonly homedir: string } | undefined {
   try {
     return userInfo();
@@ -28,7 +31,10 @@ export function account(): { readonly username: string; readonly homedir: string
   }
 }
 
-/** Under sudo, takes on the identity of the user who ran it, so that the files are in their home and belong to them. */
+/**
+ * Runs `action` with the invoking user's configuration folder. Under sudo it runs with that user's ids, so that the
+ * files are in their home and belong to them.
+ */
 export function asInvokingUser<Result>(env: Environment, action: (folder: string) => Result): Result {
   const uid = Number(env['SUDO_UID']);
   const isSudo = process.geteuid?.() === 0 && uid > 0;

@@ -5,11 +5,17 @@ import { type Change, STORE_ERRORS } from '#mesh/store/types.ts';
 
 const EMPTY = new StoreState();
 
-/** Outlives the state object, which a snapshot or a new incarnation replaces. */
+/**
+ * Notifies watchers of changes to the store. It outlives the state object, which a snapshot or a new incarnation
+ * replaces.
+ */
 export class ChangeFeed {
   #state = EMPTY;
   #revision = 0;
-  /** Rises when the revision goes back, as after leaving a mesh. Positions from before mean nothing then. */
+  /**
+   * A counter that rises when the store's revision decreases, as after leaving a mesh. Watch positions from an earlier
+   * epoch are invalid.
+   */
   #epoch = 0;
   readonly #listeners = new Set<() => void>();
 
@@ -17,7 +23,7 @@ export class ChangeFeed {
     return this.#state;
   }
 
-  /** @param current null outside a mesh */
+  /** Takes the store's current state, which is null outside a mesh, and notifies the watchers if it has changed. */
   observe(current: StoreState | null): void {
     const state = current ?? EMPTY;
     if (state === this.#state && state.revision === this.#revision) return;

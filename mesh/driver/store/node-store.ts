@@ -33,7 +33,10 @@ import type {
   WatchOptions,
 } from './store.ts';
 
-/** A staged transaction outlives its request. */
+/**
+ * How long a transaction that awaits approval stays staged in the store. It is longer than an approval request is
+ * valid.
+ */
 const STAGING_MS = 2 * APPROVAL_LIMITS.validityMs;
 const APPROVAL_POLL_MS = 100;
 
@@ -45,7 +48,7 @@ interface StoreBackend {
   phaseOf(request: string): Phase;
 }
 
-/** The node calls {@link observe} after each input. */
+/** The key-value store of a running node. The node calls {@link observe} after each input to keep it current. */
 export class NodeStore implements Store {
   readonly #backend: StoreBackend;
   readonly #feed = new ChangeFeed();
@@ -182,7 +185,7 @@ function either(first: AbortSignal, second: AbortSignal | undefined): AbortSigna
   return second === undefined ? first : AbortSignal.any([first, second]);
 }
 
-/** Any number of watches and leases may listen to it. */
+/** Creates an AbortController without a listener limit, because any number of watches and leases may listen to it. */
 function newController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);

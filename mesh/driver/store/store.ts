@@ -8,11 +8,11 @@ export interface ListOptions {
   readonly limit?: number;
 }
 
-/** Entries in key order. To follow them without a gap, watch with `after: revision`. */
+/** The result of a list: entries in key order. To follow their changes without a gap, watch with `after: revision`. */
 export interface Listing<Value> {
   readonly entries: readonly Entry<Value>[];
   readonly revision: number;
-  /** The limit cut the list short. */
+  /** Whether more entries match than the limit allowed. */
   readonly more: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface WatchOptions {
 
 /** A lease that this node renews in the background. */
 export interface Lease {
-  /** Greater than the id of every earlier lease. */
+  /** The lease's id, which is greater than that of every earlier lease. */
   readonly id: number;
   /** Aborted when the lease is released or could not be renewed in time. A paused process learns that late, so fence writes with a `lease` check. */
   readonly signal: AbortSignal;
@@ -50,13 +50,19 @@ export interface PendingWrite {
   result(signal?: AbortSignal): Promise<Committed>;
 }
 
-/** Reads of this node's copy. They need no quorum and include this node's finished writes, but can miss recent writes of others. */
+/**
+ * Reads of this node's copy of the store. They need no quorum and include this node's finished writes, but can miss
+ * recent writes of other nodes.
+ */
 export interface LocalReads<Value> {
   get(key: string): Entry<Value> | undefined;
   list(prefix: string, options?: ListOptions): Listing<Value>;
 }
 
-/** Everything but `local` and `watch` is linearizable and needs a quorum. Do not modify returned byte arrays. */
+/**
+ * The replicated key-value store. Everything but `local` and `watch` is linearizable and needs a quorum. Do not modify
+ * returned byte arrays.
+ */
 export interface Store<Value = Uint8Array> {
   readonly local: LocalReads<Value>;
   get(key: string): Promise<Entry<Value> | undefined>;
@@ -68,10 +74,10 @@ export interface Store<Value = Uint8Array> {
   requestApproval(
     transaction: Transaction<Value>,
     reason: string,
-    /** Making the request does not count as a person's approval on this voter. */
+    /** If true, making the request does not count as a person's approval on this voter. */
     unattended?: boolean,
   ): Promise<PendingWrite>;
-  /** Every change under the prefix, in order. Throws RN-STORE-007 instead of skipping any. */
+  /** Yields every change under the prefix, in order. Throws RN-STORE-007 instead of skipping any. */
   watch(prefix: string, options?: WatchOptions): AsyncIterable<Change<Value>>;
   /** Calls back after keys under the prefix may have changed; read them with `local`. Never falls behind. Returns a function that unsubscribes. */
   onChange(prefix: string, listener: () => void): () => void;

@@ -13,13 +13,16 @@ export class BulkInbox {
   readonly #changed = new Notifier();
   readonly #sha256: boolean;
   readonly #disconnect: () => void;
-  /** The sender closes an idle channel first, unless it has failed. */
+  /**
+   * Closes the channel after twice the idle limit. The sender normally closes an idle channel first, unless it has
+   * failed.
+   */
   readonly #idle = setTimeout(() => this.close(), 2 * LIMITS.idleMs).unref();
   /** The sum of the lengths of `#blocks`. */
   #bufferedBytes = 0;
   #isOpen = true;
 
-  /** `dial` returns the function that closes the connection. */
+  /** Opens the channel by calling `dial`, which returns the function that closes the connection. */
   constructor(sha256: boolean, dial: (events: BulkReadEvents) => () => void) {
     this.#sha256 = sha256;
     this.#disconnect = dial({

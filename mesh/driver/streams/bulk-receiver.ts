@@ -10,7 +10,10 @@ import { BulkInbox } from './bulk-inbox.ts';
 
 export interface BulkPort {
   readonly dialBulk: Transport['dialBulk'];
-  /** The address of a linked peer that has no rate limit or restriction here. The others get no bulk channel. */
+  /**
+   * Returns the host of a connected peer that may use a bulk channel. Returns null for a peer that is rate-limited or
+   * restricted on this node.
+   */
   bulkHostOf(aid: string): string | null;
 }
 
@@ -35,7 +38,10 @@ export class BulkReceiver {
     this.#request = request;
   }
 
-  /** The link carried a segment that a bulk channel could have carried. */
+  /**
+   * Counts a large segment that arrived over the ordinary link, and opens a bulk channel from the peer once enough
+   * bytes arrive within one period.
+   */
   count(aid: string, bytes: number): void {
     const now = performance.now();
     const peer: Peer = this.#peers.get(aid) ?? { bytes: 0, periodStart: now, retryAt: now };
@@ -51,7 +57,10 @@ export class BulkReceiver {
     this.#open(aid, peer).catch(() => undefined);
   }
 
-  /** Undefined if the block is lost. Calls for one peer must not overlap. */
+  /**
+   * Returns the peer's next block if it has this digest, or undefined if the block is lost. Calls for one peer must not
+   * overlap.
+   */
   async take(aid: string, digest: Uint8Array): Promise<Uint8Array | undefined> {
     const peer = this.#peers.get(aid);
     if (peer === undefined) return undefined;

@@ -11,13 +11,16 @@ interface Channel {
   readonly sha256: boolean;
   /** Closes the channel when it is idle, or was never dialled. */
   readonly timer: NodeJS.Timeout;
-  /** Undefined until the peer has dialled. The key then opens no other connection. */
+  /**
+   * The channel's connection; undefined until the peer has dialled. Once it is set, the key opens no further
+   * connection.
+   */
   writer?: BulkWriter;
 }
 
 export class BulkSender {
   readonly #channels = new Map<string, Channel>();
-  /** A block that goes to several peers is hashed once. */
+  /** Caches the digests of blocks, so that a block that goes to several peers is hashed once. */
   readonly #digests = { sha256: new WeakMap<Uint8Array, Uint8Array>(), blake2b: new WeakMap<Uint8Array, Uint8Array>() };
 
   /** Prepares for the peer's connection, which replaces its earlier one. */
@@ -30,7 +33,10 @@ export class BulkSender {
     return { aes: own.aes && request.aes, sha256 };
   }
 
-  /** Undefined unless a member is about to dial, so that strangers cannot start TLS handshakes at other times. */
+  /**
+   * Returns the acceptor of incoming bulk connections. Undefined unless a member is about to dial, so that unknown
+   * peers cannot start TLS handshakes at other times.
+   */
   acceptor(): BulkAcceptor | undefined {
     const expected = (): Channel[] => [...this.#channels.values()].filter(({ writer }) => writer === undefined);
     const find = (identity: string): Channel | undefined => expected().find((each) => each.identity === identity);

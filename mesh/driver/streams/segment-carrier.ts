@@ -23,10 +23,16 @@ export interface CarrierPort extends BulkPort {
   listeningPort(): number;
 }
 
-/** `method` is the right that a client's segment was checked for, and null for a server's segment. */
+/**
+ * Handles a received stream segment. `method` is the access level for which a client's segment was checked, and null
+ * for a server's segment.
+ */
 type Receive = (from: string, method: string | null, segment: Segment) => Receipt;
 
-/** Any member may send a server's segments, because they only reach streams that this node opened to that member. */
+/**
+ * The access levels that each have their own RPC method for segments. Null is for a server's segments, which any member
+ * may send, because they reach only streams that this node opened to that member.
+ */
 const METHODS: readonly (Access | null)[] = [null, 'member', 'read', 'work', 'site'];
 const OPEN_BULK = new RpcMethod('stream.open-bulk', BULK_REQUEST_CODEC, BULK_RESPONSE_CODEC);
 const CALL_MS_MAX = STREAM_LIMITS.silenceMsMax / 2;
@@ -37,7 +43,7 @@ export class SegmentCarrier {
   readonly #sender = new BulkSender();
   readonly #receiver: BulkReceiver;
   readonly #calls = new Map<string, RpcMethod<Segment, Receipt>>();
-  /** The last segment of each peer that waits for its block, or behind such a segment. */
+  /** The pending delivery of each peer's latest segment, while it waits for its block or for an earlier segment. */
   readonly #waiting = new Map<string, Promise<Receipt>>();
 
   constructor(port: CarrierPort, receive: Receive) {
@@ -61,7 +67,7 @@ export class SegmentCarrier {
   }
 
   send(peer: string, method: string | null, segment: Segment): Promise<Receipt> {
-    // A lost opening is never repeated, so it stays on the link.
+    // A stream's first segment is never resent if it is lost, so it always goes over the link.
     const digest = segment.offset === 0 ? undefined : this.#sendBlock(peer, segment.data);
     if (digest === undefined) return this.#port.ask(peer, this.#call('stream', method), segment, CALL_MS_MAX);
     return this.#sendDigest(peer, method, segment, digest);
@@ -78,7 +84,10 @@ export class SegmentCarrier {
     return this.#sender.send(peer, data);
   }
 
-  /** After a loss, blocks and digests would no longer pair up, so the link takes over. */
+  /**
+   * Sends a segment over the link with its block's digest in place of the data. After a loss, blocks and digests would
+   * no longer match up, so the bulk channel is closed.
+   */
   async #sendDigest(peer: string, method: string | null, segment: Segment, data: Uint8Array): Promise<Receipt> {
     try {
       const receipt = await this.#port.ask(peer, this.#call('stream.bulk', method), { ...segment, data }, CALL_MS_MAX);

@@ -7,7 +7,7 @@ import { SECOND } from '#core/time/time.ts';
 import { STREAM_LIMITS as LIMITS } from '#mesh/streams/limits.ts';
 import { silenceMsMaxOf, type StreamState } from '#mesh/streams/multiplexer.ts';
 
-/** Three texts of this length fit the smallest frame. */
+/** The length to which each text of an error is truncated, so that three such texts fit the smallest frame. */
 const TEXT_CHARACTERS_MAX = 400;
 
 export function encodeError(error: unknown): Uint8Array {

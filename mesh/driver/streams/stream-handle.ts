@@ -65,7 +65,7 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
     }
   }
 
-  /** The caller must not change `message` afterwards. */
+  /** Queues a message, and waits while the send buffer is full. The caller must not change `message` afterwards. */
   async write(message: Uint8Array): Promise<void> {
     checkMessageSize(message);
     const state = this.#state;

@@ -9,14 +9,19 @@ export interface StreamEnd<Out, In> extends AsyncIterable<In> {
   readonly chunkBytes: number;
   /** The next message, or undefined after the peer's orderly end. A stream that was cut off rejects; it never looks complete. */
   read(): Promise<In | undefined>;
-  /** Waits while the reader is behind. Await each write: that is what bounds memory. */
+  /**
+   * Sends a message, and waits while the reader is behind. Await each write, because that is what bounds memory use.
+   */
   write(message: Out): Promise<void>;
 }
 
-/** Counts both directions, and parts of messages. Probes are no progress. */
+/**
+ * The progress of a stream. It counts the bytes of both directions, including partial messages, but not keep-alive
+ * probes.
+ */
 export interface StreamProgress {
   readonly transferredBytes: number;
-  /** The time since that number last grew. */
+  /** The time since `transferredBytes` last grew. */
   readonly idleMs: number;
 }
 

@@ -15,7 +15,9 @@ import { encodeError, refusalFault } from './stream-faults.ts';
 import { checkMessageSize, StreamHandle, type StreamHost } from './stream-handle.ts';
 import type { ClientStream, StreamEnd } from './stream.ts';
 
-/** Both ends must name the same `access`: the right that the client needs at the server. */
+/**
+ * The name of a stream service, and the access that a client needs at the server. Both ends must use the same `access`.
+ */
 export interface Endpoint {
   readonly name: string;
   readonly access: Access;
@@ -33,11 +35,14 @@ interface StreamPort extends CarrierPort {
   findMember(aidOrName: string): StreamPeer | undefined;
   /** Whether this node or that member is a remote device. */
   isRemote(aid: string): boolean;
-  /** A peer opened a stream that this node does not offer. */
+  /** Called when a peer opens a stream that this node does not offer. */
   onMissing(from: string, name: string): void;
 }
 
-/** The stream ends when the handler returns. If it throws, the client gets the error after the messages written so far. */
+/**
+ * Serves one incoming stream, which ends when the handler returns. If it throws, the client gets the error after the
+ * messages written so far.
+ */
 type StreamHandler = (request: Uint8Array, stream: StreamEnd<Uint8Array, Uint8Array>) => Promise<void>;
 
 const NAME_BYTES_MAX = 200;
@@ -75,17 +80,23 @@ export class Streams {
     this.carrier = new SegmentCarrier(port, (from, method, segment) => this.#receive(from, method, segment));
   }
 
-  /** Open stream ends on this node. */
+  /** The number of open stream ends on this node. */
   get count(): number {
     return this.#handles.size;
   }
 
-  /** `access` is checked for every segment, so a member that loses the right also loses its open streams. */
+  /**
+   * Registers the handler of a named stream. `access` is checked for every segment, so a member that loses the right
+   * also loses its open streams.
+   */
   serve({ name, access }: Endpoint, handler: StreamHandler): void {
     this.#handlers.set(name, { handler, access });
   }
 
-  /** False for a member that runs a version 1 agent. */
+  /**
+   * Whether a member supports streams. False for an unknown member, and for one whose agent supports only mesh version
+   * 1.
+   */
   isSupportedBy(aidOrName: string): boolean {
     const member = this.#port.findMember(aidOrName);
     return member !== undefined && (member.self || member.version >= 2);
@@ -96,7 +107,10 @@ export class Streams {
     this.#schedule();
   }
 
-  /** Returns without a round trip; a refusal or an unreachable peer shows in `read` and `write`. */
+  /**
+   * Opens a stream to a member. Returns without a round trip, so a refusal or an unreachable peer shows only in `read`
+   * and `write`.
+   */
   open(
     aidOrName: string,
     { name, access }: Endpoint,

@@ -14,24 +14,32 @@ import type { ClientStream } from './stream.ts';
 import type { Endpoint, Streams } from './streams.ts';
 
 export interface Publisher<Message> {
-  /** Never waits. */
+  /** Sends a message to the current subscribers, without ever waiting for them. */
   publish(message: Message): void;
   stats(): TopicStats;
 }
 
 export interface Delivery {
   readonly from: string;
-  /** Messages of this publisher that were dropped immediately before this one, because the subscriber was too slow. */
+  /**
+   * The number of this publisher's messages that were dropped just before this message, because the subscriber was too
+   * slow.
+   */
   readonly dropped: number;
 }
 
-/** A publisher's next message is delivered after the returned promise settles. */
+/**
+ * Receives a topic's messages. The same publisher's next message is delivered only after the returned promise settles.
+ */
 export type TopicListener<Message> = (message: Message, delivery: Delivery) => Promise<void> | void;
 
 export interface SubscribeOptions {
-  /** Identities of the publishers; called again every few seconds. Default: all members that are up, including this node. */
+  /**
+   * Returns the identities of the publishers to follow; called again every few seconds. Default: all members that are
+   * up, including this node.
+   */
   readonly from?: () => readonly string[];
-  /** A publisher refused or failed, or the listener threw. The subscription continues. */
+  /** Called when a publisher refuses or fails, or the listener throws. The subscription continues. */
   readonly onError?: (error: unknown, from: string) => void;
 }
 
@@ -44,7 +52,7 @@ export interface Subscription {
 }
 
 const EMPTY = new Uint8Array(0);
-/** Each message starts with its drop count. */
+/** The size of the count of dropped messages that precedes each message. */
 const COUNT_BYTES = 4;
 
 export class Topics {
@@ -60,7 +68,10 @@ export class Topics {
     };
   }
 
-  /** The topic's `access` says who may subscribe. Topics and streams share one namespace. */
+  /**
+   * Declares a topic and returns its publisher. The topic's `access` decides who may subscribe. Topics and streams
+   * share one namespace.
+   */
   declare(topic: Endpoint): Publisher<Uint8Array> {
     const log = new TopicLog();
     const changed = new Notifier();
