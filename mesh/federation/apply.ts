@@ -43,7 +43,7 @@ export interface SiteEntry {
   readonly at: Millis;
 }
 
-/** The sites after an entry; `refused`: why it changed nothing. */
+/** The federation state after a log entry. `refused` is the reason if the entry changed nothing. */
 export interface AppliedSites {
   readonly sites: Sites;
   readonly refused?: string;
@@ -91,7 +91,10 @@ function apply(
   }
 }
 
-/** Requires a majority of voters, or one member could make itself the mesh's only signer. */
+/**
+ * Applies a new list of site signing keys. It requires the signatures of a majority of voters, because one member could
+ * otherwise make itself the mesh's only signer.
+ */
 function applySiteKeys(
   crypto: CryptoPort,
   sites: Sites,
@@ -231,7 +234,10 @@ function put(sites: Sites, site: Site): Sites {
   return { ...sites, known: new Map(sites.known).set(site.text, site) };
 }
 
-/** Evicts answered requests first, then the oldest. */
+/**
+ * Drops one request if more than the limit are remembered: the oldest answered request or, if none is answered, the
+ * oldest.
+ */
 function trimmed(asked: Map<string, Asked>): Map<string, Asked> {
   if (asked.size <= LIMITS.askedMax) return asked;
   const oldest = [...asked.values()].find(({ answer }) => answer !== null) ?? [...asked.values()][0];

@@ -7,13 +7,13 @@ import type { Aid } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { type SiteKeys, type SiteSignature, speaksFor } from './site-keys.ts';
 
-/** What a voter signs for one connection. */
+/** The statement that a voter signs to confirm that the gateway represents the mesh on one connection. */
 export interface Stand {
   /** The gateway's ephemeral identity for this run. */
   readonly line: Aid;
   /** The site on the other side. */
   readonly to: Aid;
-  /** Drawn by the other side for this connection; 32 bytes. */
+  /** The 32 random bytes that the other side chose for this connection. */
   readonly challenge: Uint8Array;
 }
 

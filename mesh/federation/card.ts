@@ -11,7 +11,7 @@ const PREFIX = 'rnsite1-';
 const CHECK_BYTES = 4;
 const CHECK = utf8('rnsite1');
 
-/** The card as one word. */
+/** Encodes a mesh's card (identity, name and addresses) as a single word with a checksum. */
 export function cardText(crypto: CryptoPort, { aid, name, doors }: SiteCard): string {
   const body = encodeFields({ a: aid, n: name, d: doors });
   return PREFIX + base32(new Uint8Array([...body, ...crypto.sha256(CHECK, body).subarray(0, CHECK_BYTES)]));

@@ -24,7 +24,9 @@ export type SiteChange =
   | { readonly kind: 'site-seats'; readonly event: SiteKeysEvent; readonly voters: readonly VoterSignature[] }
   /** A member asks another mesh for something. */
   | { readonly kind: 'site-ask'; readonly letter: FederationMessage; readonly by: Aid }
-  /** Messages from a site, starting at position `first`, and its read position. */
+  /**
+   * Messages received from a site, starting at position `first`, and how far that site has read this mesh's messages.
+   */
   | {
       readonly kind: 'site-mail';
       readonly from: Aid;
@@ -39,7 +41,7 @@ export type SiteChange =
       readonly id: Uint8Array;
       readonly content: Exclude<FederationContent, { kind: 'ask' }>;
     }
-  /** The history of a site, from which its trust follows. */
+  /** The history from which a site's trust score is computed. */
   | { readonly kind: 'site-trust'; readonly site: Aid; readonly history: Uint8Array };
 
 const KINDS = ['site-seats', 'site-ask', 'site-mail', 'site-answer', 'site-trust'] as const;

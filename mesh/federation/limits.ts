@@ -1,29 +1,32 @@
 /** Limits of federation. */
 export const FEDERATION_LIMITS = {
-  /** Sites that one mesh federates with; a further one is refused. */
+  /** The most sites that one mesh federates with; a further site is refused. */
   sitesMax: 32,
-  /** Addresses of one site. */
+  /** The most addresses of one site. */
   endpointsMax: 4,
-  /** Length of one address of a site. */
+  /** The longest address of a site. */
   endpointBytesMax: 80,
-  /** Length of a site's name. */
+  /** The longest name of a site. */
   nameBytesMax: 48,
-  /** Permissions of one site: job names, `capability` and `transit`. */
+  /** The most permissions of one site, counting job names, `capability` and `transit`. */
   exportsMax: 16,
-  /** Meshes that a request may cross; longer routes are neither announced nor used. */
+  /** The most hops between meshes on a request's route; longer routes are neither announced nor used. */
   hopsMax: 4,
-  /** Messages queued for one site. When the queue is full, requests to and from that site are refused. */
+  /** The most messages queued for one site. When the queue is full, requests to and from that site are refused. */
   messagesWaitingMax: 64,
-  /** Arguments of a job, or its result. */
+  /** The largest arguments or result of a job that one mesh requests from another. */
   messageBodyBytesMax: 2_048,
-  /** Federation messages in one log entry. */
+  /** The most federation messages in one log entry. */
   messagesPerEntryMax: 8,
-  /** Total bytes of those messages; an entry holds 3,072 bytes (`LOG_LIMITS.bodyBytesMax`). */
+  /**
+   * The largest total size of the federation messages in one log entry, which holds 3,072 bytes
+   * (`LOG_LIMITS.bodyBytesMax`).
+   */
   messagesBytesMax: 2_816,
-  /** Outgoing requests whose responses are kept; older ones remain only in the log. */
+  /** The most requests to other meshes whose responses are kept; older requests remain only in the log. */
   askedMax: 256,
-  /** Changes of a site's signing keys; after that it needs a new identity. */
+  /** The most changes of a site's signing keys; after that the site needs a new identity. */
   siteKeyChangesMax: 64,
-  /** Signing keys of a site, one per voter. */
+  /** The most signing keys of a site, which has one per voter. */
   siteKeysMax: 7,
 } as const;

@@ -20,9 +20,9 @@ export type FederationContent =
   | { readonly kind: 'refused'; readonly why: FederationRefusal };
 
 export interface FederationMessage {
-  /** All sites from the first to the last, in order. */
+  /** The message's route: all sites from the sender to the recipient, in order. */
   readonly way: readonly Aid[];
-  /** Chosen by the requester. A response has the id of its request. */
+  /** The request's id, chosen by the requester. A response has the id of its request. */
   readonly id: Uint8Array;
   readonly content: FederationContent;
 }
@@ -45,7 +45,10 @@ export function encodeFederationMessage({ way, id, content }: FederationMessage)
   });
 }
 
-/** Undefined if malformed, or if the route is too long or visits a site twice. */
+/**
+ * Decodes a federation message. Returns undefined if it is malformed, or if its route is too long or visits a site
+ * twice.
+ */
 export function decodeFederationMessage(bytes: Uint8Array): FederationMessage | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);
@@ -91,7 +94,7 @@ export function isWay(way: readonly Aid[]): boolean {
   );
 }
 
-/** A response, with the reversed route. */
+/** Builds the response to a request, with the same id and the reversed route. */
 export function answerTo({ way, id }: FederationMessage, content: FederationContent): FederationMessage {
   return { way: way.toReversed(), id, content };
 }

@@ -12,7 +12,7 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 
 export interface SiteKeys {
   readonly site: Aid;
-  /** 0 for the first list. */
+  /** The position of this key list in the site's key log, starting at 0. */
   readonly number: number;
   /** The number of signatures needed. */
   readonly threshold: number;
@@ -35,7 +35,7 @@ export interface SiteKeysEvent {
 const NOTHING = new Uint8Array(32);
 const SEATS = labelled(LABELS.seats);
 
-/** The next list, for signing; `before` null for a site that begins. */
+/** Encodes the key list that follows `before`, ready for signing. `before` is null for a site's first list. */
 export function writeSiteKeys(before: SiteKeys | null, keys: readonly Uint8Array[], random: Uint8Array): Uint8Array {
   const threshold = Math.floor(keys.length / 2) + 1;
   return encodeFields({
@@ -105,7 +105,7 @@ export function speaksFor(
   return false;
 }
 
-/** Signatures for the wire and the log. */
+/** Converts site signatures to their format on the wire and in the log. */
 export function wordsInput(words: readonly SiteSignature[]): RmpInput {
   return words.map(({ seat, sig }) => ({ i: seat, s: sig }));
 }
@@ -119,7 +119,7 @@ export function readWords(fields: Fields, name: string): readonly SiteSignature[
   });
 }
 
-/** All lists of a site, for the other side of a border. */
+/** Converts a site's key log to its wire format, for sending to another mesh. */
 export function siteKeyLogInput(events: readonly SiteKeysEvent[]): RmpInput {
   return events.map(({ body, words }) => ({ b: body, w: wordsInput(words) }));
 }

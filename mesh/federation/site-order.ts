@@ -7,11 +7,13 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 /** A site as the voters approve it. */
 export interface SiteOrder {
   readonly aid: Aid;
-  /** Its local name. */
+  /** The name by which this mesh calls the site. */
   readonly name: string;
-  /** Its `host:port` addresses; empty for a site that only connects to this one. */
+  /** The site's `host:port` addresses; empty for a site that only connects to this mesh. */
   readonly doors: readonly string[];
-  /** Names of jobs, and {@link SUMMARY} and {@link TRANSIT}. */
+  /**
+   * The site's permissions in this mesh: the names of jobs that it may request, {@link SUMMARY} and {@link TRANSIT}.
+   */
   readonly exports: readonly string[];
 }
 
@@ -21,7 +23,10 @@ export const SUMMARY = 'capability';
 /** The permission to run commands here, as a job or as a task. */
 export const COMMAND = 'command';
 
-/** Its requests may pass through this mesh to others, and it is told of those that allow the same. */
+/**
+ * The permission to send requests through this mesh to other meshes, and to learn of the meshes that have the same
+ * permission.
+ */
 export const TRANSIT = 'transit';
 
 /** The arguments of `federation-create`. */
@@ -40,7 +45,7 @@ export function readSiteOrder(args: Uint8Array): SiteOrder | undefined {
   return fields.sound && order.name !== '' && order.exports.every((name) => JOB_NAME.test(name)) ? order : undefined;
 }
 
-/** A list of short texts. */
+/** Reads the field `name` as a list of at most `countMax` non-empty strings of at most `charactersMax` characters. */
 export function textsOf(fields: Fields, name: string, countMax: number, charactersMax: number): readonly string[] {
   return fields.list(name, countMax).map((value) => {
     const isText = typeof value === 'string' && value.length > 0 && value.length <= charactersMax;

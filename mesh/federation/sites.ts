@@ -21,13 +21,13 @@ export interface Mark {
 
 export interface Site extends SiteOrder {
   readonly text: AidText;
-  /** Its read position in this mesh's messages. */
+  /** How far the site has acknowledged this mesh's messages. */
   readonly read: Mark;
-  /** The messages after that position, in order. */
+  /** The messages to the site that it has not acknowledged yet, in order. */
   readonly waiting: readonly Uint8Array[];
-  /** This mesh's read position in its messages. */
+  /** How far this mesh has received the site's messages. */
   readonly got: Mark;
-  /** The history from which its trust follows, as last written down. */
+  /** The encoded history from which the site's trust is computed, as last committed; null if none has been. */
   readonly trust: Uint8Array | null;
   readonly addedAt: Millis;
 }
@@ -40,11 +40,11 @@ export interface Asked {
   /** The requesting member, which other meshes never learn. */
   readonly by: Aid;
   readonly at: Millis;
-  /** Null while it waits. */
+  /** The response and its arrival time; null until it arrives. */
   readonly answer: { readonly content: Exclude<FederationContent, { kind: 'ask' }>; readonly at: Millis } | null;
 }
 
-/** A request of another mesh that waits for one of our machines. */
+/** A request from another mesh that a node of this mesh has yet to answer. */
 export interface InboundRequest {
   readonly from: AidText;
   readonly letter: FederationMessage;
@@ -60,7 +60,7 @@ export interface Sites {
   readonly inboundRequests: ReadonlyMap<string, InboundRequest>;
 }
 
-/** A mesh that knows of no other. */
+/** The federation state of a mesh that has never federated. */
 export const NO_SITES: Sites = {
   seats: null,
   siteKeyLog: [],
@@ -84,7 +84,7 @@ export function withSite(sites: Sites, order: SiteOrder, index: number, at: Mill
   return { ...sites, known: new Map(sites.known).set(text, { ...before, ...order, text }) };
 }
 
-/** Why a mesh cannot be added as this; undefined where it can. */
+/** Returns why a site cannot be added with this identity and name, or undefined if it can. */
 export function siteFault(sites: Sites, { aid, name }: Pick<SiteOrder, 'aid' | 'name'>): string | undefined {
   const text = aidText(aid);
   const namesake = [...sites.known.values()].find(
