@@ -32,7 +32,7 @@ export interface Boot {
 
 const START_REASONS = ['first', 'start', 'restore', 'unreadable', 'clock-jump'] as const;
 
-/** Sign the boot event of an incarnation. Only after the incarnation is durable. */
+/** Signs the boot event of an incarnation. Call it only after the incarnation number is durable. */
 export function makeBoot(crypto: CryptoPort, key: SignKey, boot: Boot): SignedObject {
   const body = encodeFields({
     v: 1,
@@ -67,7 +67,10 @@ export function decodeBoot(body: Uint8Array): Boot | undefined {
   return fields.sound ? boot : undefined;
 }
 
-/** The boot event, when it is this identity's and signed by its current key. */
+/**
+ * Verifies and decodes a boot event. Returns undefined unless it belongs to this identity and is signed with the given
+ * key.
+ */
 export function verifyBoot(
   crypto: CryptoPort,
   identity: { readonly aid: Aid; readonly signKey: Uint8Array },
@@ -92,7 +95,7 @@ export function openBoot(
   return undefined;
 }
 
-/** Digest of a boot event, as the next one names it. */
+/** Returns the digest by which the next boot event refers to this one. */
 export function bootDigest(crypto: CryptoPort, object: SignedObject): Uint8Array {
   return objectDigest(crypto, LABELS.boot, object.body);
 }

@@ -3,10 +3,13 @@
  * checksums, failed decryption, timeouts or wrong tokens. mesh/trust computes their cost from this table.
  */
 
-/** B0 nothing … B5 equivocation; PV protocol violation; SELF false own checkpoint; SENT confirmed quarantine. */
+/**
+ * The class of a break, which is a proven irregularity in a peer's history. B0 (a lost connection) to B5 (equivocation)
+ * rise in severity. PV is a protocol violation, SELF a false checkpoint, and SENT a confirmed quarantine.
+ */
 export type BreakClass = 'B0' | 'B1' | 'PV' | 'B2' | 'B3' | 'B4' | 'SELF' | 'B5' | 'SENT';
 
-/** What happens to the standing of the peer's trust. */
+/** The state into which a break puts the trust in the peer. */
 export type BreakStanding = 'unchanged' | 'frozen' | 'contested' | 'convicted';
 
 /** The cost and consequences of a break class. */
@@ -14,14 +17,14 @@ export interface BreakRule {
   readonly class: BreakClass;
   /** The description shown to users. */
   readonly title: string;
-  /** Added to the trust debt D, in millionths; B1 and PV have rules of their own beside it. */
+  /** The amount added to the peer's trust debt D, in millionths. B1 and PV have further rules below. */
   readonly debtMicros: number;
-  /** Credit that remains, in tenths. */
+  /** The share of the peer's earned trust credit that remains after the break, in tenths. */
   readonly historyTenths: number;
   readonly standing: BreakStanding;
-  /** A voter loses its vote until it is admitted again. */
+  /** Whether a voter loses its vote until it is admitted again. */
   readonly losesVote: boolean;
-  /** Close the connection. */
+  /** Whether the connection to the peer is closed. */
   readonly closes: boolean;
 }
 
@@ -112,11 +115,16 @@ export const BREAK_RULES: Readonly<Record<BreakClass, BreakRule>> = {
 /** All classes in the order of the table. */
 export const BREAK_CLASSES: readonly BreakClass[] = ['B0', 'B1', 'PV', 'B2', 'B3', 'B4', 'SELF', 'B5', 'SENT'];
 
-/** B1 and PV count within windows of this length, opened by the first. */
+/**
+ * The length of the window within which B1 and PV breaks are counted together. The first such break opens the window.
+ */
 export const BREAK_WINDOW_MS = 86_400_000;
-/** At most so much debt from declared losses in one window, in millionths. */
+/** The most trust debt, in millionths, from declared losses (B1) in one window. */
 export const DECLARED_LOSS_DEBT_MICROS_MAX = 300_000;
-/** A violation costs twice the one before in its window, at most so much, in millionths. */
+/**
+ * The most trust debt, in millionths, from one protocol violation. Each violation in a window costs twice the previous
+ * one, up to this limit.
+ */
 export const VIOLATION_DEBT_MICROS_MAX = 1_600_000;
 
 /** Debt of the k-th protocol violation in a window (k from 1): 0.10 × 2^(k−1), at most 1.6. */

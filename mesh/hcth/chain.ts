@@ -14,7 +14,10 @@ const LEAF = Uint8Array.of(0);
 const STEP = Uint8Array.of(1);
 const VOID = Uint8Array.of(2);
 
-/** Where one direction of a link begins in an incarnation; `anchor` is the newest checkpoint both sides can prove. */
+/**
+ * Returns the initial hash of the chain for one direction of a link in one incarnation. `anchor` is the digest of the
+ * newest checkpoint that both sides can prove.
+ */
 export function linkGenesis(
   crypto: CryptoPort,
   from: Aid,
@@ -31,12 +34,15 @@ export function chainLeaf(crypto: CryptoPort, header20: Uint8Array, plaintext: U
   return crypto.sha256(LEAF, header20, plaintext);
 }
 
-/** The head after a frame. */
+/** Returns the head of a link's hash chain after a frame, from the previous head and the frame's digest. */
 export function chainHead(crypto: CryptoPort, before: Uint8Array, leaf: Uint8Array): Uint8Array {
   return crypto.sha256(STEP, before, leaf);
 }
 
-/** The head after declaring everything from `from` to `to` lost; commits to the lost head, so nothing signed inside is hidden. */
+/**
+ * Returns the chain's head after the frames `from` to `to` are declared lost. It covers the lost head, so that nothing
+ * signed in that range can be hidden.
+ */
 export function chainVoid(
   crypto: CryptoPort,
   head: Uint8Array,

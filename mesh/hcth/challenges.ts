@@ -8,7 +8,7 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
 export const CHALLENGE_BYTES = 16;
 
-/** The echo before any challenge was received: never credited, never blamed. */
+/** The value that a checkpoint echoes before any challenge was received. It earns no trust and is no fault. */
 export const NO_CHALLENGE = new Uint8Array(CHALLENGE_BYTES);
 
 export type EchoVerdict = 'fresh' | 'stale' | 'never-issued';
@@ -35,12 +35,15 @@ export class ChallengeBook {
     }
   }
 
-  /** The newest challenge, to be sent along. */
+  /** The newest challenge, which is the one to send to the peer; undefined before the first. */
   get newest(): Uint8Array | undefined {
     return this.#issued.at(-1)?.challenge;
   }
 
-  /** Judge an echo received in a slot. Once old challenges have been forgotten, an unknown one can only be called stale. */
+  /**
+   * Classifies the challenge that a checkpoint echoed in `slot`. Once old challenges have been forgotten, an unknown
+   * echo counts as stale rather than never issued.
+   */
   judge(echo: Uint8Array, slot: number): EchoVerdict {
     if (bytesEqual(echo, NO_CHALLENGE)) return 'stale';
     const found = this.#issued.find((issued) => bytesEqual(issued.challenge, echo));

@@ -24,16 +24,19 @@ import { type SignedObject, verifyObject } from './signed-object.ts';
 export interface CheckpointContext {
   readonly self: Aid;
   readonly peer: { readonly aid: Aid; readonly signKey: Uint8Array };
-  /** What we have received from the peer, the checkpoint's own frame not yet included (or included: its position is in the past). */
+  /**
+   * The chain of the frames received from the peer. It may or may not include the checkpoint's own frame, because the
+   * checkpoint signs an earlier position.
+   */
   readonly receiving: LinkChain;
-  /** What we have sent to the peer. */
+  /** The chain of the frames sent to the peer. */
   readonly sending: LinkChain;
   readonly challenges: ChallengeBook;
   /** Our present slot number, as used with `challenges`. */
   readonly slot: number;
   /** Newest checkpoint of the peer that we hold, from this session or before. */
   readonly newest: OpenedCheckpoint | null;
-  /** Others of its checkpoints that we have verified and still remember. */
+  /** Further checkpoints of the peer that this node has verified and still remembers. */
   readonly remembered?: readonly OpenedCheckpoint[];
 }
 
@@ -41,9 +44,12 @@ export type CheckpointVerdict =
   | {
       readonly kind: 'accepted';
       readonly checkpoint: Checkpoint;
-      /** Its echo was fresh: the slot may be credited. */
+      /** Whether the checkpoint echoed a recent challenge, so that the peer may earn trust for this slot. */
       readonly fresh: boolean;
-      /** Its acknowledgement was within our ring and agrees. */
+      /**
+       * Whether the position that the checkpoint acknowledges was recent enough to compare with the sent frames, and
+       * matched.
+       */
       readonly acknowledgementChecked: boolean;
     }
   | {

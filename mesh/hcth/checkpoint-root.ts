@@ -12,7 +12,7 @@ const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 const EMPTY = new Uint8Array(32);
 
-/** The head of one link, in our direction. */
+/** The head of the hash chain of the frames that this node has sent to one peer. */
 export interface LinkHead {
   readonly peer: Aid;
   readonly sent: Position;
@@ -21,11 +21,14 @@ export interface LinkHead {
 export interface CheckpointRoot {
   readonly root: Uint8Array;
   readonly links: number;
-  /** Entries of the mesh's log that this node held. */
+  /** The commit index of this node's copy of the mesh log. */
   readonly commit: number;
 }
 
-/** Merkle root over the heads in ascending order of the peers; 32 zero bytes for none. An odd one out rises unchanged. */
+/**
+ * Returns the Merkle root over the links' heads, in ascending order of peer; 32 zero bytes if there are none. An
+ * unpaired hash moves up a level unchanged.
+ */
 export function linkHeadsRoot(crypto: CryptoPort, heads: readonly LinkHead[]): Uint8Array {
   let level = [...heads]
     .sort((a, b) => compareBytes(a.peer, b.peer))
@@ -44,7 +47,7 @@ export function linkHeadsRoot(crypto: CryptoPort, heads: readonly LinkHead[]): U
   return level[0] ?? EMPTY;
 }
 
-/** Body of the statement. */
+/** Encodes the body of a `ckroot` or `bye` statement. */
 export function encodeCheckpointRoot(content: CheckpointRoot): Uint8Array {
   return encodeFields({ v: 1, r: content.root, n: content.links, c: content.commit });
 }

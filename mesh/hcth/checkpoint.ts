@@ -20,10 +20,12 @@ export interface Checkpoint {
   readonly to: Aid;
   readonly incarnation: number;
   readonly nonce: Uint8Array;
-  /** Own position: frame number and the head after it. */
+  /** The number of the last frame that the signer has sent. `head` is the chain's hash after that frame. */
   readonly sequence: number;
   readonly head: Uint8Array;
-  /** Acknowledged position of the other direction; all zero for nothing yet. */
+  /**
+   * The position up to which the signer has received frames in the other direction; all zero if it has received none.
+   */
   readonly acknowledged: Position;
   /** Newest challenge received from the other side. */
   readonly echo: Uint8Array;
@@ -37,7 +39,7 @@ export interface OpenedCheckpoint {
   readonly object: SignedObject;
 }
 
-/** "Nothing received yet". */
+/** The position that a checkpoint acknowledges when nothing has been received yet. */
 export const NO_POSITION: Position = { incarnation: 0, nonce: new Uint8Array(16), sequence: 0, head: NO_ANCHOR };
 
 export interface CheckpointOrigin {
@@ -49,7 +51,10 @@ export interface CheckpointOrigin {
   readonly slot: number;
 }
 
-/** Sign the present position. The frame that carries it takes the next number, so no position is ever signed twice. */
+/**
+ * Signs a checkpoint of the link's current position. The frame that carries it takes the next number, so no position is
+ * ever signed twice.
+ */
 export function makeCheckpoint(crypto: CryptoPort, key: SignKey, origin: CheckpointOrigin): SignedObject {
   assert(origin.sending.signable, 'nothing is signed between a void and its VOID frame');
   const { from, to, sending, echo, slot } = origin;
@@ -130,12 +135,14 @@ export function openCheckpoint(
     : undefined;
 }
 
-/** What identifies a checkpoint as an anchor. */
+/** Returns the digest that identifies a checkpoint when a link resumes from it. */
 export function checkpointDigest(crypto: CryptoPort, object: SignedObject): Uint8Array {
   return objectDigest(crypto, LABELS.checkpoint, object.body);
 }
 
-/** Age order within one direction: incarnation, then frame number; the nonce only makes the order total. */
+/**
+ * Compares two checkpoints of one direction by age: by incarnation, then by frame number. The nonce only breaks ties.
+ */
 export function compareCheckpoints(a: Checkpoint, b: Checkpoint): number {
   return a.incarnation - b.incarnation || a.sequence - b.sequence || compareBytes(a.nonce, b.nonce);
 }

@@ -17,18 +17,21 @@ import type { SignedObject } from './signed-object.ts';
 /** One of the two machines, as the observer saw it. */
 export interface Holder {
   readonly boot: SignedObject;
-  /** Network address it came from. */
+  /** The network address from which the machine connected; null if unknown. */
   readonly address: string | null;
-  /** Its hardware addresses, as it reported them or as the observer's neighbour table had them. */
+  /** The machine's MAC addresses, as it reported them or as the observer's neighbour table had them. */
   readonly macs: readonly string[];
 }
 
-/** The first holder is the incumbent, the second came later. */
+/**
+ * A report that two machines use one identity. The first of `holders` was connected first, and the second appeared
+ * later.
+ */
 export interface ConflictNotice {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];
   readonly holders: readonly [Holder, Holder];
-  /** Observer's wall clock. */
+  /** When the conflict was seen, by the observer's wall clock. */
   readonly at: Millis;
 }
 
@@ -64,7 +67,7 @@ export function encodeNotice(notice: ConflictNotice): Uint8Array {
   });
 }
 
-/** Decodes without verifying. */
+/** Decodes an identity conflict notice without verifying it. Returns undefined if it is malformed. */
 export function decodeNotice(bytes: Uint8Array): ConflictNotice | undefined {
   if (bytes.length > LIMITS.noticeBytesMax) return undefined;
   const fields = readFields(bytes);
@@ -96,7 +99,10 @@ function object(outer: Fields, fields: Fields): SignedObject {
   return signed;
 }
 
-/** The checks that need no local knowledge: two different boot events, both signed by the identity (H-41). */
+/**
+ * Decodes a conflict notice and runs the checks that need no local knowledge: it must hold two different boot events,
+ * both signed by the identity (H-41). Returns undefined if it is invalid.
+ */
 export function verifyNotice(crypto: CryptoPort, bytes: Uint8Array): VerifiedNotice | undefined {
   const notice = decodeNotice(bytes);
   const log = notice === undefined ? undefined : verifyEstablishment(crypto, notice.establishment);

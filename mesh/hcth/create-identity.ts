@@ -6,10 +6,13 @@ import { verifyEstablishment } from './establishment.ts';
 import type { HardwareBinding } from './hardware-binding.ts';
 import type { Identity, IdentitySecrets } from './identity-file.ts';
 
-/** Random bytes needed: signing seed, static secret, next seed, and the inception's own 16. */
+/**
+ * The number of random bytes that a new identity needs: 32 each for the signing key, the static key and the next key,
+ * and 16 for the inception event.
+ */
 export const IDENTITY_RANDOM_BYTES = 112;
 
-/** A new identity and what must be stored of it. */
+/** Creates an identity from random bytes. Returns it with the secrets that must be stored. */
 export function createIdentity(
   crypto: CryptoPort,
   random: Uint8Array,

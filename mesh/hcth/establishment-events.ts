@@ -12,7 +12,7 @@ import { objectDigest, type SignedObject, signObject } from './signed-object.ts'
 
 export type IdentityKind = 'node' | 'operator' | 'cluster' | 'author';
 
-/** Why a key was replaced: with both keys at hand, or with the next key alone. */
+/** How a key was replaced: `planned` with both the old and the next key, or `recovery` with the next key alone. */
 export type RotationCause = 'planned' | 'recovery';
 
 export interface Inception {
@@ -31,7 +31,7 @@ export interface Inception {
 export interface Rotation {
   readonly kind: 'rotation';
   readonly aid: Aid;
-  /** 1 for the first rotation. */
+  /** The rotation's number, starting at 1. */
   readonly number: number;
   /** Digest of the establishment event before. */
   readonly previous: Uint8Array;
@@ -39,11 +39,13 @@ export interface Rotation {
   readonly staticKey: Uint8Array;
   readonly nextDigest: Uint8Array;
   readonly cause: RotationCause;
-  /** The old key's signature over {@link rotationStatement}; exactly with a planned rotation. */
+  /** The old key's signature over {@link rotationStatement} in a planned rotation; null in a recovery. */
   readonly oldSig: Uint8Array | null;
 }
 
-/** An establishment event as it travels; the signature is that of the key which its body names. */
+/**
+ * A signed event of an identity's key log: its inception or a rotation. It is signed by the key that its body names.
+ */
 export type EstablishmentEvent = SignedObject;
 
 const IDENTITY_KINDS = ['node', 'operator', 'cluster', 'author'] as const;
@@ -69,7 +71,7 @@ export function makeInception(
   return { event: signObject(crypto, key, LABELS.inception, body), aid: objectDigest(crypto, LABELS.inception, body) };
 }
 
-/** Create a rotation event: signed by the revealed next key, and by the old one too where it is at hand. */
+/** Creates a rotation event. The revealed next key signs it, and the old key signs too unless `old` is null. */
 export function makeRotation(
   crypto: CryptoPort,
   revealed: SignKey,

@@ -12,7 +12,7 @@ import { objectDigest } from './signed-object.ts';
 export type EstablishmentNews =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'extended'; readonly established: Established }
-  /** There is a gap before them. Fetch the events from this index. */
+  /** Events are missing before the received events. Fetch the events from this index. */
   | { readonly kind: 'gap'; readonly from: number }
   /** Two valid events at one index, which convict the identity. */
   | {
@@ -21,10 +21,13 @@ export type EstablishmentNews =
       readonly ours: EstablishmentEvent;
       readonly theirs: EstablishmentEvent;
     }
-  /** They are invalid, which is the sender's fault. */
+  /** The received events are invalid, which is the sender's fault. */
   | { readonly kind: 'bad'; readonly why: string };
 
-/** Judge events `from`, `from + 1`, … of the identity whose log we hold. */
+/**
+ * Verifies received key events, which start at index `from`, against the identity's known key log `held`. Returns
+ * whether they extend it, conflict with it or add nothing.
+ */
 export function judgeEstablishmentNews(
   crypto: CryptoPort,
   held: Established,

@@ -122,7 +122,7 @@ export function extendEstablishment(
   };
 }
 
-/** How two valid logs of one identity relate. Two different events at one place convict the identity (case R5). */
+/** How two valid key logs of one identity relate. Two different events at one index prove equivocation (case R5). */
 export type EstablishmentRelation =
   | { readonly kind: 'same' | 'ours-longer' | 'theirs-longer' }
   | {

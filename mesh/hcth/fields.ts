@@ -107,12 +107,12 @@ export class Fields {
     return out;
   }
 
-  /** A reader for a nested map, which the caller must check separately. */
+  /** Returns a reader for a nested map. The caller must check its errors separately. */
   nested(name: string): Fields {
     return new Fields(this.#take(name));
   }
 
-  /** The value, or `undefined` where the field is absent. */
+  /** Calls `read` if the field `name` is present, and otherwise returns `undefined`. */
   optional<Value>(name: string, read: (fields: this) => Value): Value | undefined {
     return this.#map.has(name) ? read(this) : undefined;
   }

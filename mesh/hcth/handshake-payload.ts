@@ -24,8 +24,9 @@ const BIND = labelled(LABELS.binding);
 const ROLE: Readonly<Record<HandshakeRole, Uint8Array>> = { initiator: utf8('I'), responder: utf8('R') };
 
 /**
- * The `est` part of a payload: inline while short, else the digest of its newest event, and the peer asks for what it lacks.
- * `inline` false: the rest of the payload leaves no room for the events.
+ * Returns the key log part (`est`) of a handshake payload. A short log is sent whole. A long log, or any log if
+ * `inline` is false because the payload has no space, is named by its newest digest, and the peer fetches what it
+ * lacks.
  */
 export function establishmentPart(established: Established, inline: boolean): HandshakePayload['establishment'] {
   if (inline && established.events.length <= LIMITS.establishmentEventsMax)
@@ -33,7 +34,7 @@ export function establishmentPart(established: Established, inline: boolean): Ha
   return { kind: 'digest', digest: established.head, count: established.events.length };
 }
 
-/** The `sg` part: our current key's signature over our role and the handshake hash. */
+/** Returns the `sg` part of a handshake payload: this node's signature over its role and the handshake hash. */
 export function signBinding(
   crypto: CryptoPort,
   key: SignKey,
@@ -51,17 +52,20 @@ export interface PayloadContext {
   /** The static key that the Noise handshake proved. */
   readonly remoteStatic: Uint8Array;
   readonly self: Aid;
-  /** The log we hold of an identity, if any. */
+  /** Returns the key log that this node has stored for an identity, if any. */
   readonly known: (aid: Aid) => Established | undefined;
-  /** The log we hold whose newest event has this digest, if any. */
+  /** Returns the stored key log whose newest event has this digest, if any. */
   readonly knownByHead: (head: Uint8Array) => Established | undefined;
-  /** The whole log, where it was fetched from the peer because its digest was not known; nothing of it has been verified. */
+  /** The peer's whole key log, still unverified, if it was fetched because its digest was unknown; otherwise null. */
   readonly fetched: readonly EstablishmentEvent[] | null;
 }
 
 /** The peer's identity, or why it is refused. */
 export type PayloadVerdict =
-  /** Its log is named by a digest that is not known here: fetch its `count` events, then ask again. The identity is only its claim. */
+  /**
+   * The peer named its key log by a digest that is unknown here. Fetch its `count` events, then verify again. `aid` is
+   * only the peer's claim.
+   */
   | { readonly kind: 'unknown-log'; readonly aid: Aid; readonly count: number }
   | {
       readonly kind: 'verified';
@@ -74,12 +78,15 @@ export type PayloadVerdict =
       readonly kind: 'refused';
       readonly code: Extract<RefusalCode, 'IDENTITY_BAD' | 'IDENTITY_STALE' | 'EQUIVOCATION'>;
       readonly why: string;
-      /** Set only after the identity's key has signed this session. Only then can a fault be attributed to it. */
+      /**
+       * The peer's identity, or null unless its key has signed this session. Only then can the fault be attributed to
+       * that identity.
+       */
       readonly aid: Aid | null;
       readonly evidence: readonly SignedObject[];
     };
 
-/** The events that the older log lacks, up to the number that a refusal carries. */
+/** Returns the key events of `held` that the `older` log lacks, up to the number that fits into a refusal. */
 export function newerEvents(held: Established, older: Established): readonly SignedObject[] {
   return held.events.slice(older.rotations + 1, older.rotations + 1 + EVIDENCE_EVENTS_MAX);
 }

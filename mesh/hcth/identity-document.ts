@@ -12,7 +12,7 @@ import { aidText, fingerprintOf } from './identity-text.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { type NextKey, nextKeyFingerprint, parseNextKey } from './next-key.ts';
 
-/** The parts as a running node knows them. */
+/** The data from which a running node builds an identity document. */
 export interface IdentityParts {
   readonly established: Established;
   readonly name: string;
@@ -23,7 +23,7 @@ export interface IdentityParts {
   readonly peers: readonly string[];
 }
 
-/** The document; also what `--json` prints. Byte strings are base64url. */
+/** An identity's public document, as stored and as `--json` prints it. Byte strings are base64url. */
 export interface IdentityDocument {
   readonly v: 1;
   readonly type: 'robonet-identity';
@@ -36,13 +36,16 @@ export interface IdentityDocument {
   readonly establishment: readonly { readonly body: string; readonly sig: string }[];
   readonly membership: string | null;
   readonly peers: readonly string[];
-  /** `rnk1.…`; only in escrow. Anyone who has it can take over the identity. */
+  /**
+   * The key for the next rotation (`rnk1.…`), present only in an escrow copy. Anyone who has it can take over the
+   * identity.
+   */
   readonly nextKey?: string;
-  /** Wall clock, milliseconds. */
+  /** When the document was created, in milliseconds since 1970. */
   readonly takenAt: Millis;
 }
 
-/** A document, read and verified as far as it can be. */
+/** A parsed identity document whose key log is verified. Its membership is not verified. */
 export interface ReadIdentity {
   readonly established: Established;
   readonly name: string;
@@ -51,7 +54,7 @@ export interface ReadIdentity {
   readonly nextKey: NextKey | null;
 }
 
-/** Longest text of a document: 64 events, a genesis, a record. */
+/** The longest text of an identity document, which fits 64 key events, a genesis and a membership record. */
 export const IDENTITY_DOCUMENT_CHARACTERS_MAX = 131_072;
 const MEMBERSHIP_BYTES_MAX = 8_192;
 const PEERS_MAX = 64;

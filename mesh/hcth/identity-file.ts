@@ -18,7 +18,9 @@ const INFO = utf8('HCTH1:hw');
 const SEAL = utf8('HCTH1:identity-file');
 const NONCE_BYTES = 12;
 const COVER_BYTES_MAX = 4_096;
-/** A log of 64 events, the most there can be, and the secrets. */
+/**
+ * The largest encrypted part of an identity file, which fits the secret keys and a key log of the maximum 64 events.
+ */
 const SEALED_BYTES_MAX = 32_768;
 const FACTS_MAX = 32;
 const PLACE_CHARACTERS_MAX = 200;
@@ -42,7 +44,7 @@ export interface NextKeyPlace {
   readonly how: 'escrowed' | 'exported';
   /** Free text, such as a machine, a file or a drawer. */
   readonly place: string;
-  /** Wall clock of the device. */
+  /** When the key was exported, by the device's wall clock. */
   readonly at: Millis;
 }
 
@@ -56,7 +58,10 @@ export interface Identity {
 
 export type IdentityFileOutcome =
   | { readonly kind: 'ok'; readonly identity: Identity }
-  /** This is not the machine it was sealed on: `changed` names the facts (all of them where the kind itself differs). */
+  /**
+   * The file was sealed on another machine. `changed` names the hardware facts that differ, which are all of them if
+   * the kind of binding differs.
+   */
   | {
       readonly kind: 'wrong-hardware';
       readonly aid: Aid;
@@ -65,7 +70,10 @@ export type IdentityFileOutcome =
     }
   | { readonly kind: 'corrupt'; readonly why: string };
 
-/** The bytes of the file. `nonce`: 12 fresh random bytes, never used before with this identity. */
+/**
+ * Encrypts an identity's secrets for this hardware, and returns the contents of the identity file. `nonce` must be 12
+ * random bytes, never used before with this identity.
+ */
 export function sealIdentity(
   crypto: CryptoPort,
   secrets: IdentitySecrets,
@@ -98,7 +106,8 @@ export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: Hard
   const coverBytes = outside.blob('cover', COVER_BYTES_MAX);
   const nonce = outside.bytes('nonce', NONCE_BYTES);
   const sealed = outside.blob('sealed', SEALED_BYTES_MAX);
-  // The cover cannot be authenticated on another machine, so a checksum distinguishes damage from other hardware.
+  // The unencrypted header (`cover`) cannot be authenticated on another machine, so a checksum distinguishes damage
+  // from other hardware.
   const checksum = outside.optional('crc', (present) => present.integer('crc', 0, 0xffff_ffff));
   if (checksum !== undefined)
     outside.require(checksum === crypto.crc32(concat(coverBytes, nonce, sealed)), 'its checksum does not fit');
@@ -118,7 +127,10 @@ export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: Hard
   return openSecrets(crypto, cover.aid, plaintext);
 }
 
-/** What the file is sealed for, readable without the secret: an agent must open it with the same kind of binding. */
+/**
+ * Reads the identity and hardware binding from an identity file's unencrypted header, so that the agent can open it
+ * with the same kind of binding. Undefined if the header is malformed.
+ */
 export function identityFileBinding(file: Uint8Array): Pick<Cover, 'aid' | 'kind' | 'digest'> | undefined {
   const outside = readFields(file);
   return decodeCover(outside.blob('cover', COVER_BYTES_MAX));
@@ -183,7 +195,7 @@ function readPlace(fields: Fields): NextKeyPlace {
   return place;
 }
 
-/** What must be stored of an identity to open it again. */
+/** Returns the secrets that must be stored to open an identity again. */
 export function secretsOf(identity: Identity): IdentitySecrets {
   const { established, signKey, staticKey, nextSeed, nextKeyPlace } = identity;
   return {

@@ -17,28 +17,28 @@ const PREFIX = 'rn1';
 const TEXT_CHARACTERS = PREFIX.length + 52;
 const FINGERPRINT_BYTES = 10;
 
-/** `rn1` + base32: 55 characters. */
+/** Formats an identity as text: `rn1` and base32, 55 characters in all. */
 export function aidText(aid: Aid): AidText {
   return PREFIX + base32(aid);
 }
 
-/** The identity of a text form; `undefined` for anything but exactly one. */
+/** Parses the text form of an identity (`rn1…`). Returns `undefined` unless the text is exactly that form. */
 export function parseAid(text: string): Aid | undefined {
   if (text.length !== TEXT_CHARACTERS || !text.startsWith(PREFIX) || text !== text.toLowerCase()) return undefined;
   const aid = fromBase32(text.slice(PREFIX.length));
   return aid?.length === AID_BYTES ? aid : undefined;
 }
 
-/** `XXXX-XXXX-XXXX-XXXX`: what a person reads on two screens. */
+/** Returns an identity's fingerprint, `XXXX-XXXX-XXXX-XXXX`: its first 80 bits, for people to compare. */
 export function fingerprintOf(aid: Aid): string {
   const text = base32(aid.subarray(0, FINGERPRINT_BYTES)).toUpperCase();
   return `${text.slice(0, 4)}-${text.slice(4, 8)}-${text.slice(8, 12)}-${text.slice(12, 16)}`;
 }
 
 /**
- * The canonical fingerprint meant by what a person typed: either case, any or no separators, and the digits that do not
- * occur in base32 read as the letters they look like (0 O, 1 I, 8 B). `undefined` where it is not a complete fingerprint:
- * part of one is never enough to approve.
+ * Normalises a typed fingerprint. Accepts either case and any or no separators, and reads the digits 0, 1 and 8 as the
+ * letters O, I and B. Returns `undefined` unless the fingerprint is complete, because part of one is never enough to
+ * approve a machine.
  */
 export function parseFingerprint(typed: string): string | undefined {
   const text = typed

@@ -9,9 +9,11 @@ import type { StartReason } from './boot-event.ts';
 import { encodeFields, readFields } from './fields.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
-/** What one slot of the two-slot file holds. */
+/** The incarnation record, which is stored in each slot of a two-slot file. */
 export interface StoredIncarnation {
-  /** 0: an identity is about to be made here; nothing was ever signed. */
+  /**
+   * The number of the latest start. 0 means that the identity is about to be created, and has never signed anything.
+   */
   readonly incarnation: number;
   readonly nonce: Uint8Array;
   readonly why: StartReason;
@@ -24,14 +26,14 @@ export type SlotReading =
 
 /** The choice of incarnation at start. */
 export type StartDecision =
-  /** Write this durably, read it back, then open the network. */
+  /** Start with this incarnation: write it durably and read it back before opening the network. */
   | { readonly kind: 'start'; readonly incarnation: number; readonly why: StartReason; readonly degraded: boolean }
   /** The identity has run before, but no slot is readable. Ask peers first, and sign nothing until `incarnationUnreadable`. */
   | { readonly kind: 'ask-peers' }
   /** Do not start. */
   | { readonly kind: 'refuse'; readonly why: string };
 
-/** Bytes for one slot; the two-slot file adds its own checksum. */
+/** Encodes the incarnation record for one slot. The two-slot file adds its own checksum. */
 export function encodeIncarnation(stored: StoredIncarnation): Uint8Array {
   return encodeFields({ v: 1, i: stored.incarnation, c: stored.nonce, why: stored.why });
 }
@@ -97,11 +99,11 @@ function startAt(incarnation: number, why: StartReason, degraded: boolean): Star
   return { kind: 'start', incarnation, why, degraded };
 }
 
-/** The response to being shown one of this node's own signatures (EVIDENCE). */
+/** What a node does when a peer shows it one of its own signatures in an EVIDENCE message. */
 export type SelfEvidenceVerdict =
-  /** We know it: nothing to do. */
+  /** The signature is from this run or an earlier incarnation, so there is nothing to do. */
   | { readonly kind: 'known' }
-  /** Our disk was rolled back: write `incarnation` durably, why `restore`, and connect again. */
+  /** This node's disk was rolled back. Store `incarnation` durably with the reason `restore`, and connect again. */
   | { readonly kind: 'advance'; readonly incarnation: number }
   /** This node has run continuously and did not sign it, so another machine has its key. It reports a conflict (B4). */
   | { readonly kind: 'cloned' };

@@ -7,7 +7,10 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { encodeObject } from './peer-record.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** Objects of one piece: a report, a boot event and a statement, checkpoints each way. */
+/**
+ * The most signed objects in one item of evidence, such as a report, a boot event, a statement and checkpoints in both
+ * directions.
+ */
 const OBJECTS_MAX = 16;
 const WHY_CHARACTERS_MAX = 160;
 
@@ -30,7 +33,10 @@ export function encodeKept(piece: KeptPiece): Uint8Array {
   });
 }
 
-/** Undefined for other files of the evidence store. */
+/**
+ * Decodes a stored item of evidence that does not prove equivocation. Returns undefined for other kinds of evidence
+ * file.
+ */
 export function decodeKept(bytes: Uint8Array): KeptPiece | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);

@@ -34,7 +34,10 @@ const PREFIXES: ReadonlyMap<string, Uint8Array> = new Map(
   Object.values(LABELS).map((label) => [label, concat(utf8(label), ZERO)]),
 );
 
-/** `label ‖ 00`: the prefix of what is signed or hashed. Shared: not to be written to. */
+/**
+ * Returns a label followed by a zero byte, as the prefix of data that is signed or hashed. The result may be shared, so
+ * do not modify it.
+ */
 export function labelled(label: string): Uint8Array {
   return PREFIXES.get(label) ?? concat(utf8(label), ZERO);
 }

@@ -2,50 +2,67 @@
 import { MINUTE } from '#core/time/time.ts';
 
 export const HCTH_LIMITS = {
-  /** Establishment events in one handshake payload; a longer log is named by digest and fetched. */
+  /** The most key events in one handshake payload; a longer key log is named by its digest and fetched. */
   establishmentEventsMax: 8,
-  /** Key rotations of one identity; a longer log is refused (`IDENTITY_BAD`). */
+  /**
+   * The most events in one identity's key log, counting its inception and its rotations; a longer log is refused
+   * (`IDENTITY_BAD`).
+   */
   establishmentLogEventsMax: 64,
-  /** Bytes of one signed body; larger ones are refused before they are decoded. */
+  /** The largest body of a signed object; a larger body is refused before it is decoded. */
   signedBodyBytesMax: 2_048,
-  /** Bytes of a proof of equivocation; an establishment log of full length and two objects fit. */
+  /** The largest proof of equivocation, which fits a key log of full length and two signed objects. */
   proofBytesMax: 32_768,
-  /** Bytes of an identity conflict notice; a larger one is not read. */
+  /** The largest identity conflict notice; a larger notice is not read. */
   noticeBytesMax: 16_384,
-  /** Hardware addresses per machine in that notice; further ones are left out. */
+  /** The most MAC addresses per machine in an identity conflict notice; further addresses are left out. */
   holderMacsMax: 4,
-  /** Link positions kept per direction to check acknowledgements; older ones are `unknown`. */
+  /**
+   * The most past positions of a link that are kept per direction to check acknowledgements; older positions cannot be
+   * checked.
+   */
   ringPositionsMax: 1_024,
-  /** Frames after which a checkpoint is due. */
+  /** The number of frames on a link after which a checkpoint is due. */
   checkpointFramesMax: 1_024,
-  /** Bytes after which a checkpoint is due. */
+  /** The number of bytes on a link after which a checkpoint is due. */
   checkpointBytesMax: 16 * 1_024 * 1_024,
-  /** Time after which a checkpoint is due: one slot. */
+  /** The length of a slot, which is the time after which a checkpoint is due. */
   slotMs: MINUTE,
-  /** Slots for which an issued challenge stays fresh; an older one is stale (no credit, no penalty). */
+  /**
+   * The number of slots for which an issued challenge stays fresh. Echoing an older challenge earns no trust and costs
+   * none.
+   */
   challengeSlotsFresh: 2,
-  /** Issued challenges remembered to tell "stale" from "never issued". */
+  /** The most issued challenges that are remembered, to distinguish a stale echo from one that was never issued. */
   challengesRememberedMax: 64,
-  /** Verified checkpoints kept in memory per peer to detect contradictions; the newest two are also on disk. */
+  /**
+   * The most verified checkpoints kept in memory per peer to detect contradictions; the newest two are also on disk.
+   */
   checkpointsRememberedMax: 32,
-  /** Declared losses forgiven in a window of 24 h. */
+  /** The number of restarts with lost frames that cost a peer no trust within 24 hours. */
   declaredLossesFree: 6,
-  /** Bytes of a candidate's name in a vote; a longer one makes the vote invalid. */
+  /** The longest candidate identity in a vote; a longer one makes the vote invalid. */
   candidateBytesMax: 80,
-  /** Own statements kept; older ones are pruned behind a seal. */
+  /** The most of its own signed statements that a node stores; older statements are replaced by a signed digest. */
   statementsMax: 1_024,
-  /** The node's own statements remembered across incarnations (a week of roots), to detect a clone. An older one counts as unknown, not forged. */
+  /**
+   * The most of its own statements that a node remembers across incarnations to detect a clone, about a week of
+   * checkpoint roots. An older statement counts as unknown, not as forged.
+   */
   statementsRememberedMax: 1_024,
   /** Drift between the wall and monotonic clocks above which the process counts as suspended or snapshotted, and starts a new incarnation. */
   clockJumpMsMax: 5_000,
-  /** Added to the highest known incarnation if the node's own cannot be read. */
+  /** The amount added to the highest known incarnation number if the node's own stored number cannot be read. */
   incarnationUnreadableStep: 1_000,
-  /** Incarnations fit in 32 bits; larger ones are refused. */
+  /** The highest incarnation number, which fits in 32 bits; larger numbers are refused. */
   incarnationMax: 0xffff_ffff,
   /** Largest valid link position; 142,000 years at a thousand frames per second. */
   sequenceMax: 2 ** 52,
-  /** Time that an incarnation started by `restore` must last before it acts on a peer's unsigned claim; it doubles for each one in a row. */
+  /**
+   * How long an incarnation that began after a disk restore must run before it acts on a peer's unsigned claim. The
+   * time doubles for each consecutive restore.
+   */
   hearsayWaitMsMin: 5_000,
-  /** Upper bound of the time that starts at `hearsayWaitMsMin`. */
+  /** The longest time that an incarnation must run before it acts on a peer's unsigned claim. */
   hearsayWaitMsMax: 3_600_000,
 } as const;

@@ -16,7 +16,9 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 const DIGEST_BYTES = 32;
 /** The ring's initial capacity, which is enough for an idle link between two checkpoints. */
 const RING_POSITIONS_START = 32;
-/** A frame up to this size is copied and hashed later, so that neither its delivery nor its response waits for that. */
+/**
+ * The largest frame that is copied and hashed later, so that neither its delivery nor its response waits for the hash.
+ */
 const DEFERRED_BYTES_MAX = 1_024;
 
 /** The result of looking up a past position. */
@@ -34,9 +36,9 @@ export class LinkChain {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
   readonly #crypto: CryptoPort;
-  /** Doubles when full, up to its limit. */
+  /** A ring buffer of the heads of recent frames. It doubles when full, up to `ringPositionsMax` heads. */
   #ring = new Uint8Array(RING_POSITIONS_START * DIGEST_BYTES);
-  /** Sequence number whose head lies in the slot of the ring; -1 for none. */
+  /** The frame number whose head is in each slot of the ring; -1 for an empty slot. */
   #ringSequence = new Float64Array(RING_POSITIONS_START).fill(-1);
   #sequence: number;
   #head: Uint8Array;
@@ -45,7 +47,7 @@ export class LinkChain {
   #deferred: Uint8Array | undefined;
   #deferredBytes = 0;
 
-  /** Continue from a position; at sequence 0 `head` is the genesis of {@link linkGenesis}. */
+  /** Continues a chain from a position. At sequence 0, `head` is the initial hash from {@link linkGenesis}. */
   constructor(crypto: CryptoPort, start: Position) {
     this.#crypto = crypto;
     this.incarnation = start.incarnation;
@@ -69,7 +71,10 @@ export class LinkChain {
     return { incarnation: this.incarnation, nonce: this.nonce, sequence: this.#sequence, head: this.head };
   }
 
-  /** Whether the present position may be signed: false between a void and the VOID frame that says so. */
+  /**
+   * Whether the current position may be signed. False from declaring frames lost until the VOID frame that reports this
+   * is appended.
+   */
   get signable(): boolean {
     return !this.#voidPending;
   }
@@ -86,7 +91,7 @@ export class LinkChain {
     this.#deferredBytes = header20.length + plaintext.length;
   }
 
-  /** Hashes the newest frame, if that is still due. Everything that reads a head does so first. */
+  /** Hashes the newest frame if its hashing was deferred. Everything that reads a head calls this first. */
   settle(): void {
     const bytes = this.#deferredBytes;
     if (bytes === 0 || this.#deferred === undefined) return;
@@ -120,7 +125,10 @@ export class LinkChain {
     return { kind: 'void', message };
   }
 
-  /** The receiver's half; the VOID frame itself, number `to + 1`, is chained afterwards like any other. */
+  /**
+   * Applies the peer's declaration of lost frames to the receiving chain. The VOID frame itself, number `to + 1`, is
+   * appended afterwards like any other frame.
+   */
   applyVoid(message: Void): VoidOutcome {
     if (message.from !== this.#sequence)
       return { kind: 'refused', why: `void from ${message.from} does not continue ${this.#sequence}` };
@@ -164,7 +172,10 @@ export class LinkChain {
     this.#ringSequence[slot] = sequence;
   }
 
-  /** Numbers that differ modulo the smaller size also differ modulo the larger one: nothing is lost. */
+  /**
+   * Doubles the ring. No entry is lost, because numbers that differ modulo the old size also differ modulo the new
+   * size.
+   */
   #grow(): void {
     const ring = this.#ring;
     const sequences = this.#ringSequence;

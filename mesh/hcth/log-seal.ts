@@ -14,11 +14,14 @@ const NONE = new Uint8Array(32);
 
 export interface Seal {
   readonly aid: Aid;
-  /** The number of records that it replaces, including those of earlier seals. */
+  /** The number of records that the seal replaces, including those of earlier seals. */
   readonly count: number;
-  /** SHA-256 over the digests of all of them. */
+  /** A SHA-256 chain over the digests of all the replaced records. */
   readonly digest: Uint8Array;
-  /** SHA-256 of the record before and of the record behind it; zeros for none. */
+  /**
+   * The SHA-256 of the record before the seal; `after` is that of the record after it. Zeros if there is no such
+   * record.
+   */
   readonly before: Uint8Array;
   readonly after: Uint8Array;
 }
@@ -49,7 +52,10 @@ export function openSealBody(body: Uint8Array): Seal | undefined {
   return fields.sound ? seal : undefined;
 }
 
-/** The records with a seal for every gap. Seals that were there are gaps, too: their neighbours may have changed. */
+/**
+ * Returns the log's records with a signed seal in place of each gap. Existing seals are replaced too, because their
+ * neighbours may have changed.
+ */
 export function sealGaps(crypto: CryptoPort, sealer: Sealer, items: readonly LogItem[]): readonly Uint8Array[] {
   const merged: { gap: boolean; records: Uint8Array[] }[] = [];
   for (const item of items) {

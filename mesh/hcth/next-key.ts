@@ -7,11 +7,11 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { type Aid, fingerprintOf } from './identity-text.ts';
 import { labelled } from './labels.ts';
 
-/** A next key and what it is for. */
+/** The secret key for an identity's next rotation, with the identity and the rotation that it belongs to. */
 export interface NextKey {
-  /** First 10 bytes of the AID: what its fingerprint shows. */
+  /** The first 10 bytes of the identity, which are those of its fingerprint. */
   readonly aidPrefix: Uint8Array;
-  /** Number of the rotation that it signs. */
+  /** The number of the rotation that this key signs. */
   readonly rotation: number;
   /** Ed25519 seed. */
   readonly seed: Uint8Array;
@@ -21,9 +21,9 @@ export type NextKeyReading =
   | { readonly kind: 'key'; readonly key: NextKey }
   | { readonly kind: 'bad'; readonly why: string };
 
-/** What every such text begins with. */
+/** The prefix of a next key's text form. */
 export const NEXT_KEY_PREFIX = 'rnk1.';
-/** Longest text that is looked at; a file with remarks fits. */
+/** The longest text that is parsed as a next key, which leaves space for comment lines. */
 export const NEXT_KEY_CHARACTERS_MAX = 4_096;
 
 const PREFIX_BYTES = 10;
@@ -34,7 +34,7 @@ const CHARACTERS = Math.ceil((BYTES * 8) / 5);
 const GROUP = 4;
 const CHECKSUM_LABEL = labelled('HCTH1:next-key');
 
-/** `rnk1.XXXX-XXXX-…`: 76 characters in groups of four. */
+/** Formats a next key as `rnk1.XXXX-XXXX-…`: 76 characters in groups of four, ending in a checksum. */
 export function nextKeyText(crypto: CryptoPort, aid: Aid, rotation: number, seed: Uint8Array): string {
   const content = concat(Uint8Array.of(rotation), aid.subarray(0, PREFIX_BYTES), seed);
   const text = base32(concat(content, checksum(crypto, content))).toUpperCase();

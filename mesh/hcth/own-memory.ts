@@ -24,7 +24,7 @@ export class OwnMemory {
   readonly #incarnation: Incarnation;
   /** The digests of this incarnation's newest `statementsRememberedMax` statements, by number. */
   readonly #digests = new Map<number, string>();
-  /** As many digests from earlier incarnations, oldest first. */
+  /** The digests of up to `statementsRememberedMax` statements from earlier incarnations, oldest first. */
   readonly #before = new Set<string>();
   #newestBefore: Place | null = null;
   #newest = 0;
@@ -33,7 +33,7 @@ export class OwnMemory {
     this.#incarnation = life;
   }
 
-  /** Digests held. */
+  /** The number of statement digests that are remembered. */
   get size(): number {
     return this.#digests.size + this.#before.size;
   }
@@ -75,7 +75,10 @@ export class OwnMemory {
     return this.#isNewer(statement) ? 'news' : 'old';
   }
 
-  /** Two boots with the same incarnation cannot be ordered, so the other counts as newer. */
+  /**
+   * Whether a statement is newer than all that are remembered from earlier incarnations. Two boots with the same
+   * incarnation number cannot be ordered, so a statement of the other boot counts as newer.
+   */
   #isNewer({ incarnation, nonce, number }: Place): boolean {
     const newest = this.#newestBefore;
     if (newest === null || incarnation !== newest.incarnation) return incarnation > (newest?.incarnation ?? 0);

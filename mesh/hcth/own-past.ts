@@ -31,8 +31,8 @@ type Entry =
   | { readonly kind: 'bad'; readonly place: PastPlace | null };
 
 /**
- * Verify the records of the statement journal, oldest first.
- * @param unreadableAt how many of them precede bytes whose checksum does not hold; absent where all do
+ * Verifies the records of this node's statement journal, oldest first.
+ * @param unreadableAt the number of records that precede bytes with a bad checksum; absent if the file is intact
  */
 export function verifyOwnPast(
   crypto: CryptoPort,
@@ -86,7 +86,10 @@ function placeOf(entry: Boot | Statement): PastPlace {
   return { incarnation: entry.incarnation, number: 'number' in entry ? entry.number : 0 };
 }
 
-/** The state of the verification. Null means unknown because of a gap. */
+/**
+ * Walks a statement log and records its first damage. A null in its state means that the value is unknown because of a
+ * gap.
+ */
 class Verifier {
   damage: PastDamage | null = null;
   readonly rest: LogItem[] = [];
@@ -99,7 +102,10 @@ class Verifier {
   /** The current incarnation; `begun` once its boot event was seen. */
   #current: { readonly incarnation: number; readonly nonce: Uint8Array; readonly begun: boolean } | null = null;
   #tip: { readonly number: number; readonly digest: Uint8Array } | null = null;
-  /** The highest incarnation of a boot event; the one that the next has to exceed, 0 behind a seal. */
+  /**
+   * The highest incarnation of any boot event so far. `#above` is the incarnation that the next boot event must exceed,
+   * and is 0 after a seal.
+   */
   #incarnation = 0;
   #above = 0;
   #own = false;
@@ -212,7 +218,7 @@ class Verifier {
     else this.#statement = digest;
   }
 
-  /** An entry before this one was dropped or moved. */
+  /** Records that an entry before the one at `index` was dropped or moved. */
   #gapBefore(
     index: number,
     missing: Uint8Array,

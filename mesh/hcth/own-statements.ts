@@ -15,7 +15,7 @@ import { decodeStatement } from './statement-log.ts';
 
 const NONE = new Uint8Array(32);
 
-/** A signed statement, boot event or seal, as stored and sent. */
+/** Encodes a signed statement, boot event or seal, as it is stored and sent. */
 export const packStatement = packObject;
 
 /** The counterpart of {@link packStatement}. */
@@ -25,7 +25,7 @@ export function unpackStatement(record: Uint8Array): SignedObject | undefined {
 
 /** A summary of a node's stored statements. */
 export interface OwnStatements {
-  /** The first seal: what was pruned. */
+  /** The first seal, which summarises the pruned records; null if there is none. */
   readonly seal: Seal | null;
   /** Digest of the newest boot event, zeros for none (`pb`). */
   readonly boot: Uint8Array;
@@ -33,11 +33,14 @@ export interface OwnStatements {
   readonly statement: Uint8Array;
   /** Highest incarnation of a boot event; 0 for none. */
   readonly incarnation: number;
-  /** The identities that occur. More than one means that the identity was replaced or lost. */
+  /** The identities that signed the records. More than one means that the identity was replaced or lost. */
   readonly aids: readonly Aid[];
 }
 
-/** Read the journal's records, oldest first. What does not decode is passed over: the checksum has vouched for the bytes. */
+/**
+ * Summarises the statement journal's records, given oldest first. Records that do not decode are skipped, since their
+ * checksums show that they are not corrupt.
+ */
 export function readOwnStatements(crypto: CryptoPort, records: readonly Uint8Array[]): OwnStatements {
   let seal: Seal | null = null;
   let boot: Uint8Array = NONE;
@@ -86,7 +89,10 @@ export function restoresInARow(records: readonly Uint8Array[], present: Boot): n
   return 1 + (other < 0 ? before.length : other);
 }
 
-/** The records to keep once there are too many: a seal, then the newest half. The same list while there are not. */
+/**
+ * Prunes a statement log that exceeds `statementsMax` to a seal followed by the newest records, half the limit in
+ * number. Returns the same array if the log is within the limit.
+ */
 export function pruneStatements(
   crypto: CryptoPort,
   sealer: Sealer,
@@ -96,7 +102,7 @@ export function pruneStatements(
   const cut = records.length - LIMITS.statementsMax / 2;
   const pruned = records.slice(0, cut);
   const kept = records.slice(cut);
-  // The newest boot event stays whatever happened since: the next start counts from it.
+  // The newest boot event is always kept, because the next start derives its incarnation from it.
   const boot = kept.some(isBoot) ? undefined : pruned.findLast(isBoot);
   const gap: LogItem = { kind: 'gap', gone: pruned };
   return sealGaps(crypto, sealer, [

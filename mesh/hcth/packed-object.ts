@@ -3,10 +3,10 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** Reused by every call. */
+/** The buffer that every call of `packObject` reuses. */
 const scratch = new RmpWriter(1_024);
 
-/** Body and signature as one record. */
+/** Encodes a signed object's body and signature as one record. */
 export function packObject(object: SignedObject): Uint8Array {
   const writer = scratch.reset();
   writer.arrayHead(2);
@@ -15,7 +15,10 @@ export function packObject(object: SignedObject): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if the record is malformed, has trailing bytes, or has a body over `bodyBytesMax`. */
+/**
+ * Decodes a record into a signed object, without verifying it. Returns undefined if the record is malformed, has
+ * trailing bytes, or has a body over `bodyBytesMax`.
+ */
 export function unpackObject(record: Uint8Array, bodyBytesMax: number): SignedObject | undefined {
   const reader = new RmpReader(record);
   const pair = reader.arrayHead();

@@ -7,13 +7,14 @@ import { encodeFields, readFields } from './fields.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
 /**
- * `unreadable`: the checksum does not hold, as after a card's fault. With a right checksum, `edited`: not what the identity
- * signed; `dropped`: an entry that others name is gone; `reordered`: it stands in another place. `lost`: the end of the log
- * is gone, as after a power cut, and a peer has given it back.
+ * How an entry of a node's stored history is damaged. `unreadable`: its checksum is wrong, as after an SD card fault.
+ * `edited`: its checksum is right, but its signature is not. `dropped`: other entries refer to it, but it is missing.
+ * `reordered`: it is in the wrong position. `lost`: the end of the log was lost, as after a power cut, and a peer has
+ * returned it.
  */
 export type DamageKind = 'unreadable' | 'edited' | 'dropped' | 'reordered' | 'lost';
 
-/** A place of the statement log: number 0 is the boot event. */
+/** A position in a node's statement log. Number 0 is the incarnation's boot event. */
 export interface PastPlace {
   readonly incarnation: number;
   readonly number: number;
@@ -24,9 +25,9 @@ export interface PastDamage {
   /** The entry's index in the stored log. */
   readonly index: number;
   readonly place: PastPlace;
-  /** The digest that neighbouring entries give for the missing one; zeros if unknown. */
+  /** The digest that neighbouring entries give for the missing entry; zeros if unknown. */
   readonly missing: Uint8Array;
-  /** SHA-256 of the record found in its place; zeros for none. */
+  /** The SHA-256 of the record found at the damaged position; zeros if there is none. */
   readonly found: Uint8Array;
 }
 
@@ -40,12 +41,14 @@ const WORDS: Readonly<Record<DamageKind, string>> = {
   lost: 'was lost with the end of it, and was given back',
 };
 
-/** `entry 5 of its stored history (statement 3 of incarnation 7) was edited (…)`. */
+/**
+ * Describes the damage for users, as in `entry 5 of its stored history (statement 3 of incarnation 7) was edited (…)`.
+ */
 export function damageText({ kind, index, place }: PastDamage, whose: 'its' | 'the own' = 'its'): string {
   return `entry ${index + 1} of ${whose} stored history (${placeText(place)}) ${WORDS[kind]}`;
 }
 
-/** `statement 3 of incarnation 7`. */
+/** Describes a position in the statement log, as in `statement 3 of incarnation 7`. */
 export function placeText({ incarnation, number }: PastPlace): string {
   return number === 0
     ? `the boot event of incarnation ${incarnation}`
@@ -53,14 +56,15 @@ export function placeText({ incarnation, number }: PastPlace): string {
 }
 
 /**
- * A lost end is a declared loss (B1), unreadable entries count as a rollback (B2), and entries that contradict the chain as an unproven head mismatch (B3).
+ * Returns the break class for a kind of damage. A lost end is a declared loss (B1), unreadable entries count as a
+ * rollback (B2), and entries that contradict the chain count as an unproven head mismatch (B3).
  */
 export function damageClass(kind: DamageKind): BreakClass {
   if (kind === 'lost') return 'B1';
   return kind === 'unreadable' ? 'B2' : 'B3';
 }
 
-/** The body of the report. */
+/** Encodes the damage as the body of a `report` statement. */
 export function encodeDamage(damage: PastDamage): Uint8Array {
   const { kind, index, place, missing, found } = damage;
   return encodeFields({
@@ -75,7 +79,7 @@ export function encodeDamage(damage: PastDamage): Uint8Array {
   });
 }
 
-/** Undefined for other kinds of report. */
+/** Decodes the body of a `report` statement about damage. Returns undefined for other kinds of report. */
 export function decodeDamage(body: Uint8Array): PastDamage | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);

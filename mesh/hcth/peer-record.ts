@@ -11,14 +11,16 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import type { EstablishmentEvent } from './establishment-events.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** Checkpoints kept per direction: the newest, and the one before in case the newest was never received. */
+/**
+ * The number of checkpoints kept per direction: the newest, and its predecessor in case the newest was never received.
+ */
 export const CHECKPOINTS_KEPT = 2;
 const TRUST_BYTES_MAX = 65_536;
 
 export interface PeerRecord {
   readonly aid: Aid;
   readonly establishment: readonly EstablishmentEvent[];
-  /** Newest boot event of the peer: its highest proved incarnation and nonce are inside. */
+  /** The peer's newest boot event, which holds its highest proved incarnation and nonce; null if none is known. */
   readonly boot: SignedObject | null;
   /** How far we have received, in the peer's incarnation. */
   readonly received: Position | null;
@@ -36,12 +38,12 @@ export interface PeerRecord {
   readonly heardAt: number;
 }
 
-/** A record with one more checkpoint in a list of the newest ones. */
+/** Appends a checkpoint to a list, and keeps only the newest `CHECKPOINTS_KEPT`. */
 export function keepNewest(kept: readonly SignedObject[], object: SignedObject): readonly SignedObject[] {
   return [...kept, object].slice(-CHECKPOINTS_KEPT);
 }
 
-/** Bytes for the journal. */
+/** Encodes a peer record for the journal. */
 export function encodePeerRecord(record: PeerRecord): Uint8Array {
   return encodeFields({
     v: 1,

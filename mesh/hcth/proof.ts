@@ -19,7 +19,10 @@ import { decodeStatement } from './statement-log.ts';
 /** The kind of the two conflicting objects. */
 export type ProofKind = 'rotation' | 'statement' | 'checkpoint';
 
-/** The two objects are in the order of their digests, so that one contradiction is one proof. */
+/**
+ * A proof that one identity signed two conflicting objects. The objects are ordered by their digests, so that one
+ * contradiction has exactly one proof.
+ */
 export interface EquivocationProof {
   readonly aid: Aid;
   readonly kind: ProofKind;
@@ -33,7 +36,10 @@ export type ProofVerdict =
   | {
       readonly kind: 'proven';
       readonly established: Established;
-      /** Rotations before the key that signed both: a later rotation supersedes what that key signs. */
+      /**
+       * The number of rotations before the key that signed both objects. A later rotation supersedes what that key
+       * signs.
+       */
       readonly epoch: number;
       /** The position, for display: `frame 17 of incarnation 3`. */
       readonly place: string;
@@ -76,7 +82,7 @@ export function proveContradiction(
   return undefined;
 }
 
-/** The bytes of a proof, as it travels and as it is kept. */
+/** Encodes a proof of equivocation for sending and storing. */
 export function encodeProof(proof: EquivocationProof): Uint8Array {
   return encodeFields({
     v: 1,
@@ -150,7 +156,10 @@ export function verifyProof(crypto: CryptoPort, given: Uint8Array | Equivocation
     : refuse(place.why);
 }
 
-/** Two valid rotations that continue the same event always convict: the next key signed two successors. */
+/**
+ * Verifies a proof made of two rotations. Two valid rotations that continue the same event always prove equivocation,
+ * because the next key signed two successors.
+ */
 function judgeRotations(
   crypto: CryptoPort,
   before: Established,

@@ -25,22 +25,27 @@ export interface ResumeOurs {
   readonly received: Position | null;
   /** Newest checkpoint of the peer that we hold. */
   readonly peerCheckpoint: SignedObject | null;
-  /** Others of its checkpoints that we have verified and still remember: a contradiction to any of them counts. */
+  /**
+   * Further checkpoints of the peer that this node has verified and still remembers. A contradiction of any of them
+   * counts.
+   */
   readonly remembered?: readonly OpenedCheckpoint[];
-  /** Newest boot event of the peer that we hold: evidence for a peer that has forgotten. */
+  /**
+   * The peer's newest boot event that this node holds, which is shown as evidence to a peer that has lost its state.
+   */
   readonly peerBoot: SignedObject | null;
   /** The result of probing the peer's earlier session; `unprobed` if that has not been done. */
   readonly earlier: EarlierSession;
-  /** The earlier session is only just being opened: both ends dialled at once. */
+  /** Whether the earlier session is only just being opened, because both ends dialled at once. */
   readonly simultaneous: boolean;
 }
 
-/** What the peer shows. */
+/** What a reconnecting peer presents about itself and the link. */
 export interface ResumeTheirs {
   readonly incarnation: number;
   readonly nonce: Uint8Array;
   readonly block: ResumeBlock | null;
-  /** The fields of its boot event that refer to the previous boot, if they are to be checked. */
+  /** The fields of the peer's boot event that refer to its previous boot. If they are absent, they are not checked. */
   readonly boot?: Pick<Boot, 'previousBoot' | 'establishmentHead' | 'why'>;
 }
 
@@ -48,32 +53,47 @@ export interface ResumeTheirs {
 export type EarlierSession = 'none' | 'unprobed' | 'silent' | 'answers';
 
 export interface ResumeFacts {
-  /** The peer's incarnation against the highest one we know. */
+  /** How the peer's incarnation compares with the highest that this node knows for it. */
   readonly incarnation: 'unknown' | 'same' | 'newer' | 'older' | 'other-nonce';
-  /** Its sending position against what we received, inside one incarnation. */
+  /** How the peer's sending position compares with what this node has received, within one incarnation. */
   readonly position: 'incomparable' | 'level' | 'ahead' | 'behind' | 'head-differs';
   readonly earlier: EarlierSession | 'simultaneous';
-  /** Two of its signatures contradict each other. */
+  /** Whether two of the peer's signed checkpoints are proven to contradict each other. */
   readonly conflict: 'none' | 'proven';
-  /** `lost`: this node's own signature shows that it has lost records of the peer. */
+  /**
+   * Whether this node's records of the peer are complete. `lost` means that this node's own signature shows that some
+   * are missing.
+   */
   readonly ourRecords: 'complete' | 'lost';
   /** Whether a restart gives up frames after the last checkpoint, not counting the closing frame. */
   readonly tail: 'covered' | 'declared-lost';
-  /** `not-named`: the next incarnation after the known one does not name the stored boot event, so the peer's log has lost or changed it. */
+  /**
+   * Whether the peer's new boot event refers to the boot event stored here. `not-named` means that it should and does
+   * not, so the peer's log has lost or changed that event.
+   */
   readonly past: 'named' | 'not-named';
 }
 
-/** The facts, and the verified objects they rest on. */
+/**
+ * The result of comparing both sides' records of a link: the facts for the decision, and the verified objects behind
+ * them.
+ */
 export interface ResumeComparison {
   readonly facts: ResumeFacts;
   /** Newest checkpoint of the peer that both sides can prove, and its bytes. */
   readonly common: { readonly checkpoint: Checkpoint; readonly object: SignedObject } | null;
   readonly proof: readonly SignedObject[];
-  /** Objects in its resume block with invalid signatures. Such a peer is refused. */
+  /**
+   * Describes a checkpoint with an invalid signature in the peer's resume block, for which the peer is refused.
+   * Undefined if there is none.
+   */
   readonly forged: string | undefined;
 }
 
-/** The frames after the last checkpoint at an orderly close: the one that carried it. */
+/**
+ * The number of frames after the last checkpoint when a link closes cleanly: only the frame that carried that
+ * checkpoint.
+ */
 const FAREWELL_FRAMES = 1;
 
 export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: ResumeTheirs): ResumeComparison {
@@ -119,7 +139,10 @@ export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: R
   };
 }
 
-/** Why the claimed position is invalid: it must belong to the presented incarnation, and be in range. */
+/**
+ * Returns why the sending position that a peer claims is invalid, or undefined if it is valid. It must belong to the
+ * presented incarnation, and be in range.
+ */
 export function impossibleClaim({ incarnation, nonce, block }: ResumeTheirs): string | undefined {
   const sent = block?.sent ?? null;
   if (sent === null) return undefined;

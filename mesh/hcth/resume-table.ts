@@ -7,10 +7,13 @@ import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import type { BreakClass } from './breaks.ts';
 import type { ResumeFacts } from './resume-facts.ts';
 
-/** Names of the rows: `new` first contact, `probe` ask the earlier session first, `dial` both ends dialled at once. */
+/**
+ * The name of a row of the resume table. `new`: first contact. `probe`: the earlier session must be probed first.
+ * `dial`: both ends dialled at once. R0 to R8 are the protocol's cases.
+ */
 export type ResumeCase = 'new' | 'probe' | 'dial' | 'R0' | 'R1' | 'R2' | 'R3' | 'R4' | 'R5' | 'R6' | 'R7' | 'R8';
 
-/** Where the peer's direction continues. */
+/** The position from which the chain of frames received from the peer continues after a reconnect. */
 export type ReceiveStart =
   /** At a new genesis anchored on the newest common checkpoint. */
   | 'genesis'
@@ -29,7 +32,10 @@ export type ResumeAction =
       readonly blame: 'nobody' | 'incumbent-too' | 'newcomer';
     };
 
-/** One row: the facts it needs (any of the listed words; unlisted facts do not matter) and what follows. */
+/**
+ * A row of the resume table: the facts that it matches, and the resulting break class and action. A fact matches if it
+ * has any of the listed values; unlisted facts always match.
+ */
 export interface ResumeRow {
   readonly case: ResumeCase;
   readonly when: { readonly [Fact in keyof ResumeFacts]?: readonly ResumeFacts[Fact][] };
@@ -46,7 +52,9 @@ const stale = (code: RefusalCode): ResumeAction => ({
   blame: 'newcomer',
 });
 
-/** In order; the last rows catch everything that the others leave. */
+/**
+ * The rules for a reconnecting peer. The first matching row decides, and the last rows match everything that is left.
+ */
 export const RESUME_TABLE: readonly ResumeRow[] = [
   {
     case: 'R5',
@@ -148,7 +156,10 @@ export const RESUME_TABLE: readonly ResumeRow[] = [
   },
 ];
 
-/** The first row that fits; the table is complete (its test tries every combination of facts). */
+/**
+ * Returns the first row of the resume table that matches the facts. Some row always does; a test tries every
+ * combination.
+ */
 export function findRow(facts: ResumeFacts): ResumeRow | undefined {
   return RESUME_TABLE.find((row) => rowFits(row, facts));
 }

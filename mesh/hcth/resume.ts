@@ -25,10 +25,13 @@ export type ResumeDecision =
       readonly class: BreakClass;
       readonly verdict: ResumeVerdict;
       readonly meaning: string;
-      /** Where the receiving chain starts; a VOID is expected first where `voidExpected`. */
+      /**
+       * The position at which the receiving chain starts. If `voidExpected` is set, the peer must first send a VOID for
+       * lost frames.
+       */
       readonly receive: Position;
       readonly voidExpected: boolean;
-      /** Newest checkpoint of the peer both sides can prove; keep it. */
+      /** The peer's newest checkpoint that both sides can prove, which the caller stores; null if there is none. */
       readonly peerCheckpoint: SignedObject | null;
     }
   /** Send PING into the earlier session, wait 2 s, decide again with `silent` or `answers`. */
@@ -41,11 +44,14 @@ export type ResumeDecision =
       readonly meaning: string;
       /** Signed objects for the REJECT: the peer's own newer signatures (R2–R4, R6) or the proof (R5). */
       readonly evidence: readonly SignedObject[];
-      /** Whether the earlier holder's standing changes as well (R4). */
+      /** Whether the machine that was already connected under this identity is marked as contested too (R4). */
       readonly incumbentContested: boolean;
     };
 
-/** Judge the peer's side of the link. `theirs` has been verified as far as signatures of boot and binding go. */
+/**
+ * Decides whether a reconnecting peer may continue the link, and where its frames resume. The caller has already
+ * verified the signatures of its boot event and handshake.
+ */
 export function decideResume(crypto: CryptoPort, ours: ResumeOurs, theirs: ResumeTheirs): ResumeDecision {
   const comparison = compareHistories(crypto, ours, theirs);
   if (comparison.forged !== undefined) return forged(comparison.forged);
@@ -113,7 +119,7 @@ function receiveStart(
   return sent;
 }
 
-/** Sequence 0 of a direction in an incarnation. */
+/** Returns the starting position (sequence 0) of one direction of a link in an incarnation. */
 export function genesisPosition(
   crypto: CryptoPort,
   from: Aid,
@@ -125,7 +131,7 @@ export function genesisPosition(
   return { incarnation, nonce, sequence: 0, head: linkGenesis(crypto, from, to, incarnation, nonce, anchor) };
 }
 
-/** Our own direction after a reconnect. */
+/** How this node's sending chain continues after a reconnect. */
 export type SendingDecision =
   /** Continue this chain. If frames were lost, send `message` first. */
   | { readonly kind: 'send'; readonly chain: LinkChain; readonly message: Void | null }
@@ -133,8 +139,9 @@ export type SendingDecision =
   | { readonly kind: 'mismatch'; readonly why: string };
 
 /**
- * Place our sending chain. `sending` is the chain of this incarnation to this peer, `null` before the first session.
- * `ownCheckpoint` is our newest checkpoint to the peer, `theirs.peerCheckpoint` the newest of ours that it shows.
+ * Decides where this node's sending chain resumes. `sending` is this incarnation's chain to the peer, or `null` before
+ * the first session. `ownCheckpoint` is this node's newest checkpoint to the peer, and `theirs.peerCheckpoint` the
+ * newest that the peer shows of them.
  */
 export function resumeSending(
   crypto: CryptoPort,
@@ -143,7 +150,10 @@ export function resumeSending(
     readonly peer: Aid;
     readonly sending: LinkChain | null;
     readonly ownCheckpoint: SignedObject | null;
-    /** The peer's signature that our own block showed it: where that acknowledges more than it says it has, it will go on from our claim (R7). */
+    /**
+     * The peer's checkpoint that this node showed in its own resume block. If it acknowledges more frames than the peer
+     * now reports, the peer continues from this node's position (R7).
+     */
     readonly shown?: { readonly keys: KeyHistory; readonly checkpoint: SignedObject } | null;
     readonly theirs: ResumeBlock | null;
   },
@@ -175,7 +185,10 @@ export function resumeSending(
   return { kind: 'send', chain: sending, message: outcome.kind === 'void' ? outcome.message : null };
 }
 
-/** Digest of the newest checkpoint of `from` that either side shows; 32 zero bytes for none. Symmetric in its two objects. */
+/**
+ * Returns the digest of the newer of two checkpoints signed by `from`, ignoring invalid ones, or 32 zero bytes if there
+ * is none. The order of `a` and `b` does not matter.
+ */
 export function commonAnchor(
   crypto: CryptoPort,
   from: KeyHistory,

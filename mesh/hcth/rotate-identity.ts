@@ -13,7 +13,7 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { type NextKey, nextKeyFingerprint } from './next-key.ts';
 import { fingerprintOf } from './identity-text.ts';
 
-/** Random bytes needed: static secret and next seed. */
+/** The number of random bytes that a rotation needs: 32 each for the new static key and the new next key. */
 export const ROTATION_RANDOM_BYTES = 64;
 
 /** The identity after a rotation, its stored form, and the event to send to peers. */
@@ -24,15 +24,18 @@ export interface Rotated {
   readonly event: EstablishmentEvent;
 }
 
-/** Why there is no rotation. */
+/** The reason why a key rotation was refused. */
 export type RotationRefusal = {
   readonly kind: 'refused';
-  /** `worn-out`: 64 events are all an identity ever has. `wrong-key`: not the key that was committed to. */
+  /**
+   * `worn-out`: the identity's key log has reached its limit of 64 events. `wrong-key`: the key is not the next key
+   * that the identity committed to.
+   */
   readonly because: 'worn-out' | 'wrong-key';
   readonly why: string;
 };
 
-/** Whether a next key is the one an identity has committed to; the reason where it is not. */
+/** Returns why a key is not the next key that the identity has committed to, or undefined if it is. */
 export function nextKeyFault(crypto: CryptoPort, before: Established, key: NextKey): string | undefined {
   if (!bytesEqual(before.aid.subarray(0, key.aidPrefix.length), key.aidPrefix))
     return `it is the next key of ${nextKeyFingerprint(key)}, not of ${fingerprintOf(before.aid)}`;
@@ -43,7 +46,7 @@ export function nextKeyFault(crypto: CryptoPort, before: Established, key: NextK
     : `it is for rotation ${key.rotation}; the identity's log known here ends at rotation ${before.rotations} and commits to another key`;
 }
 
-/** Rotate. `old`: the current key for a planned rotation, null for a recovery. */
+/** Rotates an identity to its next key. `old` is the current key for a planned rotation, and null for a recovery. */
 export function rotateIdentity(
   crypto: CryptoPort,
   before: Established,

@@ -7,12 +7,12 @@ import { RECORD_BYTES_MAX } from '#core/journal/limits.ts';
 import { LABELS, labelled } from './labels.ts';
 import { packObject, unpackObject } from './packed-object.ts';
 
-/** The record under our signature. */
+/** Signs a record with this node's key, and returns it packed with the signature. */
 export function sealRecord(crypto: CryptoPort, key: SignKey, record: Uint8Array): Uint8Array {
   return packObject({ body: record, sig: crypto.sign(key, labelled(LABELS.record), record) });
 }
 
-/** The content, if one of these keys (newest last) sealed it; otherwise undefined. */
+/** Returns the content of a signed record if any of these keys (newest last) signed it, and otherwise undefined. */
 export function openSealedRecord(
   crypto: CryptoPort,
   keys: readonly Uint8Array[],

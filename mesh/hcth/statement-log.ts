@@ -18,7 +18,7 @@ export interface Statement {
   readonly aid: Aid;
   readonly incarnation: number;
   readonly nonce: Uint8Array;
-  /** 1 for the first after the boot event. */
+  /** The statement's number within its incarnation, starting at 1 after the boot event. */
   readonly number: number;
   /** Digest of the statement before, or of the boot event. */
   readonly previous: Uint8Array;
@@ -26,7 +26,7 @@ export interface Statement {
   readonly body: Uint8Array;
 }
 
-/** Where the next statement goes. */
+/** The number and digest of the last entry of a statement log, which the next statement follows. */
 export interface StatementTip {
   readonly number: number;
   readonly digest: Uint8Array;

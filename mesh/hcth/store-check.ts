@@ -22,13 +22,13 @@ export interface StoreCheck {
   readonly peer: KeyHistory;
   /** The position that this node believes it has received. */
   readonly received: Position;
-  /** Whether that was received in this run; else it was read from the disk when the run began. */
+  /** Whether `received` was reached in this run, rather than read from the disk at startup. */
   readonly ofThisRun: boolean;
   readonly headAt: (sequence: number) => PastHead;
   readonly stored: StoredReading;
   readonly ownCheckpoints: readonly SignedObject[];
   readonly peerCheckpoints: readonly SignedObject[];
-  /** What the peer has just shown. */
+  /** The resume block that the peer has just sent; null if it sent none. */
   readonly block: ResumeBlock | null;
 }
 

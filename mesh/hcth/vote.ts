@@ -6,7 +6,7 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
-/** The candidate and the term. */
+/** A vote in a Raft election: the candidate and the term. */
 export interface Vote {
   readonly term: number;
   /** Text form of the candidate's identity. */
