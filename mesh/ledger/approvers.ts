@@ -8,7 +8,7 @@ export interface Approvers {
   readonly heard: ReadonlySet<AidText>;
   /** Members whose vote was approved, including those still catching up. */
   readonly granted: ReadonlySet<AidText>;
-  /** Those of them that are witnesses. */
+  /** The members of `granted` that are witnesses, which lead only if no other voter can. */
   readonly witnesses: ReadonlySet<AidText>;
   /** Members whose vote a user removed. They are not selected again automatically. */
   readonly declined: ReadonlySet<AidText>;
@@ -36,7 +36,9 @@ export function followVoters(approvers: Approvers, { voters, promoted }: VotersN
   };
 }
 
-/** Applies an approved grant of votes. Those that are already Raft voters may approve at once. */
+/**
+ * Records that these members were approved as voters. Those that are already Raft voters may approve commands at once.
+ */
 export function grantApprovers(
   approvers: Approvers,
   names: readonly AidText[],

@@ -23,7 +23,7 @@ import { governedAs, orderOf } from './governed.ts';
 import { type AppliedLedger, applyToLedger, foundLedger, type Ledger } from './ledger.ts';
 import { decodeLedger, foundedBy } from './ledger-state.ts';
 
-/** `broken` names the first invalid entry. */
+/** The result of auditing a log: its commands if it is valid, or the first invalid entry and the reason. */
 export type AuditVerdict =
   | {
       readonly kind: 'holds';
@@ -31,12 +31,14 @@ export type AuditVerdict =
       readonly entries: number;
       /** The digest of the last entry. Equal digests mean equal logs. */
       readonly head: string;
-      /** In request order, each in its latest state. */
+      /** The high-risk commands in the log, in request order, each in its latest state. */
       readonly commands: readonly CommandView[];
     }
   | { readonly kind: 'broken'; readonly index: number; readonly why: string };
 
-/** Read packed entries, the genesis first. */
+/**
+ * Verifies a log, given as packed entries that start with the genesis or a snapshot, and lists its high-risk commands.
+ */
 export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): AuditVerdict {
   const commands = new Map<string, CommandView>();
   let ledger: Ledger | undefined;

@@ -29,13 +29,16 @@ export interface NamedView {
 
 /** A high-risk command and its approval state. */
 export interface CommandView {
-  /** 32 hexadecimal digits; the first eight are enough to name it. */
+  /** The request's id as 32 hexadecimal digits. The first eight are enough to select it. */
   readonly id: string;
   /** The name in the catalogue, such as `member-remove`. */
   readonly operation: string;
   /** The full description. */
   readonly what: string;
-  /** The parts of `what`, most dangerous first. The agent adds them while a store transaction waits. */
+  /**
+   * The parts of the description `what`, most dangerous first. The agent adds them while a store transaction awaits
+   * approval.
+   */
   readonly effects?:
     | readonly { readonly danger: string; readonly text: string; readonly isDetail?: boolean | undefined }[]
     | undefined;
@@ -64,11 +67,11 @@ export interface CommandView {
   readonly entries: { readonly request: number; readonly decision: number | null };
   /** Why this node needs a manual decision; null if it does not. */
   readonly asksHere: readonly string[] | null;
-  /** Names of the operators who signed it. */
+  /** The names of the operators who signed the request. */
   readonly operators: readonly string[];
-  /** The operator or node that cancelled it. */
+  /** The name of the operator or node that cancelled the request; null if it was not cancelled. */
   readonly cancelledBy: string | null;
-  /** What holds up the next step of an approved command. */
+  /** What the next step of an approved command is waiting for; null if nothing blocks it. */
   readonly waitingFor: string | null;
 }
 
@@ -78,7 +81,9 @@ export interface LiveFacts {
   readonly said: readonly Decision[];
   readonly waitingFor: string | null;
   readonly asksHere: readonly string[] | null;
-  /** How long it has been open, by the local clock. The clock of the node that wrote the entry may be wrong. */
+  /**
+   * How long the request has been open, by the local clock. The clock of the node that wrote its entry may be wrong.
+   */
   readonly openMs: Millis;
 }
 
@@ -115,16 +120,19 @@ export function commandView(ledger: Ledger, state: RequestState, live?: LiveFact
   };
 }
 
-/** `what` without its details. */
+/** Returns a command's description without the effects that are marked as details. */
 export const summaryOf = ({ effects, what }: CommandView): string =>
   effects?.flatMap(({ text, isDetail }) => (isDetail === true ? [] : text)).join('; ') ?? what;
 
-/** The log records an expiry only with its next entry, which never comes without a quorum. */
+/**
+ * Returns a request's phase, treating it as expired once it has been open too long. The log records an expiry only with
+ * its next entry, which never comes without a quorum.
+ */
 export function phaseAt({ phase }: RequestState, openMs: Millis): Phase {
   return phase === 'open' && openMs > APPROVAL_LIMITS.validityMs ? 'expired' : phase;
 }
 
-/** `remove members: attic, cellar`. */
+/** Describes a command for users, such as `remove members: attic, cellar`. */
 export function orderWords(ledger: Ledger, order: Order): string {
   const targets = order.targets.map((aid) => knownAs(ledger, aid)).join(', ');
   const feature = order.operation.startsWith('feature-') ? decodeFeatureArgs(order.args) : undefined;
@@ -172,7 +180,7 @@ function detailOf(ledger: Ledger, order: Order): string | null {
   }
 }
 
-/** `workshop, ABCD-…; it may use: drill`. */
+/** Describes a federated site and its permissions, such as `workshop, ABCD-…; it may use: drill`. */
 function siteWords({ aid, name, exports }: SiteOrder): string {
   return `${name}, ${fingerprintOf(aid)}${exports.length === 0 ? '' : `; it may use: ${exports.join(', ')}`}`;
 }

@@ -45,7 +45,7 @@ const ENTRY_VERSIONS: Readonly<Record<string, number>> = {
   checkpoint: 2,
 };
 
-/** Undefined for a kind this agent does not know. */
+/** Returns the mesh version that a kind of log entry needs, or undefined if this agent does not know the kind. */
 export function entryVersion(kind: string): number | undefined {
   return Object.hasOwn(ENTRY_VERSIONS, kind) ? ENTRY_VERSIONS[kind] : undefined;
 }

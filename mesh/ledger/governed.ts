@@ -17,7 +17,10 @@ const KINDS: Readonly<Partial<Record<OperationName, readonly ChangeKind[]>>> = {
   'policy-set': ['setting', 'rights-policy', 'grant'],
 };
 
-/** The command that a change needs; null if the leader may make it alone. */
+/**
+ * Returns the high-risk command through which a change must be approved, or null if the leader may make the change
+ * alone.
+ */
 export function governedAs(change: LedgerChange): OperationName | null {
   switch (change.kind) {
     case 'remove':
@@ -41,7 +44,7 @@ export function governedAs(change: LedgerChange): OperationName | null {
   }
 }
 
-/** The order for such a decision. */
+/** Returns the high-risk command, with its arguments and targets, that makes this ledger change. */
 export function orderOf(change: LedgerChange, operation: OperationName): Order {
   return { operation, args: encodeChange(change).body, targets: targetsOf(change) };
 }

@@ -12,18 +12,27 @@ import { ledgerSchema } from './snapshot-schema.ts';
 /** The entry kinds that determine who may sign later entries. */
 const LINEAGE: ReadonlySet<string> = new Set(['genesis', 'voter', 'rotate', ENTRY_KINDS.repair]);
 
-/** The same bytes on every node that has applied the same entries. The format version is the mesh version. */
+/**
+ * Encodes the ledger for a snapshot, in the format of its mesh version. Every node that has applied the same entries
+ * produces the same bytes.
+ */
 export function encodeLedger(ledger: Ledger): Uint8Array {
   return encodeWith(ledgerSchema(ledger.registry.mesh), ledger, ledger.version);
 }
 
-/** Undefined if the bytes are no ledger. A newer version's ledger comes back halted: its members can still supply an update. */
+/**
+ * Decodes a snapshot's ledger, or returns undefined if it is malformed. A ledger of a newer mesh version is returned as
+ * halted, so that its members are known and can still supply an update.
+ */
 export function decodeLedger(mesh: Mesh, bytes: Uint8Array): Ledger | undefined {
   const ledger = decodeWith(ledgerSchema(mesh), bytes);
   return ledger === undefined ? undefined : { ...ledger, halted: unsupportedVersion(ledger.version) };
 }
 
-/** Whether snapshots retain an entry: it determines signers, is still pending, or is shown to machines that have no ledger. */
+/**
+ * Returns a predicate for the log entries that a snapshot retains: those that determine who may sign, belong to a
+ * pending request, or serve as proof for machines that have no ledger.
+ */
 export function outlives({ registry, approvals }: Ledger): (entry: LogEntry) => boolean {
   const shown = new Set([...registry.settled.values()].map(({ index }) => index));
   const requests = [...approvals.requests.values()];

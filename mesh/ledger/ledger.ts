@@ -51,7 +51,7 @@ export interface LedgerEntry {
   readonly term: number;
   readonly kind: string;
   readonly body: Uint8Array;
-  /** Wall clock of the leader that made it. */
+  /** When the entry was made, by the leader's wall clock. */
   readonly at: Millis;
 }
 
@@ -78,7 +78,7 @@ export function foundLedger(mesh: Mesh): Ledger {
   };
 }
 
-/** Who may approve now. */
+/** Returns the voters that may currently approve high-risk commands, with their keys. */
 export function electorateOf({
   registry,
   approvers,
@@ -102,7 +102,7 @@ export function electorateOf({
   };
 }
 
-/** Fold one more committed entry. */
+/** Applies one committed entry to the ledger. Returns the new ledger and what changed. */
 export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): AppliedLedger {
   const gated = applyVersionRules(crypto, ledger, entry);
   if (gated !== undefined) return gated;

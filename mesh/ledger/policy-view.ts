@@ -12,7 +12,7 @@ export interface CommandPolicy {
   readonly name: OperationName;
   readonly risk: Risk;
   readonly what: string;
-  /** Approvals that it takes now; null where this mesh has too few voters for it. */
+  /** The number of approvals that the command needs now; null if the mesh has too few voters to approve it. */
   readonly needed: number | null;
   /** Whether the quorum was set explicitly, for the command or its class. */
   readonly set: boolean;
@@ -25,7 +25,7 @@ export interface PolicyView {
   readonly voters: number;
   /** The Raft quorum. */
   readonly decisions: number;
-  /** Admins who must sign a command that needs a person. Older agents omit it. */
+  /** The number of admins who must sign a command that needs manual approval. Older agents omit this field. */
   readonly admins?: number;
   readonly commands: readonly CommandPolicy[];
 }

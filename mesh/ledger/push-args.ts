@@ -10,7 +10,7 @@ export interface PushedRelease {
   readonly build: string;
 }
 
-/** RMP array by position: version, build. */
+/** Encodes the arguments of `agent-push` as the MessagePack array [version, build]. */
 export function writePushArgs({ version, build }: PushedRelease): Uint8Array {
   const writer = new RmpWriter(64);
   writer.arrayHead(2);
@@ -19,7 +19,7 @@ export function writePushArgs({ version, build }: PushedRelease): Uint8Array {
   return writer.copy();
 }
 
-/** Undefined if malformed. */
+/** Decodes the arguments of `agent-push`. Returns undefined if they are malformed. */
 export function readPushArgs(args: Uint8Array): PushedRelease | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;

@@ -17,7 +17,10 @@ interface Repaired {
   readonly approvers: Approvers;
 }
 
-/** Returns the reason if the entry is not a valid repair. */
+/**
+ * Applies a quorum repair entry, which makes its signer the only voter. Returns the new state, or the reason why the
+ * entry is invalid.
+ */
 export function repaired(
   crypto: CryptoPort,
   before: Repaired,

@@ -21,11 +21,11 @@ export interface Preview {
   readonly what: string;
   readonly needed: number;
   readonly voters: number;
-  /** An admin must sign it, or a person must approve it on another voter. */
+  /** Whether an admin must sign the request, or a person must approve it on another voter. */
   readonly needsPerson: boolean;
   /** How many admins must sign, if more than one. */
   readonly admins?: number;
-  /** What it would wait for after approval. */
+  /** What the command would wait for after approval; null if it could start at once. */
   readonly waitingFor: string | null;
 }
 
@@ -79,7 +79,10 @@ export function previewOrder(ledger: Ledger, entry: RequestEntry, wall: Millis, 
   };
 }
 
-/** For example "laptop: rebooting b now would lose quorum"; null if the request is not approved or nothing holds it up. */
+/**
+ * Describes what an approved request is waiting for, such as "laptop: rebooting b now would lose quorum". Returns null
+ * if the request is not approved or nothing blocks it.
+ */
 export function waitingFor(ledger: Ledger, state: RequestState, isUp: IsUp): string | null {
   const [target] = remainingTargets(state);
   if (state.phase !== 'certified' || target === undefined) return null;

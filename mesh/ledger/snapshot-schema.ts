@@ -38,7 +38,10 @@ import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 import type { Ledger } from './ledger.ts';
 import type { Approvers } from './approvers.ts';
 
-/** A protocol name, stored as its signed entry spelled it. It was validated when that entry was applied. */
+/**
+ * A codec for a protocol name, stored as its signed entry spelled it. The name was validated when that entry was
+ * applied.
+ */
 function name<Name extends string>(): Codec<Name> {
   return converted<Name, string>(
     text,
@@ -154,7 +157,7 @@ const scores = record<MeshScores>({
   fellAt: ['fellAt', mapOf(text, number)],
 });
 
-/** The genesis is not stored: every member has it. */
+/** Returns the codec of the registry. The genesis is not stored, because every member has it. */
 function registry(mesh: Mesh): Codec<Registry> {
   return record<Registry>({
     mesh: ['mesh', { write: () => null, read: () => mesh }],
@@ -345,7 +348,7 @@ const sites = record<Sites>({
   inboundRequests: ['errands', mapOf(text, inboundRequest)],
 });
 
-/** A halted ledger is never stored. */
+/** Returns the codec of the ledger. It omits `halted`, because a halted ledger is never stored. */
 export function ledgerSchema(mesh: Mesh): Codec<Omit<Ledger, 'halted'>> {
   return record<Omit<Ledger, 'halted'>>({
     version: added(2, 'version', number, 1),

@@ -11,7 +11,10 @@ import type { AppliedLedger, Ledger, LedgerEntry } from './ledger.ts';
 /** The first mesh version with a store. */
 export const STORE_VERSION = 2;
 
-/** Call with the result of applying the same entry to the ledger. */
+/**
+ * Applies a committed entry to the key-value store. The last argument is the result of applying the same entry to the
+ * ledger.
+ */
 export function applyToStore(
   crypto: CryptoPort,
   store: StoreState,
