@@ -76,7 +76,7 @@ type BasicCommand =
   | {
       readonly kind: 'approve';
       readonly fingerprint: string;
-      /** The member whose place the machine takes; it is closed. */ readonly replaces?: string;
+      /** The member that the machine replaces, whose identity is closed. */ readonly replaces?: string;
     }
   | { readonly kind: 'deny'; readonly fingerprint: string; readonly reason: string }
   | { readonly kind: 'verify'; readonly who: string }
@@ -93,7 +93,7 @@ type BasicCommand =
    */
   | { readonly kind: 'settle'; readonly who: string; readonly copy: string | null }
   /** Adds a voter, once it has caught up with the log, or removes one. */
-  | { readonly kind: 'add-voter'; readonly who: string; /** It will be a witness. */ readonly witness: boolean }
+  | { readonly kind: 'add-voter'; readonly who: string; /** Whether to add a witness. */ readonly witness: boolean }
   | { readonly kind: 'remove-voter'; readonly who: string }
   /** Makes this node the only voter, or adopts another member's log. Without a plan id, only returns the plan. Never forwarded. */
   | { readonly kind: 'repair-quorum'; readonly reason: string; readonly plan: string | null }
@@ -164,7 +164,7 @@ export type SwarmInput =
   | { readonly kind: 'received'; readonly connection: ConnectionId; readonly bytes: Uint8Array }
   | {
       readonly kind: 'released';
-      /** An operator has authenticated on it, and the driver serves it from now on. */ readonly connection: ConnectionId;
+      /** A connection on which an operator has logged in. The driver takes it over. */ readonly connection: ConnectionId;
     }
   | { readonly kind: 'closed'; readonly connection: ConnectionId; readonly why: string }
   /** Bytes the transport still holds unsent for a connection. */
