@@ -14,7 +14,7 @@ declare class TextDecoder {
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** UTF-8 bytes of a text. */
+/** Encodes text as UTF-8. */
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
@@ -34,7 +34,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** One new array holding all parts in order. */
+/** Joins the parts, in order, into a new array. */
 export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -54,7 +54,7 @@ export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** Lexicographic order, as a sort comparator. */
+/** Compares two byte strings lexicographically, for use as a sort comparator. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let index = 0; index < length; index += 1) {
@@ -109,7 +109,7 @@ const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) =
   BASE32.indexOf(String.fromCharCode(code)),
 );
 
-/** RFC 4648 base32, lower case, without padding. */
+/** Encodes bytes as RFC 4648 base32, in lower case and without padding. */
 export function base32(bytes: Uint8Array): string {
   let out = '';
   let bits = 0;
@@ -158,7 +158,7 @@ export function fromBase32(text: string): Uint8Array | undefined {
 
 const BASE64URL = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 
-/** RFC 4648 base64url without padding. */
+/** Encodes bytes as RFC 4648 base64url without padding. */
 export function base64url(bytes: Uint8Array): string {
   let out = '';
   for (let index = 0; index < bytes.length; index += 3) {

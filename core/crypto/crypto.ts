@@ -25,7 +25,10 @@ export interface DhKey {
   readonly handle: unknown;
 }
 
-/** `seal` or `open` with its key and nonce already set up. Each can be called only once. */
+/**
+ * An encryption (`Sealer`) or decryption (`Opener`) whose key and nonce are already set up. Each can be called only
+ * once.
+ */
 export type Sealer = (aad: Uint8Array, plaintext: Uint8Array, headroom: number) => Uint8Array;
 export type Opener = (aad: Uint8Array, sealed: Uint8Array) => Uint8Array | undefined;
 

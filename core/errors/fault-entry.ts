@@ -2,9 +2,9 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 
 /** The description of a fault code. */
 export interface FaultEntry {
-  /** One line, lower case, without particulars: "the host key has changed". */
+  /** The fault's title: one lower-case line without specifics, such as "the host key has changed". */
   readonly title: string;
-  /** The causes, for `robonet explain`. */
+  /** The usual causes of the fault, which `robonet explain` prints. */
   readonly why: string;
   /** What the failed command changed, and what it left unchanged. */
   readonly effect: string;

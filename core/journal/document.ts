@@ -2,7 +2,7 @@
 import { concat, u32 } from '#core/bytes/bytes.ts';
 import type { Checksum } from './record.ts';
 
-/** "RND1". */
+/** The magic number in a document's trailer: "RND1" in ASCII. */
 const MAGIC = 0x524e4431;
 const TAIL_BYTES = 12;
 

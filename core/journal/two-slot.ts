@@ -5,7 +5,7 @@ import { SLOT_BYTES_MAX } from './limits.ts';
 import type { Checksum } from './record.ts';
 
 const HEAD_BYTES = 16;
-/** "RNS1". */
+/** The magic number at the start of a slot: "RNS1" in ASCII. */
 const MAGIC = 0x524e5331;
 
 export type SlotName = 'a' | 'b';

@@ -9,7 +9,7 @@ import type { RmpMode, RmpRefused, RmpValue } from './value.ts';
 
 export type RmpDecoded = { readonly kind: 'ok'; readonly value: RmpValue } | RmpRefused;
 
-/** Decode bytes that claim to be one RMP value; byte strings in the result are views. */
+/** Validates and decodes one RMP (restricted MessagePack) value. Byte strings in the result are views of the input. */
 export function decodeRmp(bytes: Uint8Array, mode: RmpMode = 'open'): RmpDecoded {
   const scan = scanRmp(bytes, mode);
   if (scan.kind === 'refused') return scan;

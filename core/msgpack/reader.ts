@@ -56,7 +56,7 @@ export class RmpReader {
     return true;
   }
 
-  /** Consume a nil if one is next. */
+  /** Consumes a nil if it is the next value, and returns whether it was. */
   nil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false;
     this.#at += 1;

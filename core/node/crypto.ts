@@ -161,7 +161,10 @@ function prepareOpen(key: AeadKey, nonce: Uint8Array): Opener {
   };
 }
 
-/** One-shot hashing through a string, because allocating a Buffer costs as much as hashing a short message. */
+/**
+ * Returns the SHA-256 of the bytes. The digest is fetched as a string, because allocating a Buffer costs as much as
+ * hashing a short message.
+ */
 function digestOf(bytes: Uint8Array): Uint8Array {
   const text = hash('sha256', bytes, 'binary');
   const digest = new Uint8Array(DIGEST_BYTES);

@@ -1,6 +1,6 @@
 import { statfsSync } from 'node:fs';
 
-/** With less free space than this, a failed write is blamed on a full disk. */
+/** The free space below which a failed write is attributed to a full disk. */
 export const FULL_BYTES = 1_024 * 1_024;
 
 /** Whether the file system of `path` has less than `FULL_BYTES` free. Throws if `path` cannot be read. */

@@ -32,7 +32,7 @@ export interface JournalOpened {
   readonly state: Recovery['state'];
   /** The number of bytes from the first damage to the end of the original file. */
   readonly bytesLost: number;
-  /** Where the damaged file went, when the state is `corrupt`. */
+  /** The path to which the damaged file was moved; null unless the state is `corrupt`. */
   readonly movedTo: string | null;
   /** The number of records before the damage, if later ones were salvaged; otherwise null. */
   readonly unreadableAt: number | null;

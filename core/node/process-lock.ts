@@ -24,7 +24,7 @@ export async function tryLock(name: string): Promise<(() => void) | undefined> {
   return () => void server.close();
 }
 
-/** As `tryLock`, but waits while the lock is held. */
+/** Takes a lock like `tryLock`, but waits while another process holds it. */
 export async function waitForLock(name: string, signal: AbortSignal): Promise<() => void> {
   for (;;) {
     const release = await tryLock(name);

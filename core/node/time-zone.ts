@@ -28,7 +28,7 @@ export function isTimeZone(name: string): boolean {
   }
 }
 
-/** Local time minus UTC at an instant. */
+/** Returns a time zone's offset from UTC at an instant, as local time minus UTC. */
 export function zoneOffset(zone: string, instant: Millis): Millis {
   const [, sign, hours = 0, minutes = 0, seconds = 0] =
     /GMT([+-])(\d+):(\d+)(?::(\d+))?/.exec(formatOf(zone).format(instant)) ?? [];

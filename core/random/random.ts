@@ -11,7 +11,7 @@ export type Entropy = (byteCount: number) => Uint8Array;
  * not change the numbers of the others.
  */
 export interface Rng {
-  /** A number in [0, 1). */
+  /** Returns the next pseudo-random number in [0, 1). */
   next(): number;
   /** An independent generator derived from this one's seed and the label. */
   fork(label: string): Rng;

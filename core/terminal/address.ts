@@ -10,7 +10,7 @@ export interface HostPort {
   readonly port: number | undefined;
 }
 
-/** A TCP port between 1 and 65 535. */
+/** Parses a TCP port from 1 to 65,535. */
 export function parsePort(text: string): Parsed<number> {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   return port >= 1 && port <= 65_535
@@ -59,7 +59,7 @@ function text(host: string, port: string): string {
   return `${host}:${port}`;
 }
 
-/** `host:port`, with brackets around IPv6. */
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function formatHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${String(port)}` : `${host}:${String(port)}`;
 }

@@ -1,7 +1,7 @@
 /** Time types. Pure code reads no clock; the driver passes it the current `Instant`. */
 
 declare const millisBrand: unique symbol;
-/** Milliseconds; a point on one of the two clocks of an {@link Instant}, or a span between two of them. */
+/** A number of milliseconds: either a time on the monotonic or wall clock of an {@link Instant}, or a duration. */
 export type Millis = number & { readonly [millisBrand]?: never };
 
 /** The deadline that means "nothing is pending". It is later than every real deadline. */

@@ -48,7 +48,7 @@ export interface CommittedEntry {
   readonly index: number;
   readonly kind: string;
   readonly body: Uint8Array;
-  /** Wall clock of the voter that committed it. */
+  /** When the entry was made, by the wall clock of the voter that committed it. */
   readonly at: Millis;
 }
 

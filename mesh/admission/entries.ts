@@ -84,7 +84,7 @@ export type LedgerChange =
   | TokenChange
   | { readonly kind: 'token-revoke'; readonly tokenId: Uint8Array; readonly by: Aid }
   | { readonly kind: 'admit'; /** Signed membership record. */ readonly record: Uint8Array }
-  | { readonly kind: 'promote'; /** The record that replaces the former. */ readonly record: Uint8Array }
+  | { readonly kind: 'promote'; /** The new signed membership record. */ readonly record: Uint8Array }
   /** A voter's signed trust scores (mesh-scores.ts). */
   | { readonly kind: 'scores'; readonly report: Uint8Array }
   | {

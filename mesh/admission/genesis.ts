@@ -69,7 +69,7 @@ export interface FoundingSigner {
   readonly name: string;
 }
 
-/** The choices of `robonet init`. */
+/** The settings of a new mesh, as chosen with `robonet init`. */
 export interface FoundingChoices {
   /** The mesh version; 1 where absent. */
   readonly version?: number;
@@ -98,7 +98,7 @@ export function quorumMin(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** Found a mesh: sign its genesis with every founder's current key. */
+/** Founds a mesh by signing its genesis with every founder's current key. */
 export function makeGenesis(
   crypto: CryptoPort,
   choices: FoundingChoices,

@@ -22,7 +22,7 @@ export interface InvitationOrder {
   readonly label: string | null;
   readonly hardware: string | null;
   readonly unattended?: boolean;
-  /** `host:port` of members, best first. */
+  /** The addresses (`host:port`) of members for the joining machine to try, best first. */
   readonly peers: readonly string[];
 }
 

@@ -61,7 +61,7 @@ export class Lobby {
     return [...this.#waiting.values()].map(({ entry }) => entry);
   }
 
-  /** Monotonic moment of the next expiry. */
+  /** The monotonic time at which the next waiting machine expires. */
   get wakeAt(): Millis {
     let earliest = NEVER;
     for (const { deadline } of this.#waiting.values()) earliest = Math.min(earliest, deadline);

@@ -75,7 +75,9 @@ export type PromotionDecision =
   | { readonly kind: 'promote'; readonly member: Member }
   | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };
 
-/** In an `open` mesh, promotes at most one quarantined member per hour, the highest score first. */
+/**
+ * Picks the quarantined member of an `open` mesh to promote next: at most one per hour, the highest trust score first.
+ */
 export function decidePromotion(registry: Registry, candidates: readonly Candidate[], wall: Millis): PromotionDecision {
   let best: { readonly member: Member; readonly score: number } | undefined;
   for (const { aid, score } of candidates) {

@@ -16,7 +16,7 @@ import { type Role, ROLES } from './roles.ts';
 
 export type AdmissionWay =
   | { readonly kind: 'genesis' }
-  | { readonly kind: 'token'; /** 8 bytes. */ readonly tokenId: Uint8Array }
+  | { readonly kind: 'token'; /** The 8-byte id of the invitation. */ readonly tokenId: Uint8Array }
   | { readonly kind: 'approval'; /** The member at which a person approved. */ readonly by: Aid }
   | { readonly kind: 'open' };
 

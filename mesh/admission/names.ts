@@ -36,8 +36,8 @@ export function nodeNameOf(wanted: string): string {
 }
 
 /**
- * A valid, unused name: the wanted one if it is free, otherwise with the shortest sufficient fingerprint suffix, which is stable for an identity. Names are
- * compared case-insensitively.
+ * Returns a valid node name that is not taken: the wanted name if it is free, and otherwise that name with the shortest
+ * sufficient part of the node's fingerprint appended. Names are compared case-insensitively.
  */
 export function uniqueNodeName(wanted: string, aid: Aid, isTaken: (name: string) => boolean): string {
   const plain = isNodeName(wanted) ? wanted : nodeNameOf(wanted);

@@ -20,13 +20,15 @@ import {
 } from './registry.ts';
 import type { Role } from './roles.ts';
 
-/** A member and how it was proved, or a refusal. */
+/** Whether a connecting peer is a member, with the source of that proof, or the reason why it is refused. */
 export type MembershipVerdict =
   | {
       readonly kind: 'member';
       readonly role: Role;
       readonly name: string;
-      /** `record`: the local ledger lags, and should be fetched. */ readonly by: 'ledger' | 'record';
+      /** What proved the membership. `record` means that the local ledger lags, and should be fetched. */ readonly by:
+        | 'ledger'
+        | 'record';
     }
   | {
       readonly kind: 'refuse';

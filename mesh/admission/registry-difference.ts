@@ -4,7 +4,7 @@
 import type { Millis } from '#core/time/time.ts';
 import { type Registry, tokenStanding } from './registry.ts';
 
-/** The most differences of one kind that are listed; the rest are counted. */
+/** The most differences that are listed; the rest are only counted. */
 const SAID_MAX = 8;
 
 /**

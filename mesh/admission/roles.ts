@@ -9,13 +9,13 @@ export const ROLES = ['quarantine', 'observer', 'member', 'voter'] as const;
 /** How a mesh admits new machines. */
 export type AdmissionMode = 'closed' | 'approve' | 'token' | 'open';
 
-/** All modes, the default first. */
+/** All admission modes, the default first. */
 export const ADMISSION_MODES = ['approve', 'closed', 'token', 'open'] as const;
 
 /** A setting for how fast the trust in a new member grows. */
 export type TrustProfile = 'lab' | 'home' | 'fleet';
 
-/** All profiles, the default first. */
+/** All trust profiles, the default first. */
 export const TRUST_PROFILES = ['home', 'lab', 'fleet'] as const;
 
 /** The lower of two roles. */

@@ -81,7 +81,7 @@ export class StrangerWatch {
     return due;
   }
 
-  /** When the next announcement is due. */
+  /** The monotonic time at which the next alert is due. */
   get wakeAt(): Millis {
     let earliest = NEVER;
     for (const { announceAt } of this.#groups.values()) earliest = Math.min(earliest, announceAt);

@@ -99,7 +99,7 @@ export class VoterLog {
     return next;
   }
 
-  /** Applies a verified entry. */
+  /** Updates the signing keys from a verified entry that rotates a key, adds a voter or repairs the quorum. */
   took(entry: Entry): void {
     if (entry.kind === REPAIR_KIND) return this.#tookRepair(entry);
     if (!changesKeys(entry)) return;

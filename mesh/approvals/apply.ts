@@ -19,7 +19,7 @@ import { type QuorumSetting, readQuorumArgs } from './quorum-args.ts';
 import { decodeRequestEntry, type RequestEntry, requestText, verifyRequest } from './request.ts';
 import { type Approvals, neededFor, openRequests, outcomeOf, requestByDigest, type RequestState } from './state.ts';
 
-/** Kinds of log entries. */
+/** The kinds of log entries that record requests for high-risk commands and their progress. */
 export const APPROVAL_ENTRIES = {
   request: 'approval-request',
   commit: 'approval-commit',
@@ -130,7 +130,7 @@ function applyOwn(
   }
 }
 
-/** For how many log entries a request stays valid. */
+/** Returns the number of log entries for which a request stays valid at this mesh version. */
 export function validityEntries({ version = 1 }: Electorate): number {
   return version >= 2 ? LIMITS.validityEntriesBusy : LIMITS.validityEntries;
 }

@@ -12,7 +12,7 @@ import { type Electorate, voterOf } from './electorate.ts';
 import { APPROVAL_LIMITS as LIMITS } from './limits.ts';
 import { type ApprovalRequest, isOrderOf, type Order, verifyRequest } from './request.ts';
 
-/** The inputs of the verification. */
+/** Everything that is needed to verify that a high-risk command was approved. */
 export interface CertificateEvidence {
   readonly crypto: CryptoPort;
   readonly request: ApprovalRequest;

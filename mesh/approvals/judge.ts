@@ -15,7 +15,7 @@ import { stopsMesh } from './rollout.ts';
 import { type Approvals, openRequests, type RequestState } from './state.ts';
 import { splitReason } from './requester.ts';
 
-/** The voter's local knowledge. */
+/** What one voter knows locally, outside the log, when it judges a request. */
 export interface VoterKnowledge {
   readonly self: Aid;
   /** This voter's trust level (0 to 4) for the initiator; null if unknown. */

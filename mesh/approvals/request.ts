@@ -28,7 +28,7 @@ export interface Order {
   readonly targets: readonly Aid[];
 }
 
-/** What the initiator signs besides the order. */
+/** The fields of a request that its initiator signs besides the command, arguments and targets. */
 export interface RequestTerms {
   readonly meshId: Uint8Array;
   /** The request's random id. The log accepts each id only once. */
@@ -73,7 +73,7 @@ export function targetsDigest(crypto: CryptoPort, targets: readonly Aid[]): Uint
   return crypto.sha256(TARGETS_LABEL, ...targets);
 }
 
-/** Whether the order is the one that the request was signed for. */
+/** Whether a command, with its arguments and targets, is exactly what the request was signed for. */
 export function isOrderOf(crypto: CryptoPort, request: ApprovalRequest, order: Order): boolean {
   return (
     request.operation === order.operation &&

@@ -22,7 +22,7 @@ export interface Fence {
   readonly current?: number;
 }
 
-/** The executor's local knowledge. */
+/** What a target node knows locally, outside the log, when it decides whether to run an approved command. */
 export interface ExecutorKnowledge extends Pick<CertificateEvidence, 'crypto' | 'electorate'> {
   readonly self: Aid;
   /** The local wall clock; null if it is unreliable. */

@@ -75,7 +75,7 @@ export class BorderHost implements SessionHost {
   readonly self: LocalIdentity;
   readonly #handlers: ConnectionHandlers;
   readonly #handshakes = new HandshakeMemory();
-  /** The wall clock, for replay reports. */
+  /** The current wall time, which is recorded with each handshake to detect and report replays. */
   now: Millis = 0;
 
   constructor(crypto: CryptoPort, entropy: Entropy, keeper: ConnectionHandlers) {

@@ -147,7 +147,7 @@ export class Neighbour {
     return this.dialling === null ? Math.min(always, this.dialAt) : always;
   }
 
-  /** Decides what to send next. */
+  /** Decides which federation messages to send to the other mesh next, from its last reported read position. */
   mail(crypto: CryptoPort): MailDecision {
     const { site, theirs } = this;
     const empty = { first: { epoch: site.read.epoch, number: site.read.number + 1 }, letters: [], got: site.got };

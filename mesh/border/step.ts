@@ -10,7 +10,7 @@ import type { Address } from '#mesh/membership/address-policy.ts';
 import type { TrustProfile } from '#mesh/trust/profiles.ts';
 import type { SiteNews, SiteSummary } from './news.ts';
 
-/** The local mesh, while this node is its gateway. */
+/** The state of the local mesh that its gateway needs for federation. */
 export interface Home {
   /** The local mesh's name, which other meshes use for it by default. */
   readonly name: string;
@@ -81,7 +81,7 @@ export interface Applicant {
 export interface SiteReading {
   readonly aid: string;
   readonly up: boolean;
-  /** Why there is no connection. */
+  /** Why there is no connection to the site; null while there is one. */
   readonly why: string | null;
   /** How long the connection has been in its current state, up or down. */
   readonly sinceMs: Millis;

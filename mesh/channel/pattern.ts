@@ -8,7 +8,7 @@ export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 /** Patterns this implementation knows; XX and XXpsk0 are used on the wire, the others check it against public vectors. */
 export type PatternName = 'XX' | 'XXpsk0' | 'XXpsk3' | 'NNpsk0';
 
-/** One pattern: messages alternate, the initiator's first. */
+/** A Noise handshake pattern: the tokens of each message. The two sides alternate, starting with the initiator. */
 export interface Pattern {
   readonly protocolName: string;
   readonly messages: readonly (readonly Token[])[];

@@ -59,7 +59,7 @@ export interface SealedEntry {
   readonly digest: Uint8Array;
 }
 
-/** An entry as it travels: the bytes that were signed, and the signature. */
+/** A log entry as it is sent to peers: its encoded bytes and their signature. */
 export interface PackedEntry {
   readonly bytes: Uint8Array;
   readonly signature: Uint8Array;

@@ -23,7 +23,7 @@ import { SiteCalls } from './site-calls.ts';
 import { SiteSigner } from './site-signer.ts';
 import { summaryOf } from './site-summary.ts';
 
-/** The context of an inbound request. */
+/** The context of a job request from another mesh. */
 export interface SiteRequest {
   /** The request's unique id, chosen by the requesting mesh. */
   readonly id: Uint8Array;

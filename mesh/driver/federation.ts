@@ -12,7 +12,7 @@ import type { SiteCallHandler } from './site-calls.ts';
 export interface BehindView {
   readonly aid: string;
   readonly name: string;
-  /** The number of mesh borders on the route. */
+  /** The number of hops between meshes on the route to it. */
   readonly hops: number;
   readonly capability: SiteSummary | null;
 }
@@ -47,10 +47,10 @@ export interface AskedView {
   readonly by: string;
   readonly at: Millis;
   readonly state: 'waiting' | 'done' | 'refused';
-  /** The reason, if it was refused. */
+  /** Why the request was refused; null unless it was. */
   readonly why: string | null;
   readonly answeredAt: Millis | null;
-  /** The result, if it is done. */
+  /** The job's result; null unless the request is done. */
   readonly result: Uint8Array | null;
 }
 

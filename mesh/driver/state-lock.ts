@@ -15,7 +15,7 @@ export interface StateLock {
 const ATTEMPTS_MAX = 3;
 const LOCK_BYTES_MAX = 256;
 
-/** Take the lock or throw RN-MESH-029. */
+/** Locks the state folder for this process. Throws RN-MESH-029 if another running process holds the lock. */
 export function lockState(folder: string, calls: DiskCalls = fs): StateLock {
   const path = join(folder, 'lock');
   const own = `${process.pid} ${startTimeOf(process.pid) ?? '0'} ${bootOfMachine()}`;

@@ -49,7 +49,7 @@ export interface AppliedSites {
   readonly refused?: string;
 }
 
-/** Applies an entry; null if it is not about federation. */
+/** Applies a log entry to the federation state. Returns null if the entry is not about federation. */
 export function applySites(
   crypto: CryptoPort,
   sites: Sites,

@@ -21,7 +21,7 @@ function partsOf(seats: Pick<SiteKeys, 'site' | 'digest'>, { line, to, challenge
   return [labelled(LABELS.backing), seats.site, seats.digest, line, to, challenge];
 }
 
-/** Signs with one site key. */
+/** Signs, with one voter's site key, the statement that the gateway represents the mesh on a connection. */
 export function signStand(crypto: CryptoPort, key: SignKey, seats: SiteKeys, stand: Stand): Uint8Array {
   return crypto.sign(key, ...partsOf(seats, stand));
 }

@@ -106,10 +106,10 @@ export function placeOf({ way }: FederationMessage, from: Aid, to: Aid): number 
   return before !== undefined && bytesEqual(before, from) ? at : undefined;
 }
 
-/** The initial head of a message chain. */
+/** The hash with which a chain of federation messages starts. */
 export const NO_MESSAGES = new Uint8Array(32);
 
-/** The head of a chain after one more message. */
+/** Returns the head of a hash chain of federation messages after one more message. */
 export function messageHead(crypto: CryptoPort, before: Uint8Array, letter: Uint8Array): Uint8Array {
   return crypto.sha256(labelled('HCTH1:let'), before, letter);
 }

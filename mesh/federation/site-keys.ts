@@ -14,14 +14,14 @@ export interface SiteKeys {
   readonly site: Aid;
   /** The position of this key list in the site's key log, starting at 0. */
   readonly number: number;
-  /** The number of signatures needed. */
+  /** The number of these keys that must sign on behalf of the site. */
   readonly threshold: number;
   readonly keys: readonly Uint8Array[];
   readonly digest: Uint8Array;
 }
 
 export interface SiteSignature {
-  /** The key's index in the list. */
+  /** The index of the signing key in the site's key list. */
   readonly seat: number;
   readonly sig: Uint8Array;
 }
@@ -84,12 +84,12 @@ export function followSiteKeys(crypto: CryptoPort, events: readonly SiteKeysEven
   return seats ?? undefined;
 }
 
-/** Signs a list with one site key. */
+/** Signs an encoded key list with one site key. */
 export function signSiteKeys(crypto: CryptoPort, key: SignKey, body: Uint8Array): Uint8Array {
   return crypto.sign(key, SEATS, body);
 }
 
-/** Whether enough distinct site keys have signed. */
+/** Whether at least the threshold of the site's distinct keys has signed the concatenated `parts`. */
 export function speaksFor(
   crypto: CryptoPort,
   seats: SiteKeys,

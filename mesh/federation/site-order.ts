@@ -29,7 +29,7 @@ export const COMMAND = 'command';
  */
 export const TRANSIT = 'transit';
 
-/** The arguments of `federation-create`. */
+/** Encodes a site as the arguments of `federation-create`. */
 export function writeSiteOrder({ aid, name, doors, exports }: SiteOrder): Uint8Array {
   return encodeFields({ a: aid, n: name, d: doors, x: exports });
 }

@@ -11,7 +11,7 @@ import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 import type { SiteKeys, SiteKeysEvent } from './site-keys.ts';
 import type { SiteOrder } from './site-order.ts';
 
-/** A position in a message chain. */
+/** A position in the hash chain of the messages that one mesh has sent to another. */
 export interface Mark {
   /** The index in the sender's log at which the chain began; a higher one starts a new chain. 0 if nothing was read. */
   readonly epoch: number;
@@ -106,7 +106,9 @@ export function withoutSite(sites: Sites, aid: Aid): Sites {
   return { ...sites, known, inboundRequests };
 }
 
-/** The chain position after the queued messages. */
+/**
+ * Returns the position of the outgoing message chain after the first `count` queued messages, by default all of them.
+ */
 export function writtenTo(
   crypto: CryptoPort,
   { read, waiting }: Pick<Site, 'read' | 'waiting'>,

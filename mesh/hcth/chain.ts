@@ -7,7 +7,7 @@ import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Aid } from './identity-text.ts';
 import { labelled } from './labels.ts';
 
-/** 32 zero bytes: the anchor of a first contact. */
+/** The 32 zero bytes that stand for the last common checkpoint when two nodes have none. */
 export const NO_ANCHOR = new Uint8Array(32);
 const LINK = labelled('HCTH1:link');
 const LEAF = Uint8Array.of(0);

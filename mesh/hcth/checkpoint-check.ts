@@ -34,7 +34,7 @@ export interface CheckpointContext {
   readonly challenges: ChallengeBook;
   /** Our present slot number, as used with `challenges`. */
   readonly slot: number;
-  /** Newest checkpoint of the peer that we hold, from this session or before. */
+  /** The peer's newest checkpoint that this node holds, from this session or an earlier one; null if there is none. */
   readonly newest: OpenedCheckpoint | null;
   /** Further checkpoints of the peer that this node has verified and still remembers. */
   readonly remembered?: readonly OpenedCheckpoint[];

@@ -14,7 +14,7 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { encodeObject } from './peer-record.ts';
 import type { SignedObject } from './signed-object.ts';
 
-/** One of the two machines, as the observer saw it. */
+/** One of the two machines that use the same identity, as the reporting node saw it. */
 export interface Holder {
   readonly boot: SignedObject;
   /** The network address from which the machine connected; null if unknown. */

@@ -18,9 +18,9 @@ export type RotationCause = 'planned' | 'recovery';
 export interface Inception {
   readonly kind: 'inception';
   readonly identityKind: IdentityKind;
-  /** Ed25519 public key. */
+  /** The identity's first Ed25519 public key, for signatures. */
   readonly signKey: Uint8Array;
-  /** X25519 public key, the Noise static. */
+  /** The identity's first X25519 public key, which is its static key in Noise handshakes. */
   readonly staticKey: Uint8Array;
   /** SHA-256 of the next Ed25519 public key. */
   readonly nextDigest: Uint8Array;

@@ -14,7 +14,7 @@ export type EstablishmentNews =
   | { readonly kind: 'extended'; readonly established: Established }
   /** Events are missing before the received events. Fetch the events from this index. */
   | { readonly kind: 'gap'; readonly from: number }
-  /** Two valid events at one index, which convict the identity. */
+  /** Two different valid events have the same index, which proves equivocation. */
   | {
       readonly kind: 'conflict';
       readonly at: number;

@@ -85,7 +85,7 @@ export class Fields {
     return typeof value === 'boolean' ? value : this.#wrong(name, false);
   }
 
-  /** One of a fixed set of texts. */
+  /** Reads a string that must be one of `choices`. */
   oneOf<Choice extends string>(name: string, choices: readonly [Choice, ...Choice[]]): Choice {
     const value = this.#take(name);
     return choices.find((choice) => choice === value) ?? this.#wrong(name, choices[0]);

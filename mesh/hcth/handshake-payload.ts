@@ -72,7 +72,7 @@ export type PayloadVerdict =
       readonly established: Established;
       readonly boot: Boot;
       readonly bootEvent: SignedObject;
-      /** Its log is longer than what we held: keep it. */ readonly news: boolean;
+      /** Whether the peer's key log is new or longer than the stored log, and so must be stored. */ readonly news: boolean;
     }
   | {
       readonly kind: 'refused';

@@ -31,7 +31,7 @@ export interface IdentityDocument {
   readonly fingerprint: string;
   readonly name: string;
   readonly mesh: { readonly id: string; readonly name: string } | null;
-  /** Rotations so far. */
+  /** The number of key rotations so far. */
   readonly rotation: number;
   readonly establishment: readonly { readonly body: string; readonly sig: string }[];
   readonly membership: string | null;

@@ -18,7 +18,7 @@ const NONE = new Uint8Array(32);
 /** Encodes a signed statement, boot event or seal, as it is stored and sent. */
 export const packStatement = packObject;
 
-/** The counterpart of {@link packStatement}. */
+/** Decodes a stored statement, boot event or seal without verifying it. Returns undefined if it is malformed. */
 export function unpackStatement(record: Uint8Array): SignedObject | undefined {
   return unpackObject(record, LIMITS.signedBodyBytesMax);
 }

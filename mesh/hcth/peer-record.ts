@@ -22,9 +22,14 @@ export interface PeerRecord {
   readonly establishment: readonly EstablishmentEvent[];
   /** The peer's newest boot event, which holds its highest proved incarnation and nonce; null if none is known. */
   readonly boot: SignedObject | null;
-  /** How far we have received, in the peer's incarnation. */
+  /**
+   * The position of the last frame received from the peer, with the peer's incarnation at that time; null if there is
+   * none.
+   */
   readonly received: Position | null;
-  /** How far we have sent, in our own incarnation of that time. */
+  /**
+   * The position of the last frame sent to the peer, with this node's incarnation at that time; null if there is none.
+   */
   readonly sent: Position | null;
   /** Our newest checkpoints to the peer, newest last. */
   readonly ownCheckpoints: readonly SignedObject[];

@@ -21,9 +21,9 @@ export interface ResumeOurs {
   readonly peer: KeyHistory;
   /** Highest incarnation of the peer that was ever proved to us, and its nonce. */
   readonly known: { readonly incarnation: number; readonly nonce: Uint8Array } | null;
-  /** How far we have received from the peer. */
+  /** The position of the last frame received from the peer; null if there is no record. */
   readonly received: Position | null;
-  /** Newest checkpoint of the peer that we hold. */
+  /** The peer's newest checkpoint that this node holds; null if there is none. */
   readonly peerCheckpoint: SignedObject | null;
   /**
    * Further checkpoints of the peer that this node has verified and still remembers. A contradiction of any of them

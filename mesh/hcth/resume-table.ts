@@ -15,11 +15,13 @@ export type ResumeCase = 'new' | 'probe' | 'dial' | 'R0' | 'R1' | 'R2' | 'R3' | 
 
 /** The position from which the chain of frames received from the peer continues after a reconnect. */
 export type ReceiveStart =
-  /** At a new genesis anchored on the newest common checkpoint. */
+  /** The chain starts anew, from the newest checkpoint that both sides have. */
   | 'genesis'
-  /** Where we stopped; a VOID for lost frames comes first where the peer is ahead. */
+  /**
+   * The chain continues after the last frame received. If the peer is ahead, it first sends a VOID for the lost frames.
+   */
   | 'received'
-  /** At the position that the peer claims, because there is no record to compare with. */
+  /** The chain continues at the position that the peer claims, because there is no record to compare with. */
   | 'claimed';
 
 export type ResumeAction =

@@ -7,7 +7,7 @@ import type { SignedBytes } from '#mesh/wire/message.ts';
 import { type Label, labelled } from './labels.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
 
-/** Bytes and the signature over them; the same two fields on the wire, on disk and in evidence. */
+/** A body of bytes with its signature. The same two fields are used on the wire, on disk and in evidence. */
 export type SignedObject = SignedBytes;
 
 export function signObject(crypto: CryptoPort, key: SignKey, label: Label, body: Uint8Array): SignedObject {

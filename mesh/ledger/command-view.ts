@@ -33,7 +33,7 @@ export interface CommandView {
   readonly id: string;
   /** The name in the catalogue, such as `member-remove`. */
   readonly operation: string;
-  /** The full description. */
+  /** The full description of the command, for users. */
   readonly what: string;
   /**
    * The parts of the description `what`, most dangerous first. The agent adds them while a store transaction awaits

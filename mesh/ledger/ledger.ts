@@ -60,7 +60,7 @@ export interface AppliedLedger {
   readonly ledger: Ledger;
   /** Changes to members and rules: the entry's own, then those of the command that it certifies. */
   readonly decided: readonly EntryEffect[];
-  /** Changes to requests. */
+  /** The changes to requests for high-risk commands that the entry caused. */
   readonly approvals: readonly ApprovalEffect[];
   /** Why an entry about other meshes, or a repair, changed nothing. */
   readonly refused?: string;

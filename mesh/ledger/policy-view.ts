@@ -23,7 +23,7 @@ export interface PolicyView {
   readonly admission: AdmissionMode;
   readonly rights: RightsPolicy;
   readonly voters: number;
-  /** The Raft quorum. */
+  /** The Raft quorum: the number of voters needed to commit an entry or elect a leader. */
   readonly decisions: number;
   /** The number of admins who must sign a command that needs manual approval. Older agents omit this field. */
   readonly admins?: number;

@@ -18,7 +18,7 @@ export interface OutputOptions {
   readonly json: boolean;
   readonly quiet: boolean;
   readonly verbose: boolean;
-  /** False for `--no-color`. */
+  /** Whether colour is allowed; false with `--no-color`. */
   readonly colour: boolean;
 }
 
@@ -114,7 +114,7 @@ export class Output {
     if (this.noteInteractive) this.#stderr.write(`\r\u001B[K${text}`);
   }
 
-  /** Details on stderr, only with `-v`. */
+  /** Prints details on stderr, but only with `-v`. */
   detail(...lines: readonly string[]): void {
     if (!this.json && this.verbose) for (const text of lines) this.#stderr.write(`${text}\n`);
   }

@@ -10,7 +10,7 @@ export type ConfigChange =
       readonly kind: 'add-learner';
       readonly id: ServerId;
       readonly promote: boolean;
-      /** It will be a witness. */ readonly witness?: boolean;
+      /** Whether the server will lead only if no other voter can. */ readonly witness?: boolean;
     }
   | { readonly kind: 'promote'; readonly id: ServerId }
   /** Makes a voter a learner. With `promote`, it votes again once it has caught up. */

@@ -48,7 +48,10 @@ export function quorumFault(quorum: number | null, voters: number): string | und
   return `a quorum of ${quorum} is out of range: with ${voters} voter${voters === 1 ? '' : 's'} ${range}`;
 }
 
-/** Why a configuration is invalid, if it is. Checked when one is proposed, received and applied. */
+/**
+ * Returns why a configuration is invalid, or undefined if it is valid. Called when a configuration is proposed,
+ * received and applied.
+ */
 export function configurationFault(config: Configuration): string | undefined {
   const { voters, learners } = config;
   if (voters.length < 1 || voters.length > LIMITS.votersMax)
@@ -77,7 +80,7 @@ export function serversOf(config: Configuration): readonly ServerId[] {
   return [...config.voters, ...config.learners.map(({ id }) => id)];
 }
 
-/** The body of a configuration entry. */
+/** Encodes a Raft configuration as the body of a log entry. */
 export function encodeConfiguration(config: Configuration): Uint8Array {
   const writer = new RmpWriter(256);
   const witnesses = config.witnesses ?? [];

@@ -184,7 +184,10 @@ function replaceSleeper(
   return hasSuccessor ? farewellOf(sleeper, voters, inputs, 'it sleeps, and other voters stay on') : null;
 }
 
-/** With an odd number of voters, adds the successor before a voter is removed, so that fault tolerance does not drop. */
+/**
+ * Returns the step that adds a successor before a voter is removed, so that fault tolerance does not drop. Null unless
+ * the number of voters is odd and a spare exists.
+ */
 function successorOf(count: number, spareCount: number, grow: Grow, cause: string): VoterStep {
   const mayFollow = count % 2 === 1 && count < CONFIG_LIMITS.votersMax && spareCount > 0;
   return mayFollow ? grow(count === 1 && spareCount > 1 ? 2 : 1, `another voter ${cause}`) : null;

@@ -110,7 +110,10 @@ function isOnly(config: Configuration, { entry }: SealedEntry): boolean {
   return config.voters.length === 1 && config.voters[0] === aidText(entry.voter);
 }
 
-/** For each voter, the index up to which its notice confirms this chain. A notice about another chain confirms nothing. */
+/**
+ * Returns, for each voter, the index up to which its commit notice confirms this chain of entries. A notice about
+ * another chain confirms nothing.
+ */
 function vouchedFor(
   believed: CommittedEnd,
   pending: readonly SealedEntry[],

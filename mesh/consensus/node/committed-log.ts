@@ -16,7 +16,7 @@ import type { LogKeyPort } from './other-history.ts';
 /** The initial configuration and keys of the mesh. */
 export interface LogOrigin {
   readonly founded: Configuration;
-  /** Creates the key state before the first entry. */
+  /** Creates a tracker of the voters' signing keys, in its state before the first entry. */
   readonly keys: () => LogKeyPort;
 }
 

@@ -15,7 +15,7 @@ import type { LogKeyPort } from './other-history.ts';
 export interface LineageOptions {
   readonly crypto: CryptoPort;
   readonly founded: Configuration;
-  /** The key state before the first entry. */
+  /** The voters' signing keys before the first entry. */
   readonly keys: LogKeyPort;
   /** This node's available committed entries. */
   readonly own: readonly SealedEntry[];

@@ -14,7 +14,7 @@ export interface MeshLogOptions {
   readonly mesh: Uint8Array;
   /** The verified contents of the journal. */
   readonly stored: Pick<StoredLog, 'snapshot' | 'entries' | 'hard'>;
-  /** False if confirmed writes have been lost (C-22). */
+  /** Whether the stored log is complete; false if confirmed writes have been lost (C-22). */
   readonly intact: boolean;
   readonly self: {
     readonly text: string;
@@ -23,7 +23,7 @@ export interface MeshLogOptions {
     readonly signKey: SignKey;
   };
   readonly founded: Configuration;
-  /** Creates the key state before the first entry. */
+  /** Creates a tracker of the voters' signing keys, in its state before the first entry. */
   readonly keys: () => LogKeyPort;
   /**
    * Whether the sole voter is proven to have signed conflicting statements, and so may not choose between histories.
@@ -48,7 +48,7 @@ export interface MeshLogOptions {
   readonly understands: (content: SnapshotContent) => boolean;
   /** Returns the entry that a new leader must append first; null in most terms. */
   readonly opening: () => { readonly kind: string; readonly body: Uint8Array } | null;
-  /** A private random number in [0, 1). */
+  /** Returns a random number in [0, 1) that peers cannot predict, for election timeouts. */
   readonly chance: () => number;
 }
 

@@ -43,7 +43,7 @@ export class LogReplica {
   #lastAppended: { readonly sealed: SealedEntry; readonly config: Configuration | undefined } | null = null;
   /** The monotonic time at which this node started its Raft machine. */
   servesSince: Millis = 0;
-  /** When this server lost its leader; null while it has or is one. */
+  /** When this server lost its leader; null while it knows a leader or leads itself. */
   leaderlessSince: Millis | null = null;
   readonly linked = new Map<string, LogPeer>();
   /** The latest commit notice of each linked peer. Non-voters' notices are kept too, because a pending entry may make them voters. */

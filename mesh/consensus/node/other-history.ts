@@ -15,7 +15,7 @@ export interface LogKeyPort extends SignerKeys {
   keyInWhole(entry: LogEntry): Uint8Array | undefined;
   /** How many keys a signer has had so far. */
   keyCount(signer: ServerId): number;
-  /** The key state after these further entries. */
+  /** Returns the signing keys as they would be after these further entries. */
   after(entries: readonly LogEntry[]): LogKeyPort;
 }
 

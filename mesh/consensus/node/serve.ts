@@ -13,7 +13,10 @@ import type { LogReplica } from './log-replica.ts';
 import { recordCommit, writeInBackground, writeNow } from './persist.ts';
 import { checkLineage } from './snapshots.ts';
 
-/** For this many maximum election timeouts after starting, a server does not help elect a log that lacks entries another voter has committed. */
+/**
+ * The number of maximum election timeouts after its start during which a server does not help elect a candidate whose
+ * log lacks entries that another voter has committed.
+ */
 const WARY_ELECTIONS = 5;
 /** Kinds of entries that can change the store. */
 const CHANGES_STORE: ReadonlySet<string> = new Set([STORE_ENTRY, 'approval-commit']);

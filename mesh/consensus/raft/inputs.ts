@@ -51,7 +51,7 @@ export type ConsensusInput =
 /** The Raft state that is stored durably besides the log entries. */
 export interface HardState {
   readonly term: number;
-  /** The server that this one voted for in `term`, if any. */
+  /** The server for which this server voted in `term`; null if it has not voted. */
   readonly vote: ServerId | null;
   /** The highest index known to be committed. The stored value may lag behind the true commit index. */
   readonly commit: number;
@@ -73,7 +73,7 @@ export interface Write {
   readonly hard: HardState | null;
 }
 
-/** A committed entry. They are delivered in order. */
+/** A committed entry to be applied. Committed entries are delivered in log order. */
 export interface Committed {
   readonly sealed: SealedEntry;
   /**

@@ -25,7 +25,10 @@ import { becomeFollower } from './roles.ts';
 import { nameState } from './take-snapshot.ts';
 import { reachedBy } from './tally.ts';
 
-/** One progress value per voter: `own` for this server, and 0 for a voter that does not count. */
+/**
+ * Returns one progress value per voter: `own` for this server, 0 for a voter that is damaged or not tracked, and
+ * otherwise the result of `of`.
+ */
 function valuesOf(
   node: RaftNode,
   leading: Leading,

@@ -72,7 +72,7 @@ export interface Stored {
   readonly snapshot: StoredSnapshot | null;
   /** The verified entries after the snapshot. */
   readonly entries: readonly SealedEntry[];
-  /** False if confirmed data is missing: a checksum failed or an older state was restored (C-22). */
+  /** Whether the stored state is complete. False if a checksum failed or an older state was restored (C-22). */
   readonly intact: boolean;
 }
 

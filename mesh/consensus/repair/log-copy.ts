@@ -29,7 +29,7 @@ export type Copied = 'more' | 'stale' | 'whole' | { readonly why: string };
 export class LogCopy implements WholeLog {
   snapshot: OpenSnapshot | null = null;
   entries: SealedEntry[] = [];
-  /** The next request. */
+  /** The next request to send to the member whose log is being copied. */
   wants: Fetch = { kind: 'fetch', from: 1 };
   readonly #options: CopyOptions;
   #length: number;

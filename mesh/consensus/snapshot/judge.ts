@@ -19,7 +19,7 @@ import {
 /** The keys that entries are signed with, as they follow from the entries before. */
 export interface SignerKeys {
   keyFor(entry: LogEntry): Uint8Array | undefined;
-  /** The present key of a signer. */
+  /** Returns a signer's current public key, or undefined if it is not a known signer. */
   keyOf(signer: ServerId): Uint8Array | undefined;
   took(entry: LogEntry): void;
 }
@@ -29,11 +29,11 @@ export interface Judged<Keys extends SignerKeys> {
   readonly stored: StoredSnapshot;
   readonly content: SnapshotContent;
   readonly keys: Keys;
-  /** The signers of its digest. */
+  /** The servers that signed the snapshot's digest. */
   readonly signers: readonly ServerId[];
 }
 
-/** The inputs of the verification. */
+/** The mesh data and limits against which a peer's snapshot is verified. */
 export interface JudgeOptions<Keys extends SignerKeys> {
   readonly crypto: CryptoPort;
   readonly mesh: Uint8Array;

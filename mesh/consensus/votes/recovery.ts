@@ -39,7 +39,7 @@ export class VoteRecovery {
     return this.#done;
   }
 
-  /** The servers that still have to be asked. */
+  /** Returns the other voters that have not answered the recovery request yet. */
   missing(config: Configuration, self: ServerId, isLate: boolean): readonly ServerId[] {
     return (isLate ? foreseen(config, self) : config).voters.filter(
       (voter) => voter !== self && !this.#answered.has(voter),

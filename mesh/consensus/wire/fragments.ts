@@ -11,7 +11,7 @@ const HEAD_BYTES = 16;
 const PIECE_BYTES_MIN = 1_024;
 const BODY_BYTES_MAX = LOG_LIMITS.storeBodyBytesMax + 1_024;
 
-/** The body itself if it fits, otherwise its fragments. */
+/** Splits a frame body into fragments for a link that accepts `bytesMax` bytes. A body that fits is returned whole. */
 export function fragment(body: Uint8Array, bytesMax: number): readonly Uint8Array[] {
   if (body.length <= bytesMax) return [body];
   const size = Math.max(PIECE_BYTES_MIN, bytesMax - HEAD_BYTES);

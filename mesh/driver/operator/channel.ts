@@ -51,7 +51,7 @@ export class OperatorChannel extends Duplex {
     },
   };
 
-  /** Encrypts every later message. */
+  /** Sets the transport keys with which every later message is encrypted and decrypted. */
   useKeys(keys: TransportStates): void {
     this.#keys = keys;
   }

@@ -8,7 +8,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { KnownMember } from './protocol.ts';
 import { asInvokingUser, CONTEXTS_FILE, type Environment } from './user-folder.ts';
 
-/** The name of this computer's own agent. */
+/** The name of the context that stands for the agent on this computer. */
 export const LOCAL_CONTEXT = 'local';
 
 export const knownMember = z.object({
