@@ -648,7 +648,7 @@ describe('identity', () => {
   it('show warns while the next key is on the device, and says how to take it away', async () => {
     const shown = await robonet('identity', 'show');
     expect(shown.out).toContain('rotation 1');
-    expect(shown.out).toMatch(/next key +on this device/);
+    expect(shown.out).toMatch(/next key +on this machine/);
     expect(shown.err).toContain('provision escrow pull');
     expect(JSON.parse((await robonet('identity', 'show', '--json')).out)).toMatchObject({
       rotation: 1,
@@ -717,7 +717,7 @@ describe('identity', () => {
     const before = calls.filter(([method]) => method === 'forget-next-key').length;
     // A file that is there is not touched, and nothing is deleted.
     const again = await robonet('identity', 'export-next', path);
-    expect([again.code, again.err]).toEqual([65, expect.stringContaining('The next key is still on this device')]);
+    expect([again.code, again.err]).toEqual([65, expect.stringContaining('The next key is still on this machine')]);
     expect((await robonet('identity', 'export-next', join(folder, 'no', 'where'))).code).toBe(65);
     expect((await robonet('identity', 'export-next', join(folder, 'kept.key'), '--keep')).code).toBe(0);
     const piped = await robonet('identity', 'export-next', '-');

@@ -199,7 +199,7 @@ export const meshFaults = {
   },
   'RN-MESH-024': {
     title: 'this identity is in use on two machines',
-    why: 'Another running machine has the same key, for example from a cloned card. The mesh cannot tell which is the original.',
+    why: 'Another running machine has the same key, for example from a cloned SD card. The mesh cannot tell which is the original.',
     effect: 'The machine that connected later was refused. The other one stays a member.',
     next: 'Stop the copy, or give it a new identity by removing its state directory.',
     retry: 'never',
@@ -380,8 +380,8 @@ export const meshFaults = {
     exit: EXIT.badInput,
   },
   'RN-MESH-061': {
-    title: 'the next key is not on this device',
-    why: 'It was escrowed or exported, so that it cannot be stolen with the device.',
+    title: 'the next key is not on this machine',
+    why: 'It was escrowed or exported, so that it cannot be stolen with the machine.',
     ...NOTHING_CHANGED,
     next: 'Pass it with --next-key FILE (- for standard input). Use your exported copy, or `provision escrow show NAME` on the machine that provisioned this one.',
     retry: 'never',
@@ -392,7 +392,7 @@ export const meshFaults = {
     why: 'Two conflicting rotations ban an identity permanently, and this identity may already have been rotated elsewhere.',
     effect: 'Nothing was signed or changed.',
     changedNothing: true,
-    next: 'Connect this device to a member (check with `robonet status` and `robonet doctor`), then try again.',
+    next: 'Connect this machine to a member (check with `robonet status` and `robonet doctor`), then try again.',
     retry: 'later',
     exit: EXIT.tryAgain,
   },
@@ -405,7 +405,7 @@ export const meshFaults = {
     exit: EXIT.failed,
   },
   'RN-MESH-064': {
-    title: 'this device has an identity that is in use',
+    title: 'this machine has an identity that is in use',
     why: 'It is a member of a mesh, or is joining one. Recovering another identity would abandon the current one.',
     ...NOTHING_CHANGED,
     next: 'Run `robonet leave` here first, then `robonet identity recover` again.',
@@ -498,7 +498,7 @@ export const meshFaults = {
   },
   'RN-MESH-083': {
     title: 'the federation card is invalid',
-    why: 'A card is a single word that starts with rnsite1-. This copy is incomplete or altered.',
+    why: 'A federation card is a single word that starts with rnsite1-. This copy is incomplete or altered.',
     ...NOTHING_CHANGED,
     next: 'Copy it again from `robonet federation card` in the other mesh.',
     retry: 'never',

@@ -47,7 +47,7 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   node.event(
     'KEY_ROTATED',
     'notice',
-    `this node has a new key (rotation ${number}, ${cause}); its next key is on this device`,
+    `this node has a new key (rotation ${number}, ${cause}); its next key is on this machine`,
     { rotation: number, cause },
   );
   node.input({ kind: 'rotated', event, number });
@@ -63,7 +63,7 @@ async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRu
     throw new Fault('RN-MESH-061', `recovering ${fingerprintOf(established.aid)} needs its next key`);
   const { self, state: standing } = node.status();
   if (standing !== 'unjoined' || state === null)
-    throw new Fault('RN-MESH-064', `this device is ${self.fingerprint}, ${standing}`);
+    throw new Fault('RN-MESH-064', `this machine is ${self.fingerprint}, ${standing}`);
   const begun = keeper.holds(nextKey);
   if (!begun) keeper.plan(nextKey, established);
   const answer = { rotation: established.rotations + 1, aid: aidText(established.aid) };
@@ -78,7 +78,7 @@ async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRu
   node.event(
     'IDENTITY_RECOVERED',
     'warning',
-    `this device, until now ${self.fingerprint}, is ${fingerprintOf(established.aid)} (${document.name}) from now on, with a new key`,
+    `this machine, until now ${self.fingerprint}, is ${fingerprintOf(established.aid)} (${document.name}) from now on, with a new key`,
     { rotation: answer.rotation },
   );
   await node.restart();

@@ -226,7 +226,7 @@ class RunningNode extends MeshCommands implements MeshNode {
     this.#lifecycle.events.record(
       'NEXT_KEY_AWAY',
       'notice',
-      `the next key is no longer on this device: ${place.how} (${place.place})`,
+      `the next key is no longer on this machine: ${place.how} (${place.place})`,
     );
   }
 

@@ -78,7 +78,7 @@ export class IdentityKeeper {
     if (digest !== this.nextKey.digest)
       throw new Fault(
         'RN-MESH-060',
-        `the key with the digest ${digest.slice(0, 16)}… is not the next key of this device`,
+        `the key with the digest ${digest.slice(0, 16)}… is not the next key of this machine`,
         {
           effect: 'Nothing was deleted.',
           changedNothing: true,
@@ -166,8 +166,8 @@ export class IdentityKeeper {
 }
 
 function placeWords(next: NextKeyWhere): string {
-  if (next.where === 'device') return 'on this device';
+  if (next.where === 'device') return 'on this machine';
   return next.place === null
-    ? 'not on this device'
-    : `not on this device: it was ${next.place.how} (${next.place.place})`;
+    ? 'not on this machine'
+    : `not on this machine: it was ${next.place.how} (${next.place.place})`;
 }

@@ -13,7 +13,7 @@ import { INSTALLER_USES } from './card-invitation.ts';
 import { chosenClass, classOption } from './options.ts';
 
 export const seedOptions: readonly OptionSpec[] = [
-  { flags: '--name <name>', text: 'name of the board; repeat it to make several cards', repeatable: true },
+  { flags: '--name <name>', text: 'name of the new node; repeat it to make several SD cards', repeatable: true },
   {
     flags: '--wifi <network>',
     text: 'Wi-Fi network name; prompts for the password unless --wifi-password-file is given',

@@ -10,9 +10,9 @@ import { writeDevice } from '#provisioner/image/write-device.ts';
 import type { RunContext } from './run-context.ts';
 
 export const writeOptions: readonly OptionSpec[] = [
-  { flags: '--write <device>', text: 'write to this card, such as /dev/sdb (default: write an image file)' },
+  { flags: '--write <device>', text: 'write to this SD card or disk, such as /dev/sdb (default: write an image file)' },
   { flags: '--fixed-disk', text: 'allow --write to a disk that is not removable' },
-  { flags: '--confirm <device>', text: 'confirm the device of --write without a prompt, for scripts' },
+  { flags: '--confirm <device>', text: 'name the disk of --write again, to confirm it without a prompt' },
 ];
 
 /** The progress interval without a terminal. */

@@ -81,7 +81,7 @@ export async function showEscrow(invocation: Invocation, context: VerbContext): 
   output.line(file.nextKey);
   output.note(
     `next key of ${printable(file.name)} (${file.fingerprint}) for rotation ${String(file.rotation + 1)}, from ${path}`,
-    'this key is secret. Pipe it: `provision escrow show NAME | ssh HOST sudo robonet identity rotate --next-key -`. To recover on another device, give the --json output to `robonet identity recover`',
+    'this key is secret. Pipe it: `provision escrow show NAME | ssh HOST sudo robonet identity rotate --next-key -`. To recover on another machine, give the --json output to `robonet identity recover`',
   );
   return undefined;
 }
@@ -93,7 +93,7 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
   if (invocation.flag('dryRun')) {
     sayWould(
       context,
-      ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`),
+      ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the host`),
     );
     return EXIT.ok;
   }

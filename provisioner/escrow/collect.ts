@@ -59,9 +59,9 @@ export async function collectNextKey(
   if (told.kind === 'refused')
     throw new Fault(
       'RN-PROV-060',
-      `the next key of ${host} is in ${path}, but the device has not deleted its copy: ${told.message}`,
+      `the next key of ${host} is in ${path}, but the host has not deleted its copy: ${told.message}`,
       {
-        effect: 'The key is in escrow, and still on the device as well.',
+        effect: 'The key is in escrow, and still on the host as well.',
         next: 'Run `provision escrow pull` for this host again.',
       },
     );

@@ -110,14 +110,14 @@ export class EscrowStore {
     readonly digest: string;
   } {
     const read = readIdentityDocument(this.#crypto, document);
-    if (typeof read === 'string') throw new Fault('RN-PROV-062', `the device sent invalid data: ${read}`);
+    if (typeof read === 'string') throw new Fault('RN-PROV-062', `the host sent invalid data: ${read}`);
     const given = document as IdentityDocument;
     if (read.nextKey === null || given.nextKey === undefined)
-      throw new Fault('RN-PROV-062', 'the device sent its identity without the next key');
+      throw new Fault('RN-PROV-062', 'the host sent its identity without the next key');
     const publicKey = this.#crypto.signKey(read.nextKey.seed).publicKey;
     const digest = Buffer.from(this.#crypto.sha256(publicKey)).toString('hex');
     if (digest !== Buffer.from(read.established.nextDigest).toString('hex'))
-      throw new Fault('RN-PROV-062', 'the key that the device sent is not the one its identity has committed to');
+      throw new Fault('RN-PROV-062', 'the key that the host sent is not the one its identity has committed to');
     return { document: { ...given, nextKey: given.nextKey }, digest };
   }
 
@@ -133,7 +133,7 @@ export class EscrowStore {
     if (before?.kind === 'escrow' && before.file.rotation > document.rotation)
       throw new Fault(
         'RN-PROV-063',
-        `the key in escrow is for rotation ${before.file.rotation + 1}, the device's for rotation ${document.rotation + 1}`,
+        `the key in escrow is for rotation ${before.file.rotation + 1}, the host's for rotation ${document.rotation + 1}`,
       );
     const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
     ensureDirectory(this.folder);
@@ -145,7 +145,7 @@ export class EscrowStore {
         'RN-PROV-062',
         `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`,
         {
-          effect: 'Nothing was deleted on the device.',
+          effect: 'Nothing was deleted on the host.',
         },
       );
     return path;

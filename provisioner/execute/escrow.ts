@@ -14,6 +14,6 @@ export async function escrowNextKey(run: HostRun): Promise<void> {
     });
   } catch (error) {
     if (!isFault(error)) throw error;
-    warn(run, `its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``);
+    warn(run, `its next key is still on the host: ${error.message}; run \`provision escrow pull ${run.label}\``);
   }
 }

@@ -408,7 +408,7 @@ describe.skipIf(problem !== null)(
       const stubborn = await pull();
       rmSync(join(mesh.mesh, 'stubborn'));
       expect(stubborn.json()).toMatchObject({
-        hosts: [{ error: { code: 'RN-PROV-060', effect: 'The key is in escrow, and still on the device as well.' } }],
+        hosts: [{ error: { code: 'RN-PROV-060', effect: 'The key is in escrow, and still on the host as well.' } }],
       });
       expect(existsSync(escrowed())).toBe(true);
       const taken = await pull();

@@ -88,7 +88,7 @@ case "$1 $2" in
     echo "$token" >> ${mesh}/tokens; echo ${FINGERPRINT} >> ${mesh}/members; : > $S/member; show ;;
   "identity export-next")
     if [ -e ${mesh}/mute ]; then echo '{"v":1,"type":"error","error":{"code":"RN-AGENT-002","message":"no answer"}}'; exit 75; fi
-    if [ ! -e $S/member ] || [ -e $S/key-gone ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-061","message":"the next key is not on this device","next":"Look elsewhere."}}'; exit 65; fi
+    if [ ! -e $S/member ] || [ -e $S/key-gone ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-061","message":"the next key is not on this machine","next":"Look elsewhere."}}'; exit 65; fi
     cat ${mesh}/next-key.json ;;
   "identity forget-next")
     if [ -e ${mesh}/stubborn ]; then echo '{"v":1,"type":"error","error":{"code":"RN-MESH-102","message":"the disk is full"}}'; exit 69; fi

@@ -169,7 +169,7 @@ test('SECU-05 the next key of the next rotation is collected again', async () =>
   const laptop = lan.host('laptop');
   expect((await identityOf('attic')).nextKey.where).toBe('device');
   expect(await lan.host('attic').check(['robonet', 'identity', 'show', '--no-color'])).toMatch(
-    /next key +on this device/,
+    /next key +on this machine/,
   );
   const former = (await escrowOf('attic')).nextKey;
   await laptop.check(['provision', 'escrow', 'pull', asAdmin(lan.host('attic'))]);

@@ -83,7 +83,7 @@ export const settingsSchema = z.strictObject({
     .max(PUBLIC_ADDRESSES_MAX)
     .default([])
     .describe(
-      `where devices at other sites reach a member, for the whole mesh: at most ${PUBLIC_ADDRESSES_MAX} of HOST or HOST:PORT, each up to ${PUBLIC_ADDRESS_LENGTH_MAX} characters`,
+      `where remote devices reach a member, for the whole mesh: at most ${PUBLIC_ADDRESSES_MAX} of HOST or HOST:PORT, each up to ${PUBLIC_ADDRESS_LENGTH_MAX} characters`,
     ),
   labels: z.record(label, label).default({}).describe('labels for selecting this node: KEY: VALUE pairs'),
   folders: z

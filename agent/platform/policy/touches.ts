@@ -72,7 +72,9 @@ function managerRefusal(touch: Touch, facts: Facts): Fault | undefined {
   if (touch.kind === 'app' && facts.isReserved(touch.name))
     return new Fault('RN-MESH-131', `an admin has reserved ${touch.name}`, { next: 'Ask an admin to do this.' });
   if (touch.kind === 'admin' && touch.excludesManagers === true)
-    return new Fault('RN-MESH-131', `only an admin may ${touch.action}`, { next: 'Use an admin device.' });
+    return new Fault('RN-MESH-131', `only an admin may ${touch.action}`, {
+      next: 'Use a browser that is paired as an admin.',
+    });
   return undefined;
 }
 

@@ -293,12 +293,12 @@ export class KeyRotations {
     const events = evidence.filter((object) => decodeRotation(object.body) !== undefined);
     const news = judgeEstablishmentNews(this.#node.crypto, this.#node.self.established, first.number, events);
     if (news.kind !== 'extended' || this.#superseded !== null) return;
-    this.#superseded = `rotation ${news.established.rotations} of this identity was made elsewhere and has replaced the key that this device holds`;
+    this.#superseded = `rotation ${news.established.rotations} of this identity was made elsewhere and has replaced the key that this machine holds`;
     this.#node.health.markRefused(this.#superseded);
     this.#node.event(
       'IDENTITY_SUPERSEDED',
       'critical',
-      `${this.#superseded}; members refuse this device`,
+      `${this.#superseded}; members refuse this machine`,
       this.#node.self.text,
       null,
     );

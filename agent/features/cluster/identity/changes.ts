@@ -117,10 +117,10 @@ export const rotateKey = methodChange({
   outcome: (done, { recovery, document }) => ({
     message:
       recovery === true
-        ? `Recovered the identity of ${ownerOf(document)} on this device with a new key (rotation ${String(done.rotation)}). The old key is now refused.`
+        ? `Recovered the identity of ${ownerOf(document)} on this machine with a new key (rotation ${String(done.rotation)}). The old key is now refused.`
         : `This node has a new key (rotation ${String(done.rotation)}). Its name, membership and trust are unchanged.`,
     hints: [
-      'The new next key is on this device. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
+      'The new next key is on this machine. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
     ],
     result: { ...done, ...(recovery === true && { recovered: true }) },
   }),
@@ -132,10 +132,10 @@ export const forgetKey = defineChange({
   method: 'forget-next-key',
   input: contract.api['forget-next-key'].input,
   isDirect: true,
-  plan: () => ({ steps: ['delete the copy of the next key on this device'], resolved: null }),
+  plan: () => ({ steps: ['delete the copy of the next key on this machine'], resolved: null }),
   async run(_, { api, input }) {
     await api.call('forget-next-key', input);
-    return { message: `The next key is no longer on this device: ${input.how} (${input.place}).`, result: input };
+    return { message: `The next key is no longer on this machine: ${input.how} (${input.place}).`, result: input };
   },
 });
 

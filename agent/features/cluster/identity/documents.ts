@@ -71,7 +71,7 @@ export const documents = {
         file: text,
         fingerprint,
         rotation: count.describe('the rotation that it is for'),
-        kept: flag.describe('also on the device'),
+        kept: flag.describe('also on the machine'),
       }),
       documentOf('next-key', { digest: text, how: z.enum(['escrowed', 'exported']), place: text }),
     ])

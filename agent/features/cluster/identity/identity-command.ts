@@ -46,15 +46,15 @@ export async function showIdentity(invocation: Invocation, { output, signal }: V
   );
   if (identity.nextKey.where === 'device')
     output.note(
-      'Anyone who steals this device also gets the next key. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
+      'Anyone who steals this machine also gets the next key. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
     );
   output.note('Compare this fingerprint before approving this machine.');
   return undefined;
 }
 
 function nextKeyWords({ nextKey }: IdentityView, { palette }: Output): string {
-  if (nextKey.where === 'device') return palette.warn('on this device');
-  if (nextKey.place === null) return 'not on this device';
+  if (nextKey.where === 'device') return palette.warn('on this machine');
+  if (nextKey.place === null) return 'not on this machine';
   return printable(`${nextKey.place.how} at ${formatTimestamp(nextKey.place.at)}: ${nextKey.place.place}`);
 }
 
@@ -91,7 +91,7 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
   if (invocation.flag('alone')) return given.json;
   throw new Fault(
     'RN-CLI-001',
-    `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this device`,
+    `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this machine`,
     {
       effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
       changedNothing: true,
@@ -141,7 +141,7 @@ export function exportNextKey(invocation: Invocation, context: VerbContext): Pro
       'RN-CLI-001',
       '--delete applies only to standard output; with a file, the local copy is deleted automatically',
     );
-  const step = `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`;
+  const step = `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this machine'}`;
   const run = (): Promise<undefined> => writeNextKey(file, keep, invocation, context);
   return runLocalChange({ plan: { steps: [step] }, run }, invocation, context);
 }
@@ -174,8 +174,8 @@ async function writeNextKey(
   if (keep) {
     output.note(
       toPipe
-        ? `This device still has a copy. Once yours is safe, run \`robonet identity forget-next ${where.digest}\`.`
-        : 'This device keeps its copy, so anyone who steals it also gets the key.',
+        ? `This machine still has a copy. Once yours is safe, run \`robonet identity forget-next ${where.digest}\`.`
+        : 'This machine keeps its copy, so anyone who steals it also gets the key.',
     );
     return undefined;
   }
@@ -185,7 +185,7 @@ async function writeNextKey(
     { signal },
   );
   output.note(
-    'The local copy is deleted. Keep the file off this device: anyone who has it can take over the identity, and you need it to recover from a stolen key.',
+    'The local copy is deleted. Keep the file off this machine: anyone who has it can take over the identity, and you need it to recover from a stolen key.',
   );
   return undefined;
 }
@@ -216,7 +216,7 @@ export async function printDocument(invocation: Invocation, { output, signal }: 
   output.document('identity-document', document);
   output.line(JSON.stringify(document, undefined, 1));
   output.note(
-    'This document is not secret. With the next key, it recovers the identity on another device: `robonet identity recover --identity FILE`.',
+    'This document is not secret. With the next key, it recovers the identity on another machine: `robonet identity recover --identity FILE`.',
   );
   return undefined;
 }

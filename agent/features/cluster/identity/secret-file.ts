@@ -35,11 +35,11 @@ export function writeSecretFile(file: string, text: string): void {
   } catch (error) {
     throw new Fault('RN-AGENT-012', `${file} cannot be written: ${messageOf(error)}`, {
       cause: error,
-      effect: 'The next key is still on this device.',
+      effect: 'The next key is still on this machine.',
       next: 'Name a new file in a folder that you may write to.',
     });
   }
   throw new Fault('RN-AGENT-012', `${file} read back differs from what was written`, {
-    effect: 'The next key is still on this device.',
+    effect: 'The next key is still on this machine.',
   });
 }

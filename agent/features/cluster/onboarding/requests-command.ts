@@ -50,7 +50,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   if (rows.length + pcs.length === 0) output.note('No machine is waiting to join.');
   if (rows.length > 0)
     output.note(
-      'Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.',
+      'Compare each fingerprint with `robonet identity show` on that machine, then run `robonet node confirm FINGERPRINT`. If it should not get passwords, run `robonet approve FINGERPRINT`.',
     );
   return undefined;
 }

@@ -7,7 +7,7 @@ import { reserveApp } from './apps/reservation.ts';
 import { RIGHTS } from './device-roles.ts';
 
 const STILL_PAIRED =
-  'Its devices stay paired, and its name stays reserved. To free the name, revoke them and run this again.';
+  'Its browsers stay paired, and its name stays reserved. To free the name, revoke them and run this again.';
 
 export const disablePage = defineChange({
   name: 'ui.disable',

@@ -22,7 +22,7 @@ const verbs: readonly VerbSpec[] = [
     name: 'disable',
     summary: 'stop serving the page from the nodes',
     options: [dryRunOption],
-    examples: [['robonet ui disable', 'devices stay paired']],
+    examples: [['robonet ui disable', 'browsers stay paired']],
     exits: [agentSilent, notApproved],
     run: changeCommand(
       async () => (await import('./changes.ts')).disablePage,

@@ -35,7 +35,7 @@ export type PairingOffer = z.infer<typeof pairingOffer>;
 
 export const contract = {
   errors,
-  events: { PAGE_ACTION: 'a button was pressed on a paired device' },
+  events: { PAGE_ACTION: 'a button was pressed in a paired browser' },
   api: {
     'ui.dependants': dependantsMethod,
     'ui.status': {

@@ -20,9 +20,9 @@ export const errors = defineErrors({
     exit: EXIT.badInput,
   },
   'RN-UI-003': {
-    title: 'the device was not paired',
+    title: 'the browser was not paired',
     why: 'The page is off, or the code has expired, was used or does not match.',
-    effect: 'The device has no access.',
+    effect: 'The browser has no access.',
     next: 'Run `robonet ui pair` for a new code.',
     retry: 'never',
     exit: EXIT.failed,

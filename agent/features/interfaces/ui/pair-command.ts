@@ -83,7 +83,7 @@ export async function listDevices(invocation: Invocation, { output, signal }: Ve
   output.document('ui-status', status);
   output.line(status.url === null ? 'The page is off.' : `The page is at ${status.url}`);
   for (const name of status.reserved ?? []) output.line(printable(`${name} is reserved for admins.`));
-  if (rows.length === 0) output.note('No device is paired. Run `robonet ui pair`.');
+  if (rows.length === 0) output.note('No browser is paired. Run `robonet ui pair`.');
   else output.table(['NAME', 'ROLE', 'PAIRED', 'STATE'], rows);
   return undefined;
 }

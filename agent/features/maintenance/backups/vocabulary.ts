@@ -103,7 +103,7 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
     text: [
       ...sentences,
       ...(await workflowSentences(api)),
-      ...(backups.length === 0 ? ['The object store has no known backup; `robonet backup run` makes one.'] : []),
+      ...(backups.length === 0 ? ['The mesh has no known backup; `robonet backup run` makes one.'] : []),
     ].join(' '),
     rows: backups.map(({ host, path, lastGood }) => ({
       backup: `${host}:${path}`,

@@ -33,10 +33,10 @@ export async function disk(invocation: Invocation, context: VerbContext): Promis
   if (modes.length > (typed === undefined ? 1 : 0))
     throw new Fault('RN-CLI-001', 'give only one of a disk, --system, --resume and --cancel');
   if (invocation.flag('replace') && typed === undefined && mode !== 'system')
-    throw new Fault('RN-CLI-001', '--replace needs a device, a folder or --system');
-  if (invocation.flag('erase') && !isDevice) throw new Fault('RN-CLI-001', '--erase needs a device, such as /dev/sda');
+    throw new Fault('RN-CLI-001', '--replace needs a disk, a folder or --system');
+  if (invocation.flag('erase') && !isDevice) throw new Fault('RN-CLI-001', '--erase needs a disk, such as /dev/sda');
   if (isRemote && typed !== undefined && !isDevice)
-    throw new Fault('RN-CLI-001', 'with --on, name a device; choose a folder on the node itself');
+    throw new Fault('RN-CLI-001', 'with --on, name a disk, such as /dev/sda; choose a folder on the node itself');
 
   const before = await list(invocation, context);
   if (mode === 'resume' || mode === 'cancel') return control(mode, before, invocation, context);

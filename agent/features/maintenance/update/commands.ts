@@ -12,7 +12,7 @@ export const commands: readonly CommandGroup[] = [
         name: 'update',
         summary: 'update roboNet itself',
         description:
-          'The usual command is `robonet update start`, which updates every node to a published release. The options below are for builds of your own. For the operating system, use `robonet update-packages`, and for an app `robonet app update`. Without a subcommand or --file, this installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
+          'The usual command is `robonet update start`, which updates every node to a published release. --file and --self install a build of your own, and --everywhere brings all nodes to the newest release that one of them runs. For the operating system, use `robonet update-packages`, and for an app `robonet app update`. Without a subcommand or --file, this installs the newest release that another node has, so only one node needs the file. The new agent must start and reconnect to the mesh within two minutes, or it is rolled back automatically.',
         options: [
           { flags: '--file <file>', text: 'the release executable, optionally gzipped (.gz)' },
           { flags: '--signature <file>', text: 'its minisign signature (default: the same name with .minisig)' },

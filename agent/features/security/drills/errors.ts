@@ -3,8 +3,8 @@ import { defineErrors } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-DRILL-001': {
-    title: 'the drill cannot run now',
-    why: 'A drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
+    title: 'the failure drill cannot run now',
+    why: 'A failure drill needs a mesh with a leader, a second node to observe, and a way to undo its fault. Only one runs at a time.',
     effect: 'No fault was injected.',
     changedNothing: true,
     next: 'Check `robonet status`, then try again.',
@@ -12,7 +12,7 @@ export const errors = defineErrors({
     exit: EXIT.unavailable,
   },
   'RN-DRILL-002': {
-    title: 'the drill sent no report',
+    title: 'the failure drill sent no report',
     why: 'The observing node failed, or the mesh has not regained its quorum.',
     effect: 'The fault has ended by itself.',
     next: 'Run `robonet status` and `robonet timeline`.',

@@ -397,7 +397,7 @@ function startProblem(error: unknown): Problem {
   return {
     code: 'OBJECT_DISK',
     severity: 'critical',
-    text: `the object store did not start: ${messageOf(error)}`,
+    text: `the file store did not start: ${messageOf(error)}`,
     next: 'Run `robonet doctor`.',
   };
 }

@@ -293,7 +293,7 @@ export class Problems {
     const { permissions } = this.#parts;
     const device = permissions.revokedAuthor(name, value);
     if (device === undefined || permissions.revocation(name, value.spec, value.author) !== null) return [];
-    const text = `${name} was last changed from the device ${device.name}, which is revoked`;
+    const text = `${name} was last changed from the paired browser ${device.name}, which is revoked`;
     const history = remedy('reads', `app history ${name}`, ['services.history', { name }]);
     const advice = advise`Check ${history}. If that change was yours, run ${adoption(name)}.`;
     return [{ code: 'SERVICE_UNADOPTED', severity: 'warning', subject: name, text, ...advice }];

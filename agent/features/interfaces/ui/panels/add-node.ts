@@ -39,7 +39,7 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
         method: 'invite',
         input: { remote: true },
         confirm:
-          'Whoever has the invitation can add one device within the next hour. It gets only the apps that are meant for it, which includes those for every node.',
+          'Whoever has the invitation can add one remote device within the next hour. It gets only the apps that are meant for it, which includes those for every node.',
         run: async ({ callApproved }) => {
           const invitation = await callApproved('invite', { remote: true });
           return howToJoin(invitation, remoteInvitationWarning(invitation.token));

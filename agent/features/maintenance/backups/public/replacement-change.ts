@@ -29,7 +29,7 @@ export const replaceNode = defineChange({
     const { steps, losses } = planned;
     return {
       steps,
-      warnings: ['Go on only if you have re-flashed it yourself. Any device can claim to be that board.'],
+      warnings: ['Go on only if you have re-flashed it yourself. Any machine can claim to be that board.'],
       losses,
       lossText: describeOnlyCopies(planned.former?.name ?? planned.input.board.name, losses),
       resolved: planned,

@@ -96,7 +96,7 @@ export async function findBoard(
   const { mayBeRunning, settings = {}, ...known } = former;
   if (mayBeRunning)
     throw new Fault('RN-MESH-027', `${former.name} may still be running, so it is not replaced`, {
-      next: `Switch it off, and try again in a minute. If another device has its address now, first run \`robonet node forget ${former.name}\`.`,
+      next: `Switch it off, and try again in a minute. If another machine has its address now, first run \`robonet node forget ${former.name}\`.`,
     });
   return { ...known, settings, aid, fingerprint, formerAid };
 }

@@ -344,7 +344,7 @@ async function refuseOfflineDevices(app: string, on: readonly string[], api: Api
   const device = nodes.find((node) => isRemote(node) && (on.includes(node.aid) || on.includes(node.name)));
   if (device !== undefined)
     throw new Fault('RN-MESH-023', `${app} runs on the remote device ${device.name}, which is offline`, {
-      next: 'Restore it when the device is back. If it is gone for good, remove it first, or choose a node with --on.',
+      next: 'Restore it when the remote device is back. If it is gone for good, remove it first, or choose a node with --on.',
     });
 }
 
