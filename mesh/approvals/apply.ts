@@ -59,7 +59,7 @@ export function applyApproval(
   entry: CommittedApproval,
 ): AppliedApproval {
   if (entry.index <= approvals.index) return { approvals, effects: [] };
-  const passed = letPass({ ...approvals, index: entry.index }, entry);
+  const passed = expireRequests({ ...approvals, index: entry.index }, entry);
   const applied = applyOwn(crypto, passed.approvals, electorate, entry);
   if (applied === undefined) return passed;
   if (typeof applied === 'string')
@@ -68,7 +68,7 @@ export function applyApproval(
 }
 
 /** Expires the requests whose validity has ended at this entry. */
-function letPass(approvals: Approvals, { index, at }: CommittedApproval): AppliedApproval {
+function expireRequests(approvals: Approvals, { index, at }: CommittedApproval): AppliedApproval {
   let next = approvals;
   const effects: ApprovalEffect[] = [];
   for (const state of approvals.requests.values()) {

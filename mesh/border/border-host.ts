@@ -44,7 +44,7 @@ export const FIRST_RATE = LEVEL_RATES[1] ?? { framesPerSecond: 2, bytesPerSecond
 const ANCHOR = labelled('HCTH1:site');
 
 /** Creates an ephemeral identity that lasts until the agent stops. */
-function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
+function ephemeralIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
   const nothing = new Uint8Array(32);
   const { identity } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), {
     kind: 'none',
@@ -81,7 +81,7 @@ export class BorderHost implements SessionHost {
   constructor(crypto: CryptoPort, entropy: Entropy, keeper: ConnectionHandlers) {
     this.crypto = crypto;
     this.entropy = entropy;
-    this.self = passingIdentity(crypto, entropy);
+    this.self = ephemeralIdentity(crypto, entropy);
     this.#handlers = keeper;
   }
 

@@ -90,7 +90,7 @@ export function planVoters(members: readonly Candidate[], inputs: SelectionInput
     leaving === undefined
       ? null
       : (successorOf(count, spares.length, grow, 'is draining') ??
-        farewellOf(leaving, voters, inputs, 'it is draining'));
+        removalOf(leaving, voters, inputs, 'it is draining'));
   if (handOver !== null) return handOver;
   const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
   const relief = replaceEdgeNode(voters, spares.length, grow, inputs) ?? replaceSleeper(voters, alwaysOn, inputs);
@@ -140,7 +140,7 @@ function replaceEdgeNode(
   if (edge === undefined) return null;
   const hasOtherClass = voters.some(({ isEdge }) => isEdge !== true);
   const successor = successorOf(voters.length, spareCount, grow, 'is an edge node');
-  if (hasOtherClass) return successor ?? farewellOf(edge, voters, inputs, 'it is an edge node');
+  if (hasOtherClass) return successor ?? removalOf(edge, voters, inputs, 'it is an edge node');
   return successor ?? grow(1, 'another voter is an edge node');
 }
 
@@ -159,7 +159,7 @@ function replaceWeakVoter(
   const isBetter = (other: Candidate): boolean => !other.sleeps && weaknessOf(other) < weaknessOf(weakest);
   if (count % 2 === 0)
     return voters.some(isBetter)
-      ? farewellOf(weakest, voters, inputs, 'other voters have a cable or more memory')
+      ? removalOf(weakest, voters, inputs, 'other voters have a cable or more memory')
       : null;
   const ids = count < CONFIG_LIMITS.votersMax ? choose(spares.filter(isBetter), voters, 1) : [];
   return ids.length === 0 ? null : { kind: 'give', ids, why: 'it has a cable or more memory than another voter' };
@@ -181,7 +181,7 @@ function replaceSleeper(
     count % 2 === 0 &&
     voters.some(({ sleeps }) => !sleeps) &&
     voters.every((voter) => voter === sleeper || voter.awayMs === 0);
-  return hasSuccessor ? farewellOf(sleeper, voters, inputs, 'it sleeps, and other voters stay on') : null;
+  return hasSuccessor ? removalOf(sleeper, voters, inputs, 'it sleeps, and other voters stay on') : null;
 }
 
 /**
@@ -194,7 +194,7 @@ function successorOf(count: number, spareCount: number, grow: Grow, cause: strin
 }
 
 /** Removes a leaving voter once the others have a quorum without it. */
-function farewellOf(
+function removalOf(
   leaving: Candidate,
   voters: readonly Candidate[],
   { voters: ids, quorum }: SelectionInputs,

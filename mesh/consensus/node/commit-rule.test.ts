@@ -4,7 +4,7 @@ import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { type Configuration, encodeConfiguration } from '#mesh/consensus/config/configuration.ts';
 import { sealEntry } from '#mesh/consensus/entry-codec.ts';
 import type { SealedEntry } from '#mesh/consensus/log.ts';
-import { believable, type CommittedNotice } from './commit-rule.ts';
+import { countCommitted, type CommittedNotice } from './commit-rule.ts';
 import { packHardState, unpackHardState } from './stored-log.ts';
 
 const idOf = (name: string): string => aidText(identityOf(name).established.aid);
@@ -51,7 +51,7 @@ const count = (
   config: Configuration,
   pending: readonly SealedEntry[],
   notices: ReadonlyMap<string, CommittedNotice>,
-): number => believable({ index: 10, digest: head, config }, pending, notices);
+): number => countCommitted({ index: 10, digest: head, config }, pending, notices);
 
 describe('C-35: what an observer believes', () => {
   const three = votedBy('ada', 'bob', 'cy');
@@ -90,7 +90,7 @@ describe('C-35: what an observer believes', () => {
   test('who can ask nobody that it knows follows the signatures of those who voted at the time, to as many as it believed before', () => {
     const moved = chain(['ada', votedBy('ada', 'eve', 'fay')], ['eve', votedBy('eve', 'fay')], ['eve']);
     const alone = (pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): number =>
-      believable({ index: 10, digest: head, config: three }, pending, notices, true);
+      countCommitted({ index: 10, digest: head, config: three }, pending, notices, true);
     expect(alone(moved, said(moved, { eve: 13 }))).toBe(0);
     expect(alone(moved, said(moved, { eve: 13, fay: 13 }))).toBe(3);
     const usurped = chain(['eve', votedBy('eve', 'fay')], ['eve']);

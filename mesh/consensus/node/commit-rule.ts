@@ -33,14 +33,14 @@ export interface CommittedEnd {
  * trusted are unreachable. The entries' signatures must then lead from those voters to the current voters, of whom at
  * least the old quorum must confirm.
  */
-export function believable(
+export function countCommitted(
   believed: CommittedEnd,
   pending: readonly SealedEntry[],
   notices: ReadonlyMap<string, CommittedNotice>,
   alone = false,
 ): number {
-  const voicesMin = alone ? quorumOf(believed.bridge?.config ?? believed.config) : 0;
-  return countConfirmed(believed, pending, notices, { alone, voicesMin });
+  const confirmationsMin = alone ? quorumOf(believed.bridge?.config ?? believed.config) : 0;
+  return countConfirmed(believed, pending, notices, { alone, confirmationsMin });
 }
 
 /**
@@ -52,24 +52,28 @@ export function claimed(
   pending: readonly SealedEntry[],
   notices: ReadonlyMap<string, CommittedNotice>,
 ): number {
-  return countConfirmed(believed, pending, notices, { alone: true, voicesMin: 0 });
+  return countConfirmed(believed, pending, notices, { alone: true, confirmationsMin: 0 });
 }
 
 function countConfirmed(
   believed: CommittedEnd,
   pending: readonly SealedEntry[],
   notices: ReadonlyMap<string, CommittedNotice>,
-  { alone, voicesMin }: { readonly alone: boolean; readonly voicesMin: number },
+  { alone, confirmationsMin }: { readonly alone: boolean; readonly confirmationsMin: number },
 ): number {
   const vouchers = vouchedFor(believed, pending, notices);
-  const voicesOf = (by: Configuration, sealed: SealedEntry): number =>
+  const confirmationsOf = (by: Configuration, sealed: SealedEntry): number =>
     Math.max(
       by.voters.filter((voter) => (vouchers.get(voter) ?? 0) >= sealed.entry.index).length,
       isOnly(by, sealed) ? 1 : 0,
     );
   const trusted = believed.bridge?.config ?? believed.config;
   const named = believed.bridge === undefined ? undefined : pending[believed.bridge.named - believed.index - 1];
-  if (believed.bridge !== undefined && !alone && (named === undefined || voicesOf(trusted, named) < quorumOf(trusted)))
+  if (
+    believed.bridge !== undefined &&
+    !alone &&
+    (named === undefined || confirmationsOf(trusted, named) < quorumOf(trusted))
+  )
     return 0;
   let before = believed.config;
   let config = believed.config;
@@ -87,10 +91,10 @@ function countConfirmed(
       // them confirm it.
       const judges =
         believed.bridge === undefined && isPromotion(trusted, config) ? [before, trusted, config] : [before, trusted];
-      const isSaid = judges.some((by) => voicesOf(by, sealed) >= quorumOf(by));
+      const isSaid = judges.some((by) => confirmationsOf(by, sealed) >= quorumOf(by));
       if (!isSaid && !alone) break;
     }
-    if (voicesOf(config, sealed) >= Math.max(quorumOf(config), voicesMin)) count = at + 1;
+    if (confirmationsOf(config, sealed) >= Math.max(quorumOf(config), confirmationsMin)) count = at + 1;
   }
   // A snapshot is accepted only together with the entry that commits its digest.
   return believed.bridge !== undefined && believed.index + count < believed.bridge.named ? 0 : count;

@@ -3,7 +3,7 @@ import type { Instant } from '#core/time/time.ts';
 import type { LogReplica } from './log-replica.ts';
 
 /** After this many maximum election timeouts without a leader, a server checks whether it is still in the configuration. */
-const FORSAKEN_ELECTIONS = 3;
+const LEADER_SILENCE_ELECTIONS = 3;
 
 export function maybeFetch(replica: LogReplica, peer: string, now: Instant): void {
   const known = replica.linked.get(peer);
@@ -38,7 +38,7 @@ export function isReplicatedTo(replica: LogReplica, now: Instant): boolean {
 export function isLeaderSilent(replica: LogReplica, { mono }: Instant): boolean {
   if (replica.machine === null || replica.isOnlyVoter) return false;
   const heardAt = Math.max(replica.servesSince, replica.machine.view.heardAt);
-  const isForsaken = mono - heardAt >= FORSAKEN_ELECTIONS * replica.options.timing.electionMsMax;
-  if (!isForsaken) replica.forgetPending();
-  return isForsaken;
+  const hasTimedOut = mono - heardAt >= LEADER_SILENCE_ELECTIONS * replica.options.timing.electionMsMax;
+  if (!hasTimedOut) replica.forgetPending();
+  return hasTimedOut;
 }

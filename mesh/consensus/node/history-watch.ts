@@ -10,7 +10,7 @@ import { configurationIn } from '../raft/config-history.ts';
 import { NO_BASE } from '../raft/raft-log.ts';
 import type { CommittedLog } from './committed-log.ts';
 import type { LogFault, Fork } from './log-effects.ts';
-import { believable, type CommittedEnd, type CommittedNotice } from './commit-rule.ts';
+import { countCommitted, type CommittedEnd, type CommittedNotice } from './commit-rule.ts';
 import { type Claim, type LogKeyPort, OtherHistory, weigh } from './other-history.ts';
 
 export interface HistoryWatchOptions {
@@ -19,7 +19,7 @@ export interface HistoryWatchOptions {
   /**
    * Whether the sole voter is proven to have signed conflicting statements, and so may not choose between histories.
    */
-  readonly isVoiceless: () => boolean;
+  readonly isSoleVoterConvicted: () => boolean;
   /** Returns the latest commit notice of each server. */
   readonly words: () => ReadonlyMap<string, CommittedNotice>;
 }
@@ -142,7 +142,7 @@ export class HistoryWatch {
     if (common < (log.repairs.at(-1)?.entry.index ?? 0)) return undefined;
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
-    const theirs = fork.theirs.slice(0, believable(believed, fork.theirs, words()));
+    const theirs = fork.theirs.slice(0, countCommitted(believed, fork.theirs, words()));
     const counts =
       config.voters.length > 1
         ? this.#chooseByQuorum(believed, fork, theirs, now)
@@ -159,7 +159,7 @@ export class HistoryWatch {
     fork: Fork,
     theirs: readonly SealedEntry[],
   ): 'ours' | 'theirs' | 'later' | undefined {
-    const { isVoiceless, log } = this.#options;
+    const { isSoleVoterConvicted, log } = this.#options;
     const b = theirs.at(-1);
     if (log.lastIndex === 0 || b === undefined) return 'later';
     const keysOf = (keys: LogKeyPort): number => (voter === undefined ? 0 : keys.keyCount(voter));
@@ -167,7 +167,7 @@ export class HistoryWatch {
     const counts = weigh(
       ours,
       { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(fork.keys) },
-      isVoiceless(),
+      isSoleVoterConvicted(),
     );
     // Once there are several voters, the owner's decision on one of them does not start a later term (C-67).
     const grown = theirs.flatMap(({ entry }) => configurationIn(entry) ?? []).at(-1);
@@ -189,7 +189,11 @@ export class HistoryWatch {
   ): 'ours' | 'theirs' | 'later' | undefined {
     const { log, words } = this.#options;
     const counts =
-      theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
+      theirs.length > 0
+        ? 'theirs'
+        : countCommitted(believed, log.behind(believed.index), words()) > 0
+          ? 'ours'
+          : undefined;
     const before = this.#undecided;
     this.#undecided =
       counts === undefined

@@ -28,7 +28,7 @@ export interface MeshLogOptions {
   /**
    * Whether the sole voter is proven to have signed conflicting statements, and so may not choose between histories.
    */
-  readonly isVoiceless: () => boolean;
+  readonly isSoleVoterConvicted: () => boolean;
   /** Whether a server's identity, possibly this node's, is in use on two machines. */
   readonly isDoubtful: (server: string) => boolean;
   /** The approved voters according to the applied ledger. Unlike the Raft configuration, a leader cannot change them alone. */

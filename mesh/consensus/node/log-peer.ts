@@ -12,7 +12,7 @@ export type Fetched = Extract<LogMessage, { kind: 'append' | 'snapshot' }>;
 
 interface Source {
   readonly log: CommittedLog;
-  readonly ferry: SnapshotTransfer;
+  readonly snapshotTransfer: SnapshotTransfer;
   readonly term: number;
   readonly bytesMax: number;
 }
@@ -58,10 +58,12 @@ export class LogPeer {
   }
 }
 
-function partOf({ log, ferry, term, bytesMax }: Source, asked: Fetch): Fetched | undefined {
-  if (asked.kind === 'fetch-snapshot') return ferry.piece(log.snapshot?.stored, asked, bytesMax);
+function partOf({ log, snapshotTransfer, term, bytesMax }: Source, asked: Fetch): Fetched | undefined {
+  if (asked.kind === 'fetch-snapshot') return snapshotTransfer.piece(log.snapshot?.stored, asked, bytesMax);
   const entries = log.from(Math.max(1, asked.from), { entriesMax: LIMITS.appendEntriesMax, bytesMax });
   if (entries.length > 0) return { kind: 'append', entries, term, commit: log.lastIndex };
   // Compacted entries are served as the snapshot.
-  return asked.from <= log.baseIndex ? ferry.piece(log.snapshot?.stored, { index: 0, offset: 0 }, bytesMax) : undefined;
+  return asked.from <= log.baseIndex
+    ? snapshotTransfer.piece(log.snapshot?.stored, { index: 0, offset: 0 }, bytesMax)
+    : undefined;
 }

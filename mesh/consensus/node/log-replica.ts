@@ -34,7 +34,7 @@ export class LogReplica {
   /** Entries that are verified but not yet known to be committed. */
   pending: SealedEntry[];
   readonly taker: SnapshotTaker;
-  readonly ferry = new SnapshotTransfer();
+  readonly snapshotTransfer = new SnapshotTransfer();
   readonly snapshotSource = new SnapshotSource();
   readonly histories: HistoryWatch;
   fullness: Fullness;

@@ -55,7 +55,7 @@ function logOf(
     }),
     approvers: () => [],
     areTrusted: () => true,
-    isVoiceless: () => false,
+    isSoleVoterConvicted: () => false,
     isDoubtful: () => false,
     votes: {
       sign: () => {
@@ -146,11 +146,11 @@ describe('the log with one voter', () => {
     /** A member with our history hears of the other one, and asks for it until it has it. */
     function meet(options: {
       readonly other: Pick<MeshLog, 'commitIndex' | 'head' | 'entriesFrom'>;
-      readonly isVoiceless?: boolean;
+      readonly isSoleVoterConvicted?: boolean;
       readonly own?: MeshLog;
     }) {
       const log = logOf(member, [...(options.own ?? ours).committed], {
-        isVoiceless: () => options.isVoiceless ?? false,
+        isSoleVoterConvicted: () => options.isSoleVoterConvicted ?? false,
       });
       const { commitIndex: commit, head: digest } = options.other;
       const outputs = [log.step({ kind: 'linked', peer: 'peer', commit: 0 }, at(0))];
@@ -241,11 +241,11 @@ describe('the log with one voter', () => {
     });
 
     test('where the voter is convicted nobody can say it: the longer one counts, of two equally long ones one and the same for everybody', () => {
-      expect(meet({ other: theirs, isVoiceless: true }).log.head).toEqual(theirs.head);
-      expect(meet({ other: ours, own: theirs, isVoiceless: true }).log.head).toEqual(theirs.head);
+      expect(meet({ other: theirs, isSoleVoterConvicted: true }).log.head).toEqual(theirs.head);
+      expect(meet({ other: ours, own: theirs, isSoleVoterConvicted: true }).log.head).toEqual(theirs.head);
       const even = logOf(voter, theirs.committed.slice(0, ours.commitIndex));
-      expect(meet({ other: even, isVoiceless: true }).log.head).toEqual(
-        meet({ other: ours, own: even, isVoiceless: true }).log.head,
+      expect(meet({ other: even, isSoleVoterConvicted: true }).log.head).toEqual(
+        meet({ other: ours, own: even, isSoleVoterConvicted: true }).log.head,
       );
     });
 

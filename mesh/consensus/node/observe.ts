@@ -13,7 +13,7 @@ import { followHistoryStep } from './diverge.ts';
 import { isLeaderSilent, isReplicatedTo, maybeFetch } from './fetch.ts';
 import { OTHER_HISTORY } from './lineage.ts';
 import type { LogReplica } from './log-replica.ts';
-import { believable, claimed } from './commit-rule.ts';
+import { countCommitted, claimed } from './commit-rule.ts';
 import { writeObserved } from './persist.ts';
 import { maybeServe, retire } from './serve.ts';
 import { UNKNOWN_STATE, beginFromSnapshot, checkLineage, commitObserved, maybeKeepSnapshot } from './snapshots.ts';
@@ -105,7 +105,7 @@ export function onSnapshotPiece(
   if (replica.histories.isAsked(from)) return followHistoryStep(replica, replica.histories.isCovered(from), now);
   if (isReplicatedTo(replica, now) || message.index <= replica.front.index + replica.pending.length) return;
   if (!replica.snapshotSource.accepts(from, message)) return;
-  const taken = replica.ferry.take(message);
+  const taken = replica.snapshotTransfer.take(message);
   peer.fetchedAt = now.mono;
   if (!(taken instanceof Uint8Array)) {
     replica.snapshotSource.requested(from, taken, now.mono);
@@ -145,7 +145,7 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
       ? front
       : { ...front, bridge: { config: replica.trusted, named: front.index + ahead.stored.proof.length } };
   const notices = replica.confirmations;
-  const count = believable(believed, replica.pending, notices, isAlone(replica, now));
+  const count = countCommitted(believed, replica.pending, notices, isAlone(replica, now));
   const isBlocked = count === 0 && claimed(believed, replica.pending, notices) > 0;
   replica.blockedSince = isBlocked ? (replica.blockedSince ?? now.mono) : null;
   if (count === 0 || !isOut(replica, count, front.config)) return;

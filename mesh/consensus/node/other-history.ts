@@ -34,14 +34,14 @@ export interface Claim {
 
 /**
  * Decides which of two divergent histories wins: that with more key rotations, then that with the later term. Returns
- * undefined for a tie. `voiceless` means that the sole voter is proven to have signed conflicting statements; the
+ * undefined for a tie. `isSoleVoterConvicted` means that the sole voter is proven to have signed conflicting statements; the
  * longer history then breaks the tie, and after that the lower digest.
  */
-export function weigh(ours: Claim, theirs: Claim, voiceless: boolean): 'ours' | 'theirs' | undefined {
+export function weigh(ours: Claim, theirs: Claim, isSoleVoterConvicted: boolean): 'ours' | 'theirs' | undefined {
   const difference =
     theirs.keys - ours.keys ||
     theirs.term - ours.term ||
-    (voiceless ? theirs.index - ours.index || compareBytes(ours.digest, theirs.digest) : 0);
+    (isSoleVoterConvicted ? theirs.index - ours.index || compareBytes(ours.digest, theirs.digest) : 0);
   return difference === 0 ? undefined : difference > 0 ? 'theirs' : 'ours';
 }
 

@@ -18,7 +18,11 @@ export function receive(
     case 'fetch-snapshot': {
       const answer = replica.linked
         .get(from)
-        ?.answer(message, { log: replica.log, ferry: replica.ferry, term: replica.term, bytesMax }, now.mono);
+        ?.answer(
+          message,
+          { log: replica.log, snapshotTransfer: replica.snapshotTransfer, term: replica.term, bytesMax },
+          now.mono,
+        );
       if (answer !== undefined) replica.out.send.push({ to: from, message: answer });
       return;
     }

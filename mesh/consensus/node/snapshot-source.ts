@@ -13,7 +13,7 @@ export class SnapshotSource {
   #awaited: { readonly peer: string; readonly index: number; readonly offset: number } | null = null;
   /** The members whose snapshot offers were ignored because a download from another member was in progress. */
   readonly #passedOver = new Set<string>();
-  #patienceMs: Millis = LIMITS.fetchMsMin;
+  #stallTimeoutMs: Millis = LIMITS.fetchMsMin;
   #turnEndsAt: Millis = NEVER;
 
   /**
@@ -40,7 +40,7 @@ export class SnapshotSource {
     // One source gets a limited time, so that a slow source cannot block the others.
     if (this.#awaited === null) this.#turnEndsAt = now + LIMITS.snapshotTurnMs;
     this.#awaited = { peer, ...next };
-    this.wakeAt = Math.min(this.#turnEndsAt, now + this.#patienceMs);
+    this.wakeAt = Math.min(this.#turnEndsAt, now + this.#stallTimeoutMs);
   }
 
   /**
@@ -49,7 +49,7 @@ export class SnapshotSource {
    */
   completed(now: Millis): void {
     this.#awaited = null;
-    this.#patienceMs = LIMITS.fetchMsMin;
+    this.#stallTimeoutMs = LIMITS.fetchMsMin;
     this.wakeAt = now + LIMITS.fetchMsMin;
   }
 
@@ -61,7 +61,7 @@ export class SnapshotSource {
     const peers = [...this.#passedOver];
     if (this.#awaited !== null) {
       peers.push(this.#awaited.peer);
-      this.#patienceMs = nextBackoffMs(this.#patienceMs, LIMITS.snapshotStallMsMax);
+      this.#stallTimeoutMs = nextBackoffMs(this.#stallTimeoutMs, LIMITS.snapshotStallMsMax);
     }
     this.#awaited = null;
     this.#passedOver.clear();

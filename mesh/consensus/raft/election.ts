@@ -64,7 +64,7 @@ function maybeWin(node: RaftNode): void {
 }
 
 /** Whether the server must refuse votes because it has a live leader. The lease relies on this (C-5). */
-function isLoyal(node: RaftNode): boolean {
+function hasLiveLeader(node: RaftNode): boolean {
   return node.role === 'leader' || node.now.mono - node.heardAt < node.timing.electionMsMin;
 }
 
@@ -75,7 +75,7 @@ function mayLead(node: RaftNode, from: ServerId, end: LogEnd): boolean {
 
 export function onPreVoteRequest(node: RaftNode, from: ServerId, { term, end }: PreVoteRequest): void {
   if (!node.mayVote) return;
-  const granted = term > node.term && term > node.recovery.floor && !isLoyal(node) && mayLead(node, from, end);
+  const granted = term > node.term && term > node.recovery.floor && !hasLiveLeader(node) && mayLead(node, from, end);
   node.promise(from, { kind: 'pre-vote-reply', term: granted ? term : node.term, granted });
 }
 
@@ -93,7 +93,7 @@ export function onVoteRequest(node: RaftNode, from: ServerId, { term, end, trans
   if (!node.mayVote) return;
   if (term < node.term) return node.promise(from, { kind: 'vote-reply', term: node.term, vote: null });
   // Do not adopt the term either, so that an unelectable server cannot depose the leader.
-  if (isLoyal(node) && !transfer) return;
+  if (hasLiveLeader(node) && !transfer) return;
   if (term > node.term) becomeFollower(node, term, null);
   const free = node.vote === null || node.vote === from;
   if (!free || node.leader !== null || term <= node.recovery.floor || !mayLead(node, from, end))

@@ -19,7 +19,7 @@ import { isProperlyNamed, tellState } from './take-snapshot.ts';
  * to a stale leader has round 0: that server may lead the new term by now, in which its old round number would mean
  * another heartbeat (C-12).
  */
-export function heed(node: RaftNode, from: ServerId, term: number): boolean {
+export function acceptLeader(node: RaftNode, from: ServerId, term: number): boolean {
   node.stalls.heard(from, term, node.now.mono);
   if (term < node.term) {
     reply(node, from, 0, { accepted: false, match: 0, hint: node.log.end });
@@ -42,7 +42,7 @@ export function heed(node: RaftNode, from: ServerId, term: number): boolean {
 
 export function onAppendRequest(node: RaftNode, from: ServerId, message: AppendRequest): void {
   const { round, previous, digest, entries, commit } = message;
-  if (!heed(node, from, message.term)) return;
+  if (!acceptLeader(node, from, message.term)) return;
   const { log } = node;
   const known = log.digestAt(previous.index);
   if (previous.index > log.lastIndex || (known !== undefined && !bytesEqual(known, digest))) {

@@ -143,7 +143,7 @@ export function onSnapshotReply(node: RaftNode, from: ServerId, message: Snapsho
   // A duplicate reply sends nothing, which prevents a request loop. The next heartbeat resends what is missing.
   const isNews = message.offset !== progress.snapshot.offset;
   progress.snapshot.offset = message.offset;
-  if (progress.snapshot.index === sent.base.index && progress.snapshot.offset >= node.parcel.length) {
+  if (progress.snapshot.index === sent.base.index && progress.snapshot.offset >= node.packedSnapshot.length) {
     progress.pace = 'probe';
     progress.snapshot = null;
     progress.next = sent.base.index + sent.proof.length + 1;
@@ -239,14 +239,14 @@ function maybeChangeByItself(node: RaftNode, leading: Leading): void {
   for (const [id, progress] of leading.progress) {
     const learner = node.config.learners.find((known) => known.id === id);
     const isForgiven = learner !== undefined && learner.incarnation >= progress.incarnation;
-    const wish: ConfigChange | null =
+    const change: ConfigChange | null =
       progress.damaged && !isForgiven
         ? { kind: 'demote', id, promote: learner?.promote ?? isVoter(node.config, id) }
         : learner?.promote === true && hasCaughtUp(node, progress)
           ? { kind: 'promote', id }
           : null;
-    if (wish === null) continue;
-    const fault = changeNow(node, wish);
+    if (change === null) continue;
+    const fault = changeNow(node, change);
     if (fault === undefined) return;
     if (leading.waitsFor !== fault.why) node.event({ kind: 'change-waits', id, why: fault.why });
     leading.waitsFor = fault.why;

@@ -218,7 +218,7 @@ export class RaftNode {
   }
 
   /** The snapshot and its proof, packed for peers; empty if there is none. */
-  get parcel(): Uint8Array {
+  get packedSnapshot(): Uint8Array {
     const { snapshot } = this;
     if (snapshot === null || snapshot.proof.length === 0) return NOTHING_TO_SEND;
     if (this.#encodedSnapshot?.of !== snapshot) this.#encodedSnapshot = { of: snapshot, bytes: packSnapshot(snapshot) };

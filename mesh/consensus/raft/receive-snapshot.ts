@@ -2,12 +2,12 @@
 import type { ServerId } from '../config/configuration.ts';
 import { type Judged, judgeSnapshot, type SignerKeys } from '../snapshot/judge.ts';
 import { applyCommitted, forgive } from './apply.ts';
-import { heed } from './follow.ts';
+import { acceptLeader } from './follow.ts';
 import type { SnapshotRequest } from './messages.ts';
 import type { RaftNode } from './node.ts';
 
 export function onSnapshotRequest(node: RaftNode, from: ServerId, message: SnapshotRequest): void {
-  if (!heed(node, from, message.term)) return;
+  if (!acceptLeader(node, from, message.term)) return;
   const { index, bytes, offset, piece } = message;
   // The snapshot's entries are already committed here, so acknowledge all of it.
   if (index <= node.commit) return answer(node, from, message, bytes);

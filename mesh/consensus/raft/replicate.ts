@@ -101,8 +101,8 @@ function sizeFor({ options }: RaftNode, id: ServerId, bytesMax: number): number 
 }
 
 function sendSnapshot(node: RaftNode, id: ServerId, progress: Progress, again: boolean): void {
-  const { parcel, snapshot } = node;
-  if (snapshot === null || parcel.length === 0) return;
+  const { packedSnapshot, snapshot } = node;
+  if (snapshot === null || packedSnapshot.length === 0) return;
   if (progress.pace !== 'snapshot' || progress.snapshot === null) {
     progress.pace = 'snapshot';
     progress.snapshot = { index: snapshot.base.index, offset: 0 };
@@ -110,13 +110,13 @@ function sendSnapshot(node: RaftNode, id: ServerId, progress: Progress, again: b
     progress.snapshot = { index: snapshot.base.index, offset: 0 };
   else if (!again && !progress.maySend(node.limits.inflightMessagesMax)) return;
   const { offset } = progress.snapshot;
-  const piece = parcel.subarray(offset, offset + sizeFor(node, id, node.limits.snapshotPieceBytes));
+  const piece = packedSnapshot.subarray(offset, offset + sizeFor(node, id, node.limits.snapshotPieceBytes));
   node.tell(id, {
     kind: 'snapshot-request',
     term: node.term,
     round: node.leading?.lease.round ?? 0,
     index: snapshot.base.index,
-    bytes: parcel.length,
+    bytes: packedSnapshot.length,
     offset,
     piece,
   });

@@ -12,9 +12,9 @@ export function resetElection(node: RaftNode): void {
   const { electionMsMin, electionMsMax } = node.timing;
   // A witness waits longer, so that any other voter can win first (C-42).
   const standsLast = node.defers || isWitness(node.config, node.self);
-  const patience = (standsLast ? electionMsMax : 0) + node.stalls.slackMs(node.now.mono);
+  const extraDelayMs = (standsLast ? electionMsMax : 0) + node.stalls.slackMs(node.now.mono);
   node.electionAt = node.mayStand
-    ? node.now.mono + patience + electionMsMin + node.now.chance * (electionMsMax - electionMsMin)
+    ? node.now.mono + extraDelayMs + electionMsMin + node.now.chance * (electionMsMax - electionMsMin)
     : NEVER;
 }
 

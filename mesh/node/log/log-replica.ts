@@ -253,7 +253,7 @@ export class LogReplica {
           signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1
         );
       },
-      isVoiceless: () =>
+      isSoleVoterConvicted: () =>
         this.#node.mesh?.log.config.voters.every(
           (voter) => this.#node.peers.get(voter)?.trust.standing === 'convicted',
         ) ?? false,
