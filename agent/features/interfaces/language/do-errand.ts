@@ -66,7 +66,7 @@ async function run(
   };
   const where = { needs: query.needs.join(','), on: query.on, among: nodes.map(({ aid }) => aid) };
   return runEverywhere(client, { ...order, ...where }, context, {
-    care: { canary: null, batch: null, failedMax: null },
+    rollout: { canary: null, batch: null, failedMax: null },
     files,
     live: false,
   });

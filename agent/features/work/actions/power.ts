@@ -15,7 +15,7 @@ import { pause, type Performer, type Ready } from './performer.ts';
 
 const POLL_MS = SECOND / 2;
 /** How long a machine waits for its outcome to reach the log before it powers off. */
-const TOLD_MS_MAX = 30 * SECOND;
+const REPORT_MS_MAX = 30 * SECOND;
 
 /** Time for every node and the waiting command to learn that the shutdown of the mesh is complete. */
 const SETTLE_MS = 3 * SECOND;
@@ -101,7 +101,7 @@ export function shutdown(power: Power, mesh: Mesh): Performer {
     act: async () => {
       await quorumStays(mesh);
       return powerOffAfter(power, mesh, async () => {
-        const deadline = systemClock.mono() + TOLD_MS_MAX;
+        const deadline = systemClock.mono() + REPORT_MS_MAX;
         do await pause(POLL_MS);
         while (unreportedShutdown(mesh) !== undefined && systemClock.mono() < deadline);
       });

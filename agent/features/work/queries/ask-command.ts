@@ -30,7 +30,7 @@ export async function askNodes(invocation: Invocation, context: VerbContext): Pr
     signal,
     deadlineOf(question, invocation),
   );
-  return tellOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
+  return printOutcomes(question, outcomes, context, invocation.flag('anomalies') ? 'anomalies' : 'answers');
 }
 
 async function installedQuestion(name: string, client: AgentClient, signal: AbortSignal): Promise<Question> {
@@ -84,7 +84,7 @@ async function followAnswers(question: Question, invocation: Invocation, context
       }
       return outcomes;
     });
-  return tellOutcomes(
+  return printOutcomes(
     question,
     (await Promise.all(asked)).flat(),
     context,
@@ -108,7 +108,7 @@ export async function askAll(
 }
 
 /** Prints a table or a comparison. Failed and silent nodes are named and set the exit code. */
-export function tellOutcomes(
+export function printOutcomes(
   question: Question,
   outcomes: readonly Outcome[],
   { output }: VerbContext,

@@ -48,7 +48,7 @@ export interface SchedulingOptions {
 }
 
 /** A caller that is waiting for the task's placement. */
-interface Asker {
+interface PlacementWaiter {
   readonly resolve: (choice: Choice) => void;
   readonly reject: (fault: Fault) => void;
 }
@@ -58,7 +58,7 @@ export class Dispatcher {
   readonly #file: QueueFile;
   readonly #queue: WorkQueue;
   readonly #asked = new Map<string, Asked & { readonly task: Task }>();
-  readonly #askers = new Map<string, Asker>();
+  readonly #waiters = new Map<string, PlacementWaiter>();
   /** Why contact with a task was lost, by task id. Set only while the queue handles the loss. */
   readonly #lost = new Map<string, string>();
   /** The node that last lost each task. That node is tried last, because a bad link would lose the task again. */
@@ -83,7 +83,7 @@ export class Dispatcher {
       this.#asked.set(order.id, { order: { ...order, input: false }, wish, operator, task });
     }
     for (const { job, phase, node, attempt } of this.#queue.entries) {
-      if (phase !== 'over') this.#takeUp(job.id, phase === 'running' ? node : null, attempt);
+      if (phase !== 'over') this.#resume(job.id, phase === 'running' ? node : null, attempt);
     }
     this.#wakeLater();
   }
@@ -105,7 +105,7 @@ export class Dispatcher {
       repeatable,
       bytes: JSON.stringify(asked).length,
     };
-    const begun = new Promise<Choice>((resolve, reject) => this.#askers.set(order.id, { resolve, reject }));
+    const begun = new Promise<Choice>((resolve, reject) => this.#waiters.set(order.id, { resolve, reject }));
     const { begin, events } = this.#step({ kind: 'submit', job });
     const [refused] = events.filter((event) => event.kind === 'refused');
     if (refused !== undefined) {
@@ -115,7 +115,7 @@ export class Dispatcher {
     this.#parts.results.setOwner(order.id, owner);
     this.#watch(task);
     if (begin.includes(order.id)) return { choice: await begun, task };
-    this.#askers.delete(order.id);
+    this.#waiters.delete(order.id);
     await this.#file.confirmed();
     return { choice, task };
   }
@@ -286,13 +286,13 @@ export class Dispatcher {
       return;
     } catch (error) {
       if (!isFault(error)) throw error;
-      const asker = this.#askers.get(id);
-      if (asker !== undefined) {
+      const waiter = this.#waiters.get(id);
+      if (waiter !== undefined) {
         // The caller is still waiting: it gets the error, and the task is forgotten.
-        this.#askers.delete(id);
+        this.#waiters.delete(id);
         this.#step({ kind: 'over', id });
         this.#forget(id);
-        asker.reject(error);
+        waiter.reject(error);
         return;
       }
     }
@@ -300,8 +300,8 @@ export class Dispatcher {
   }
 
   #answer(id: string, choice: Choice): void {
-    this.#askers.get(id)?.resolve(choice);
-    this.#askers.delete(id);
+    this.#waiters.get(id)?.resolve(choice);
+    this.#waiters.delete(id);
   }
 
   /** Tracks a task in memory until it ends, and then saves it in the result store. */
@@ -350,7 +350,7 @@ export class Dispatcher {
   }
 
   /** Resumes a task that a restart interrupted. */
-  #takeUp(id: string, node: string | null, attempt: number): void {
+  #resume(id: string, node: string | null, attempt: number): void {
     const { results, peers } = this.#parts;
     const task = this.#asked.get(id)?.task;
     if (task === undefined) return;
@@ -411,7 +411,7 @@ export class Dispatcher {
 
   #forget(id: string): void {
     this.#asked.delete(id);
-    this.#askers.delete(id);
+    this.#waiters.delete(id);
     this.#parts.results.forget(id);
   }
 }

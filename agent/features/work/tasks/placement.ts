@@ -75,10 +75,10 @@ export async function place(
   if (constraints.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
   // A preference outranks load, so the preferred node gets longer to respond.
-  const patience = (at: number): number =>
+  const timeoutMsAt = (at: number): number =>
     at === 0 && first.deciding === DECIDED_BY_PREFERENCE ? LIMITS.preferredMsMax : LIMITS.askedMsMax;
   const asked = await Promise.all(
-    best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })),
+    best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, timeoutMsAt(at)) })),
   );
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
   if (willing.length === 0)

@@ -12,7 +12,7 @@ import { isInterrupted, isOver, type TaskView } from './public/task.ts';
 import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import type { Share } from './public/waves.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { endNow, exitOf } from './public/collect.ts';
+import { cancelNow, exitOf } from './public/collect.ts';
 import { replay, waitWords } from './replay.ts';
 import { filesAt, given, interpreterOf, isNullDevice, type LocalFile, sendInput } from './public/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
@@ -126,20 +126,20 @@ async function prepareRun(
         : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
     if (set !== null && invocation.flag('why'))
       output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
-    const { careOf, runEverywhere, stepEverywhere } = await import('./public/run-all.ts');
+    const { rolloutPolicyOf, runEverywhere, stepEverywhere } = await import('./public/run-all.ts');
     const options = {
       files,
       stdin: reads ? process.stdin : undefined,
       live: invocation.flag('follow'),
       outputFolder: invocation.text('outputDir'),
-      care: careOf(invocation),
+      rollout: rolloutPolicyOf(invocation),
     };
     const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
     const grant = await granting?.grantOfRun(invocation, order, nodes);
     const request = { ...order, ...(grant && { grantToken: grant.grantToken }), on: nodes, among: null };
     return {
       grant,
-      describe: () => stepEverywhere(client, request, options.care, signal),
+      describe: () => stepEverywhere(client, request, options.rollout, signal),
       start: () => runEverywhere(client, request, context, options),
     };
   }
@@ -266,7 +266,7 @@ async function watched(
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
     if (!context.signal.aborted) throw isFault(error, 'RN-AGENT-001') ? agentLost(task, error) : error;
-    const ended = await endNow(client, task);
+    const ended = await cancelNow(client, task);
     if (!isOver(ended))
       context.output.note(
         `${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``,

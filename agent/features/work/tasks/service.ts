@@ -99,7 +99,7 @@ export function start(platform: Platform): Service<'tasks'> {
     const next = 'Remove the cause, then restart the agent.';
     void platform.health
       .loop('recovering earlier tasks', { graceMs: 0, next })
-      .run(async () => (await load()).tidyUp());
+      .run(async () => (await load()).killOrphans());
   };
   const recovery = systemClock.after(hasQueue || hasRunningRecords(folder) ? SECOND : MINUTE, recover).unref();
   return {

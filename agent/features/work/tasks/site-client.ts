@@ -119,7 +119,7 @@ export class SiteClient {
     if (state !== 'running') return task.isOver;
     for (let at = 0; at < (data?.length ?? 1); at += LIMITS.pieceBytes) {
       const piece = data?.subarray(at, at + LIMITS.pieceBytes) ?? null;
-      const { taken } = await this.#insist(task, { kind: 'write', id, offset: offset + at, data: piece });
+      const { taken } = await this.#callWithRetries(task, { kind: 'write', id, offset: offset + at, data: piece });
       if (!taken) return false;
     }
     return true;
@@ -135,7 +135,7 @@ export class SiteClient {
     const end = (why: string): void => task.end({ state: 'cancelled', exitCode: null, reason: why, tookMs: null });
     // Ending the task here also stops the attempts to start it.
     if (state !== 'running') end(reason);
-    const told = this.#insist(task, { kind: 'cancel', id }).then(
+    const told = this.#callWithRetries(task, { kind: 'cancel', id }).then(
       () => [],
       () => [node],
     );
@@ -151,14 +151,20 @@ export class SiteClient {
   async #start(task: Task, order: TaskOrder, needs: string, firstEpoch: string): Promise<void> {
     const { id, node } = task.view;
     for (let epoch = firstEpoch; !task.isOver;) {
-      const { result } = await this.#insist(task, { kind: 'start', id, epoch, needs, order: siteOrderOf(order) });
+      const { result } = await this.#callWithRetries(task, {
+        kind: 'start',
+        id,
+        epoch,
+        needs,
+        order: siteOrderOf(order),
+      });
       if (result === 'started') return task.move({ state: 'running', startedAt: systemClock.wall(), position: null });
       if (result === 'unknown') return giveUp(task, `${node.name} restarted while it took the task`);
       if (result !== 'busy')
         return task.end({ state: 'cancelled', exitCode: null, reason: refused(node, result).message, tookMs: null });
       if (task.view.position === null) task.move({ position: 1 });
       await systemClock.sleep(RETRY_MS);
-      ({ epoch } = await this.#insist(task, { kind: 'offer', needs, memoryBytes: order.memoryBytes }));
+      ({ epoch } = await this.#callWithRetries(task, { kind: 'offer', needs, memoryBytes: order.memoryBytes }));
     }
   }
 
@@ -166,7 +172,11 @@ export class SiteClient {
     const { id, node } = task.view;
     let missingSince: number | undefined;
     while (!task.isOver) {
-      const { task: remote, output } = await this.#insist(task, { kind: 'read', id, offset: task.transcript.length });
+      const { task: remote, output } = await this.#callWithRetries(task, {
+        kind: 'read',
+        id,
+        offset: task.transcript.length,
+      });
       // A new gateway may need a moment to find the task.
       missingSince = remote === null ? (missingSince ?? systemClock.mono()) : undefined;
       if (systemClock.mono() - (missingSince ?? Infinity) > LIMITS.silentMsMax)
@@ -184,7 +194,7 @@ export class SiteClient {
   }
 
   /** Repeats a call while the mesh is unreachable. */
-  async #insist<Call extends SiteCall>(task: Task, call: Call): Promise<SiteResponse<Call['kind']>> {
+  async #callWithRetries<Call extends SiteCall>(task: Task, call: Call): Promise<SiteResponse<Call['kind']>> {
     const { node } = task.view;
     const deadline = systemClock.mono() + LIMITS.siteSilentMsMax;
     while (!this.#peers.isClosed && (!task.isOver || call.kind === 'cancel') && systemClock.mono() < deadline) {

@@ -508,7 +508,7 @@ describe('a node that is lost while it runs something', () => {
       expect(await outcome(at(name), task!.id)).toMatchObject({ state: 'cancelled', out: 'began\n' });
       expect((await at('cellar').read(task!.id, 0, 0)).task.state).toBe('running');
       away.delete('cellar');
-      await at('attic').tidyUp();
+      await at('attic').killOrphans();
       await expect.poll(() => events, { timeout: 8_000 }).toContain('cellar TASK_REFUSED');
       await expect.poll(() => existsSync(marker)).toBe(true);
       expect(await at(name).cancel(task!.id)).toMatchObject({ task: { state: 'cancelled' }, unreached: [] });

@@ -361,7 +361,7 @@ export class Tasks {
   }
 
   /** Kills the processes that the previous agent left behind. */
-  async tidyUp(): Promise<void> {
+  async killOrphans(): Promise<void> {
     await this.#options.launcher();
   }
 
@@ -381,7 +381,7 @@ export class Tasks {
     if (node.self) {
       this.#results.add(task);
       void task.over.then(() => this.#results.keep(task));
-    } else this.#keepUp(node.aid, task);
+    } else this.#mirror(node.aid, task);
     return task;
   }
 
@@ -410,7 +410,7 @@ export class Tasks {
     return task;
   }
 
-  #keepUp(source: string, task: Task, isCopy = false): void {
+  #mirror(source: string, task: Task, isCopy = false): void {
     this.#results.add(task, isCopy);
     follow(this.#peers, source, task, { isCopy })
       .then(async (lost) => {
@@ -476,7 +476,7 @@ export class Tasks {
       );
     const found = await this.#firstWith(number);
     const copy = copyOf(found.task, systemClock.wall());
-    this.#keepUp(found.aid, copy, true);
+    this.#mirror(found.aid, copy, true);
     return copy;
   }
 }

@@ -37,10 +37,10 @@ export function meantBy(steps: Graph, status: Surroundings): Meant {
  * Returns why a schedule's names no longer refer to the mesh and machines that it was added for, or undefined if they
  * still do.
  */
-export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
+export function whyTargetsChanged({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
   if (mesh !== null && status.mesh?.id !== mesh)
     return 'this schedule was added in another mesh; add it again, or remove it';
-  const other = nodes.find(({ name, aid }) => findMember(membersOf(status), name).aid !== heirOf(aid, status));
+  const other = nodes.find(({ name, aid }) => findMember(membersOf(status), name).aid !== successorOf(aid, status));
   return other === undefined
     ? undefined
     : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
@@ -49,9 +49,9 @@ export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): strin
 /**
  * Returns the identity that has replaced `aid`, following a chain of replacements; `aid` itself if it was not replaced.
  */
-function heirOf(aid: string, { closed }: Surroundings): string {
-  let heir = aid;
+function successorOf(aid: string, { closed }: Surroundings): string {
+  let current = aid;
   for (let steps = 0; steps <= closed.length; steps += 1)
-    heir = closed.find((one) => one.aid === heir)?.successor?.aid ?? heir;
-  return heir;
+    current = closed.find((one) => one.aid === current)?.successor?.aid ?? current;
+  return current;
 }

@@ -12,7 +12,7 @@ import { kindOf } from './public/definition.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Host, Result, Work } from './public/executor.ts';
 import { Journal, type Term } from './journal.ts';
-import { meaningLost } from './meant.ts';
+import { whyTargetsChanged } from './meant.ts';
 import type { RunRecord, ScheduleRecord, StepRecord, StoredValue } from './public/records.ts';
 import { subjectOf } from './repository.ts';
 import { runQuery } from './run-query.ts';
@@ -127,7 +127,9 @@ export class RunHost implements Host {
     if (attempts().at(-1)?.nodeId != null) return schedule;
     if (schedule === undefined) throw new Error('the schedule was removed');
     const problem =
-      activity.notify === undefined ? meaningLost(schedule.meant, this.#context.platform.node.status()) : undefined;
+      activity.notify === undefined
+        ? whyTargetsChanged(schedule.meant, this.#context.platform.node.status())
+        : undefined;
     if (problem !== undefined) throw new Error(problem);
     return schedule;
   }

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approveOperation, planOperation } from '#agent/features/cluster/changes/public/operation.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { careOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
+import { rolloutPolicyOf, runEverywhere } from '#agent/features/work/tasks/public/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -47,7 +47,7 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
   const run = async (): Promise<number> => {
     if (needsApproval) await approveOperation(operation, invocation, context);
     else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
-    const options = { care: careOf(invocation), files: [], live: false };
+    const options = { rollout: rolloutPolicyOf(invocation), files: [], live: false };
     return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, options);
   };
   return runLocalChange({ method: 'run', plan, run }, invocation, context);

@@ -27,7 +27,7 @@ export interface Anomaly {
 
 /** Groups equal answers: the largest group first, then by name. Source columns are merged, not compared. For log messages, each message forms a group. */
 export function groupsOf(question: Question, answers: readonly Answered[]): readonly Group[] {
-  if (question.columns.some(({ isSentence }) => isSentence === true)) return sayingsOf(question, answers);
+  if (question.columns.some(({ isSentence }) => isSentence === true)) return groupMessages(question, answers);
   const sources = question.columns.filter(({ isSource }) => isSource === true).map(({ name }) => name);
   const without = (row: Row): Row =>
     Object.fromEntries(Object.entries(row).filter(([name]) => !sources.includes(name)));
@@ -58,7 +58,7 @@ export function groupsOf(question: Question, answers: readonly Answered[]): read
  * Groups log messages by their normalized text, each with its total count and latest time. Nodes without messages come
  * last.
  */
-function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonly Group[] {
+function groupMessages({ columns }: Question, answers: readonly Answered[]): readonly Group[] {
   const texts = columns.filter(({ unit }) => unit === 'text');
   const sayings = new Map<string, { readonly names: string[]; row: Row }>();
   for (const { name, rows } of [...answers].sort((a, b) => (a.name < b.name ? -1 : 1)))
@@ -100,7 +100,7 @@ export const COMPARED_MIN = 3;
  * The smallest difference from the usual value that is an anomaly, by unit. It must reach both the absolute amount
  * `least` and the `share` of the usual value.
  */
-const NEWS: Readonly<Partial<Record<Unit, { readonly least: number; readonly share: number }>>> = {
+const ANOMALY_THRESHOLDS: Readonly<Partial<Record<Unit, { readonly least: number; readonly share: number }>>> = {
   percent: { least: 25, share: 0 },
   celsius: { least: 12, share: 0 },
   ms: { least: 20, share: 2 },
@@ -204,12 +204,12 @@ function oddValues(thing: string, column: Column, holders: ReadonlyMap<string, R
   if (values.length < COMPARED_MIN) return [];
   const what = thing === '' ? column.name : `${thing}, ${column.name}`;
   if (column.unit === 'text') return oddTexts(what, values);
-  const news = NEWS[column.unit];
-  if (news === undefined) return [];
+  const threshold = ANOMALY_THRESHOLDS[column.unit];
+  if (threshold === undefined) return [];
   const numbers = values.map(({ value }) => Number(value));
   const usual = median(numbers);
   const spread = median(numbers.map((number) => Math.abs(number - usual)));
-  const far = Math.max(news.least, news.share * Math.abs(usual), 4 * spread);
+  const far = Math.max(threshold.least, threshold.share * Math.abs(usual), 4 * spread);
   return values
     .filter(({ value }) => Math.abs(Number(value) - usual) >= far)
     .map(({ name, value }) => ({

@@ -81,7 +81,7 @@ export async function collect(
 const CANCEL_MS_MAX = 1_900;
 
 /** Cancels the task after Ctrl-C or a closed pipe. Returns it unchanged if the cancellation is not confirmed in time. */
-export async function endNow(client: AgentClient, task: TaskView): Promise<TaskView> {
+export async function cancelNow(client: AgentClient, task: TaskView): Promise<TaskView> {
   try {
     return (await client.call('task-cancel', { task: task.id }, { timeoutMs: CANCEL_MS_MAX })).task;
   } catch (error) {

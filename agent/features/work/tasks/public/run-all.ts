@@ -5,9 +5,9 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import type { RunAllAnswer, RunAllRequest } from './run-all-request.ts';
 import type { Party, TaskView } from './task.ts';
-import { type Care, mayGoOn, type Share, wavesOf } from './waves.ts';
+import { type RolloutPolicy, mayStartNextWave, type Share, wavesOf } from './waves.ts';
 import { type Missing, reportMissing, someNames } from '#agent/cli/gathered.ts';
-import { collect, type Collected, endNow } from './collect.ts';
+import { collect, type Collected, cancelNow } from './collect.ts';
 import { type LocalFile, sendInput } from './task-input.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -23,7 +23,7 @@ import { shareOutput } from './shared-output.ts';
 const START_MS_MAX = 60 * SECOND;
 
 interface RunAllOptions {
-  readonly care: Care;
+  readonly rollout: RolloutPolicy;
   readonly files: readonly LocalFile[];
   /** Standard input for the command. Every node gets all of it, after the files. */
   readonly stdin?: Readable | undefined;
@@ -46,12 +46,12 @@ interface Progress {
 }
 
 /** Reads the rollout options `--canary`, `--batch` and `--max-failed`. */
-export function careOf(invocation: Invocation): Care {
+export function rolloutPolicyOf(invocation: Invocation): RolloutPolicy {
   const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
-  const care = { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
-  if (!hasWaves(care) && care.failedMax !== null)
+  const rollout = { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
+  if (!hasWaves(rollout) && rollout.failedMax !== null)
     throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
-  return care;
+  return rollout;
 }
 
 /**
@@ -62,20 +62,20 @@ export async function runEverywhere(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { care, files, stdin, live, outputFolder }: RunAllOptions,
+  { rollout, files, stdin, live, outputFolder }: RunAllOptions,
 ): Promise<ExitCode> {
   const options = { files, live, outputFolder };
-  if (!hasWaves(care))
+  if (!hasWaves(rollout))
     return report(
       await runWave(client, request, context, { ...options, input: stdin && teeInput(stdin) }),
       context,
       live,
     );
-  const waves = await planWaves(client, request, care, context.signal);
+  const waves = await planWaves(client, request, rollout, context.signal);
   const progress = await runWaves(client, request, context, {
     ...options,
     waves,
-    care,
+    rollout,
     input: stdin && spoolInput(stdin),
   });
   return report(progress, context, live);
@@ -85,35 +85,39 @@ export async function runEverywhere(
 export async function stepEverywhere(
   client: AgentClient,
   request: RunAllRequest,
-  care: Care,
+  rollout: RolloutPolicy,
   signal: AbortSignal,
 ): Promise<string> {
-  const waves = await planWaves(client, request, care, signal);
+  const waves = await planWaves(client, request, rollout, signal);
   const names = waves.map((wave) => wave.map(({ name }) => name).join(', '));
   return `run ${request.command.join(' ')} on ${names.join('; then on ')}`;
 }
 
-function hasWaves({ canary, batch }: Care): boolean {
+function hasWaves({ canary, batch }: RolloutPolicy): boolean {
   return canary !== null || batch !== null;
 }
 
 async function planWaves(
   client: AgentClient,
   request: RunAllRequest,
-  care: Care,
+  rollout: RolloutPolicy,
   signal: AbortSignal,
 ): Promise<readonly (readonly Party[])[]> {
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Offline nodes go last, because they are useless as canaries.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
-  return wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
+  return wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], rollout);
 }
 
 async function runWaves(
   client: AgentClient,
   request: RunAllRequest,
   context: VerbContext,
-  { waves, care, ...options }: WaveOptions & { readonly care: Care; readonly waves: readonly (readonly Party[])[] },
+  {
+    waves,
+    rollout,
+    ...options
+  }: WaveOptions & { readonly rollout: RolloutPolicy; readonly waves: readonly (readonly Party[])[] },
 ): Promise<Progress> {
   const { output, signal } = context;
   let progress: Progress = { results: [], refused: [], held: [] };
@@ -136,8 +140,8 @@ async function runWaves(
     );
     // A canary that did not respond counts as failed.
     const missed =
-      care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
-    if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
+      rollout.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
+    if (signal.aborted || !mayStartNextWave(missed, at + 1, total, rollout)) {
       const held = waves.slice(at + 1).flat();
       return { ...progress, held: held.map(({ aid, name }) => ({ aid, name })) };
     }
@@ -171,7 +175,7 @@ async function runWave(
     const result = await collect(outputOf(task.id), task, resultFiles).catch(
       async (error: unknown): Promise<Collected> => {
         if (!signal.aborted) throw error;
-        return { task: await endNow(client, task), stdout: '', stderr: '' };
+        return { task: await cancelNow(client, task), stdout: '', stderr: '' };
       },
     );
     copy?.destroy();

@@ -1,18 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Care, mayGoOn, parseShare, type Share, wavesOf } from './waves.ts';
+import { type RolloutPolicy, mayStartNextWave, parseShare, type Share, wavesOf } from './waves.ts';
 
 const share = (text: string): Share => {
   const read = parseShare(text);
   if (read.kind === 'problem') throw new Error(read.problem);
   return read.value;
 };
-const care = (canary: string | null, batch: string | null, failedMax: string | null = null): Care => ({
+const rollout = (canary: string | null, batch: string | null, failedMax: string | null = null): RolloutPolicy => ({
   canary: canary === null ? null : share(canary),
   batch: batch === null ? null : share(batch),
   failedMax: failedMax === null ? null : share(failedMax),
 });
-const sizes = (count: number, how: Care): readonly number[] =>
+const sizes = (count: number, how: RolloutPolicy): readonly number[] =>
   wavesOf(Array.from({ length: count }), how).map(({ length }) => length);
 
 describe('waves (K-21)', () => {
@@ -24,7 +24,7 @@ describe('waves (K-21)', () => {
     [2, '5', '1', [2]],
     [3, null, '0', [1, 1, 1]],
   ])('%i nodes, canary %s, batch %s: %o', (count, canary, batch, expected) => {
-    expect(sizes(count, care(canary, batch))).toEqual(expected);
+    expect(sizes(count, rollout(canary, batch))).toEqual(expected);
   });
 
   it('reach everybody once, whatever is asked for', () => {
@@ -38,12 +38,12 @@ describe('waves (K-21)', () => {
   });
 
   it('end with the first canary that fails, and where more have failed than may', () => {
-    expect(mayGoOn(1, 1, 10, care('2', null, '50%'))).toBe(false);
-    expect(mayGoOn(5, 2, 10, care('2', null, '50%'))).toBe(true);
-    expect(mayGoOn(6, 2, 10, care('2', null, '50%'))).toBe(false);
-    expect(mayGoOn(1, 1, 10, care(null, '2'))).toBe(false);
-    expect(mayGoOn(1, 3, 19, care(null, '2', '10%'))).toBe(true);
-    expect(mayGoOn(2, 3, 19, care(null, '2', '10%'))).toBe(false);
+    expect(mayStartNextWave(1, 1, 10, rollout('2', null, '50%'))).toBe(false);
+    expect(mayStartNextWave(5, 2, 10, rollout('2', null, '50%'))).toBe(true);
+    expect(mayStartNextWave(6, 2, 10, rollout('2', null, '50%'))).toBe(false);
+    expect(mayStartNextWave(1, 1, 10, rollout(null, '2'))).toBe(false);
+    expect(mayStartNextWave(1, 3, 19, rollout(null, '2', '10%'))).toBe(true);
+    expect(mayStartNextWave(2, 3, 19, rollout(null, '2', '10%'))).toBe(false);
   });
 
   it.each(['', '-1', '1.5', '101%', 'half', '3 %'])('"%s" is no number of nodes', (text) => {

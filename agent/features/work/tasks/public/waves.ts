@@ -7,8 +7,8 @@ export interface Share {
   readonly isPercent: boolean;
 }
 
-/** The rollout options. */
-export interface Care {
+/** How a command is rolled out over many nodes: `--canary`, `--batch` and `--max-failed`. */
+export interface RolloutPolicy {
   /** The nodes that run first. The rest start only if all of them succeed. */
   readonly canary: Share | null;
   /** The most nodes that run at once. */
@@ -29,7 +29,7 @@ export function parseShare(text: string): Parsed<Share> {
 }
 
 /** Splits the nodes into waves, in order: the canaries, then batches. Returns a single wave if no option is set. */
-export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: Care): readonly (readonly Node[])[] {
+export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: RolloutPolicy): readonly (readonly Node[])[] {
   const first = canary === null ? 0 : atLeastOne(canary, nodes.length);
   const size = batch === null ? nodes.length : atLeastOne(batch, nodes.length);
   const waves = first === 0 ? [] : [nodes.slice(0, first)];
@@ -38,7 +38,12 @@ export function wavesOf<Node>(nodes: readonly Node[], { canary, batch }: Care): 
 }
 
 /** Whether the next wave may start, given the failures so far. */
-export function mayGoOn(failed: number, waves: number, total: number, { canary, failedMax }: Care): boolean {
+export function mayStartNextWave(
+  failed: number,
+  waves: number,
+  total: number,
+  { canary, failedMax }: RolloutPolicy,
+): boolean {
   if (canary !== null && waves === 1) return failed === 0;
   return failed <= (failedMax === null ? 0 : Math.floor(nodesOf(failedMax, total)));
 }
