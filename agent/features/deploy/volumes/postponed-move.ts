@@ -6,8 +6,12 @@ import type { LocalSet } from './local-set.ts';
 /** An app that does not run here, or that has lost a device, has no work to protect, so its move is a failover. */
 export async function postponementOfMove({ parts, workload, self }: LocalSet): Promise<Postponement | null> {
   const { platform } = parts;
-  const running = await platform.workloads.services.inspect(workload).catch(() => undefined);
-  if (running === undefined || running.withheld !== undefined) return null;
+  const mayBeWorking = await platform.workloads.services.inspect(workload).then(
+    (running) => running !== undefined && running.withheld === undefined,
+    // The app may run although it cannot be inspected, so its holds decide.
+    () => true,
+  );
+  if (!mayBeWorking) return null;
   const holds = await platform.use('holds');
   return holds.check(self, interruptionByMove(workload));
 }

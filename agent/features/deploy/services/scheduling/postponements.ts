@@ -1,4 +1,5 @@
 /** Asks a node before the leader updates or moves its replica, so that a node with a hold keeps no other waiting. */
+import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -32,10 +33,14 @@ export function withoutPostponedUpdate(
   return mustGo ? replica : { node, version, ...(undone && { undone }) };
 }
 
+const isMove = (name: string, { what }: Interruption): boolean => what === interruptionByMove(name).what;
+
 export class Postponements {
   readonly #parts: Parts;
   /** By service and node. */
   readonly #known = new Map<string, Map<string, Postponed>>();
+  /** By service and node, the monotonic time until which the node's permission for a move counts. */
+  readonly #movableUntil = new Map<string, Map<string, number>>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -50,18 +55,27 @@ export class Postponements {
     this.#known.set(name, known);
     const earlier = Array.from(known, ([node, { interruption }]) => [node, interruption] as const);
     const requests = [...new Map([...earlier, ...wanted])].filter(([node]) => !verdicts.has(node));
-    const responses = requests.map(([node, interruption]) => this.#refresh(known, node, interruption));
-    // A slow node counts as it did before. It checks its own holds again before it stops a replica for an update.
+    const responses = requests.map(([node, interruption]) => this.#refresh(name, known, node, interruption));
     await Promise.race([Promise.all(responses), systemClock.sleep(LIMITS.responseMsMax, { ref: false })]);
-    for (const [node] of requests) verdicts.set(node, known.has(node));
+    for (const [node, interruption] of requests) {
+      // Without a response an update goes ahead, because the node checks its holds again. For a move it does not check.
+      const lacksPermission = isMove(name, interruption) && !this.#mayMove(name, node);
+      verdicts.set(node, known.has(node) || lacksPermission);
+    }
   }
 
   /** Call when the service has no change that a node could postpone. */
   forget(name: string): void {
     this.#known.delete(name);
+    this.#movableUntil.delete(name);
   }
 
-  async #refresh(known: Map<string, Postponed>, node: string, interruption: Interruption): Promise<void> {
+  #mayMove(name: string, node: string): boolean {
+    const until = this.#movableUntil.get(name)?.get(node) ?? -Infinity;
+    return systemClock.mono() <= until || !this.#parts.nodes.isOnline(node);
+  }
+
+  async #refresh(name: string, known: Map<string, Postponed>, node: string, interruption: Interruption): Promise<void> {
     const { platform, nodes } = this.#parts;
     const last = known.get(node);
     const isSame =
@@ -71,6 +85,11 @@ export class Postponements {
       .use('holds')
       .then((holds) => holds.check(node, interruption))
       .catch(() => undefined);
+    if (postponement === null && isMove(name, interruption)) {
+      // A response that comes too late for this round must last until the end of the next one.
+      const until = systemClock.mono() + LIMITS.scheduleMs + 2 * LIMITS.responseMsMax;
+      this.#movableUntil.set(name, new Map(this.#movableUntil.get(name)).set(node, until));
+    }
     if (postponement === null || !nodes.isOnline(node)) known.delete(node);
     else if (postponement !== undefined) {
       const pauseMsMin = isRemote(nodes.find(node)) ? LIMITS.remoteResponseMsMax : 0;
