@@ -43,4 +43,12 @@ export const actionFaults = {
     retry: 'never',
     exit: EXIT.notPermitted,
   },
+  'RN-ACT-006': {
+    title: 'a program on the node keeps a hold',
+    why: "A single request cannot wait for a hold as long as it may last. An admin's `robonet reboot` can.",
+    ...NOTHING_CHANGED,
+    next: 'Run the command again when the hold has ended, or end it with `robonet node holds override NODE`.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
 } as const satisfies Record<string, FaultEntry>;

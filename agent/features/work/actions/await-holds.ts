@@ -1,12 +1,15 @@
 /** Delays an approved action while a program on this node keeps a hold. */
+import { overrideCommand } from '#agent/features/cluster/holds/public/describe-wait.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import type { OwnAction } from './public/registry.ts';
+import type { ActTarget } from './public/request.ts';
 
+const REBOOT = 'the reboot';
 const INTERRUPTIONS: Readonly<Partial<Record<string, string>>> = {
-  reboot: 'the reboot',
+  reboot: REBOOT,
   shutdown: 'the shutdown',
   'restart-service': 'the restart of a system service',
 } satisfies Partial<Record<OwnAction['name'], string>>;
@@ -17,6 +20,19 @@ export async function previewHolds({ use, members }: Platform, action: string): 
   if (what === undefined) return undefined;
   const holds = await use('holds');
   return (await holds.check(members.self().aid, { what, isPreview: true }))?.text;
+}
+
+/** A node that does not respond passes, because it checks its holds again at its step. */
+export async function refuseHeldReboot({ use }: Platform, targets: readonly ActTarget[]): Promise<void> {
+  const holds = await use('holds');
+  const refuseIfHeld = async ({ aid, name }: ActTarget): Promise<void> => {
+    const postponement = await holds.check(aid, { what: REBOOT, isPreview: true }).catch(ignoreFault);
+    if (postponement == null) return;
+    throw new Fault('RN-ACT-006', `the reboot of ${name} would have to wait for ${postponement.text}`, {
+      next: `Run the command again when the hold has ended, or first run \`robonet ${overrideCommand(name, undefined)}\`.`,
+    });
+  };
+  await Promise.all(targets.map(refuseIfHeld));
 }
 
 /**
@@ -40,8 +56,11 @@ export async function awaitHolds(platform: Platform, { name, operation }: OwnAct
   for (;;) {
     const postponement = await holds.check(self, { what });
     if (postponement === null) return;
-    if (clock.mono() > deadline)
-      throw new Fault('RN-ACT-003', `it gave up after ${formatDuration(LIMITS.holdMsMax)} of ${postponement.text}`);
+    if (clock.mono() > deadline) {
+      const cause = `it gave up after ${formatDuration(LIMITS.holdMsMax)} of ${postponement.text}`;
+      const override = overrideCommand(members.self().name, undefined);
+      throw new Fault('RN-ACT-003', `${cause}; \`robonet ${override}\` ends a hold`);
+    }
     await clock.sleep(postponement.retryMs, { signal: platform.signal });
     const isCancelled = !openRequests().some((id) => requests.includes(id));
     if (isCancelled) throw new Fault('RN-ACT-003', `${what} was cancelled while it waited for a hold`);

@@ -9,7 +9,7 @@ import { wordsText } from '#mesh/approvals/order-text.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { ActRequest, ActAnswer } from './public/request.ts';
+import type { ActRequest, ActAnswer, ActTarget } from './public/request.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
 import { ACTION_LIMITS as LIMITS } from './public/limits.ts';
 import { wordsFault } from './public/orderable.ts';
@@ -22,6 +22,7 @@ export async function order(
   mesh: Mesh,
   actions: Actions,
   { action: typed, words, needs, on, reason, dryRun, unattended }: ActRequest,
+  refuseHeldReboot: (targets: readonly ActTarget[]) => Promise<void>,
 ): Promise<ActAnswer> {
   const action = actionOf(typed) ?? unknownAction(typed);
   const fault = wordsFault(action, words);
@@ -68,6 +69,8 @@ export async function order(
     person: person || policy.voters === 1,
   };
   if (dryRun) return { ...plan, request: null };
+  // Nobody is there to repeat an unattended request, so that one waits at the node's step.
+  if (action.name === 'reboot' && unattended !== true) await refuseHeldReboot(plan.targets);
   const { request } = await mesh.act(
     action.operation,
     wholeMesh ? [WHOLE_MESH] : words,

@@ -1,6 +1,6 @@
 import type { Platform, Service, WireHandler } from '#agent/platform/feature.ts';
 import { Actions } from './actions.ts';
-import { awaitHolds, previewHolds } from './await-holds.ts';
+import { awaitHolds, previewHolds, refuseHeldReboot } from './await-holds.ts';
 import { order } from './order.ts';
 import { OWN_ACTIONS } from './public/registry.ts';
 
@@ -26,7 +26,7 @@ export async function start(platform: Platform): Promise<Service<'actions'>> {
       workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), true, from));
   }
   return {
-    api: { act: (request) => order(node, actions, request) },
+    api: { act: (request) => order(node, actions, request, (targets) => refuseHeldReboot(platform, targets)) },
     wire,
     provides: {
       reboot: (isResumed) =>

@@ -149,15 +149,16 @@ export const scenarios: Record<string, Scenario> = {
     assert(!hold.isKept());
   },
 
-  async 'a program of the host postpones a reboot, which can be cancelled meanwhile'(world) {
+  async 'a program of the host postpones a reboot and a shutdown, which can be cancelled meanwhile'(world) {
     await Owner.setUp(world, 2, 0);
     const [a, b] = world.machines;
     const { boots } = b.system;
     let release = holdHost(b);
     assert.match(await world.must('reboot --on b --dry-run'), /waits for the hold of survey/);
-    const { request } = await a.api('act', { action: 'reboot', on: ['b'] });
+    await assert.rejects(a.api('act', { action: 'reboot', on: ['b'] }), /would have to wait for the hold of survey/);
+    const { request } = await a.api('act', { action: 'shutdown', on: ['b'] });
     await sleep(15_000);
-    assert.match(await status(world, a), /the reboot waits for the hold of survey/);
+    assert.match(await status(world, a), /the shutdown waits for the hold of survey/);
     await world.must(`requests cancel ${request}`);
     await sleep(5_000);
     release();

@@ -3,7 +3,7 @@ import { systemSkills } from '#agent/features/maintenance/autoupdate/public/syst
 import { Fault } from '#core/errors/fault.ts';
 import { powerAction } from '../panels/power-actions.ts';
 import { systemUpdateAction } from '../panels/system-update-action.ts';
-import { labelAction } from './naming-actions.ts';
+import { classAction, labelAction } from './naming-actions.ts';
 import { nodeList } from './node-list.ts';
 import { rolloutBlocks } from './rollouts.ts';
 import { describeCron, systemScheduleAction } from './schedule-actions.ts';
@@ -148,6 +148,28 @@ test.each([
   const callApproved = vi.fn();
   await labelAction(apiOf(voters()), ['b']).run({ values, callApproved });
   expect(callApproved).toHaveBeenCalledWith('config.change', { edits: [{ node: 'b', key: 'labels.room', ...edit }] });
+});
+
+test('the class button says what follows, and saves the class of each chosen node', async () => {
+  const api = apiOf(voters(DOWN), { 'config.change': () => ({ change: {} }) });
+  const { preview, run } = classAction(api, ['b', 'c']);
+  const values = { class: 'edge' };
+  const edits = ['b', 'c'].map((aid) => ({ node: aid, key: 'class', text: 'edge' }));
+  const { steps, warnings } = await preview(values);
+  expect(api.call).toHaveBeenLastCalledWith('config.change', { edits, dryRun: true });
+  expect(steps.join(' ')).toMatch(/to edge.*gives up its vote/);
+  expect(warnings).toEqual(['Offline, and changed only once back: c.']);
+  const callApproved = vi.fn();
+  await run({ values, callApproved });
+  expect(callApproved).toHaveBeenCalledWith('config.change', { edits });
+});
+
+test("an admin's restart of one node with a hold is a rollout, which can wait for it", async () => {
+  const targets = [{ aid: 'b', name: 'b', text: 'ready; it waits for the hold of survey' }];
+  const api = apiOf(voters(), { act: () => ({ targets }), policy: () => ({}) });
+  const operate = vi.fn();
+  await powerAction(api, 'reboot', ['b']).run({ api, values: {}, plan: 'b', operate, signer: async () => ({}) });
+  expect(operate.mock.calls[0][1].nodes).toEqual([{ aid: 'b', name: 'b' }]);
 });
 
 test('a schedule from a terminal is saved again as it is', async () => {

@@ -3,7 +3,8 @@ import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts'
 import { planChange } from '#agent/features/cluster/changes/public/plan.ts';
 import { warningsOf as planWarnings } from '#agent/features/cluster/changes/public/wording.ts';
 import { actOnNodes } from '#agent/features/work/actions/public/changes.ts';
-import { signsForAll } from '#agent/features/work/actions/public/perform-action.ts';
+import { needsRollout, signsForAll } from '#agent/features/work/actions/public/perform-action.ts';
+import type { ActTarget } from '#agent/features/work/actions/public/request.ts';
 import { rebootRollout } from '#agent/features/work/actions/public/rollouts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, ActionResult, Preview } from '#agent/platform/contract/panel.ts';
@@ -41,8 +42,10 @@ export function powerAction(api: ApiCaller, action: Power, chosen: Chosen, label
       const status = await context.api.call('status', {});
       const nodes = plannedNodes(status, chosen, context);
       const input = { action, words: [], on: nodes.map(({ aid }) => aid) };
-      const isRolling = action === 'reboot' && nodes.length > 1 && (await signsForAll(context));
-      if (isRolling) return rebootInTurn(context, input.on);
+      if (action === 'reboot' && (await signsForAll(context))) {
+        const { targets } = await context.api.call('act', { action, on: input.on, dryRun: true }, { timeoutMs: 0 });
+        if (needsRollout(targets)) return rebootInTurn(context, targets);
+      }
       const { request } = await context.api.call('act', input, { timeoutMs: 0 });
       await context.sign(request ?? '', { method: 'act', input });
       return follow(context, action, request ?? '', status.self);
@@ -70,8 +73,7 @@ async function planPower(
   };
 }
 
-async function rebootInTurn({ api, operate }: ActionContext, on: readonly string[]): Promise<ActionResult> {
-  const { targets } = await api.call('act', { action: 'reboot', on: [...on], dryRun: true }, { timeoutMs: 0 });
+async function rebootInTurn({ operate }: ActionContext, targets: readonly ActTarget[]): Promise<ActionResult> {
   const nodes = targets.map(({ aid, name }) => ({ aid, name }));
   let result: ActionResult = { message: `${namesOf(nodes)} ${POWER_WORDS.reboot.done}.` };
   const onOmission = (text: string): void => {

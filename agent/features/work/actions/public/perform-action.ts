@@ -89,9 +89,7 @@ async function rollOut(
   { targets }: ActAnswer,
   { api, operate, signer }: Runner,
 ): Promise<CommandView | undefined> {
-  // A request expires after an hour, so only a rollout can outlast a hold.
-  const isHeld = targets.some(({ text }) => text.includes('it waits for'));
-  const isRollingReboot = action === 'reboot' && (targets.length > 1 || isHeld);
+  const isRollingReboot = action === 'reboot' && needsRollout(targets);
   if (action !== 'update-packages' && !isRollingReboot) return undefined;
   const isSigned = await signsForAll({ api, signer });
   // Without an admin's key, people approve a single request for all nodes, whose steps the log coordinates.
@@ -105,6 +103,11 @@ async function rollOut(
     targets: [...earlier.targets, ...command.targets],
     outcomes: [...earlier.outcomes, ...command.outcomes],
   }));
+}
+
+/** For a reboot. A request expires after an hour, so only a rollout can outlast a hold. */
+export function needsRollout(targets: ActAnswer['targets']): boolean {
+  return targets.length > 1 || targets.some(({ text }) => text.includes('it waits for'));
 }
 
 /** Whether one signature of the user approves every request of a rollout. */

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import type { Call, OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
 import { listOf, type Participant, type RolloutPolicy } from './rule.ts';
 import { rolloutSteps } from './steps.ts';
 
@@ -70,7 +70,9 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
         batchOf: (ready) => rollout.batchOf(input, ready),
         async begin(nodes, { save, approved }) {
           const origin = rollout.callFor(input, nodes);
-          const { request } = requested.parse(await platform.api.call(origin.method as never, origin.input as never));
+          const response = await platform.api.call(origin.method as never, origin.input as never).catch(ignoreHold);
+          if (response === undefined) return;
+          const { request } = requested.parse(response);
           const requests = request === null ? done.requests : [...done.requests, request];
           const next = encode(input, { requests, nodes: [...done.nodes, ...nodes] });
           // The request may restart this agent, and the next attempt must not make it again.
@@ -88,3 +90,9 @@ export function requestedSteps<Input, Sequential>(rollout: RequestedRollout<Inpu
 }
 
 const requested = z.object({ request: z.string().nullable() });
+
+/** A hold has begun since the node was asked. The next step finds it, and passes the node over. */
+function ignoreHold(error: unknown): undefined {
+  if (isFault(error, 'RN-ACT-006')) return undefined;
+  throw error;
+}
