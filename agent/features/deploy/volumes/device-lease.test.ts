@@ -62,6 +62,7 @@ test.each([
   ['/dev/serial/by-id/x', '/dev/usb-id/1a86-7523', false],
   ['/dev/serial/by-id/x', '/dev/usb-id/10c4-ea60-0001', false],
   ['/dev/serial/by-id/x', '/dev/usb-id/0c45-6366-SN0001', false],
+  ['/dev/serial/by-id/x', '/dev/usb-id/0403-6001-A50285BI', false],
   ['/dev/usb-id/10c4-ea60', '/dev/usb-id/10c4-ea60-0a1b', false],
 ])('whether %s is unique for the device %s', (name, id, expected) => {
   expect(identifiesOneDevice(name, { stableNames: [id] })).toBe(expected);

@@ -9,8 +9,8 @@ import type { VolumeSet } from './records.ts';
 
 type Terms = Record<'devices' | 'sharedDevices' | 'unawareHolders', readonly string[]>;
 
-/** Makers of cheap adapters leave the serial number out, or give every unit one such as 0001. */
-const UNIQUE_USB_ID = /\/[\da-f]{4}-[\da-f]{4}-(?!(?:SN)?0*1?$|0?123456\w*$)/i;
+/** Makers of cheap adapters leave the serial number out, or give every unit one such as 0001. A50285BI is on many FT232R clones. */
+const UNIQUE_USB_ID = /\/[\da-f]{4}-[\da-f]{4}-(?!(?:SN)?0*1?$|0?123456\w*$|A50285BI$)/i;
 
 /** Whether no second device can have the `name` by which `device` was found, as far as its serial number tells. */
 export function identifiesOneDevice(name: string, device: Pick<Device, 'stableNames'>): boolean {

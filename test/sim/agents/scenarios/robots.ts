@@ -32,10 +32,11 @@ class Stick {
 }
 
 /** The container `web` gets the first device, and `db` a second one. */
-async function deploy(world: World, owner: Owner, first: string, second?: string): Promise<App> {
+async function deploy(world: World, owner: Owner, first: string, second?: string, isManual = false): Promise<App> {
   const app = world.addApp();
   let compose = app.nextCompose('good').replace('    depends_on', `    devices: ['${first}:/dev/motors']\n$&`);
   if (second !== undefined) compose = compose.replace('  db:\n', `$&    devices: ['${second}:/dev/lidar']\n`);
+  if (isManual) compose += 'x-robonet: {failover: manual}\n';
   app.nextCompose = () => compose;
   await sleep(4_000);
   assert(await owner.deploy(app));
@@ -206,6 +207,17 @@ export const scenarios: Record<string, Scenario> = {
     void inject(world, 'unplug', b, 90_000);
     await runsOn(world, app, c);
     await sleep(20_000);
+  },
+
+  async 'a manual failover keeps the app from a twin that appears while its node is cut off'(world) {
+    const owner = await Owner.setUp(world, 3, 0);
+    const [a, b, c] = world.machines;
+    new Stick('mine', b);
+    const app = await deploy(world, owner, stickPath('mine'), undefined, true);
+    cutOff(world, b);
+    new Stick('mine', c);
+    await neverPauses(app, sleep(60_000));
+    assert.equal(await holderOf(a), 'b');
   },
 
   'links are cut and a stick moves in random order': (world) => movesInAnyOrder(world, stickPath('mine'), 12),
