@@ -6,6 +6,8 @@ import { fixedInterfaces, inNetworks, isContainerInterface } from '#core/node/ow
 import { isLocalAddress, parseAddress } from '#mesh/membership/address-policy.ts';
 import { type Network, OWN_HOST } from './pool.ts';
 
+const isLoopback = inNetworks(['127.0.0.0/8', '::1']);
+
 /** Whether an IPv4 address within `cidr` is its first or last, which no host can use. */
 export function isReserved(address: string, cidr: string): boolean {
   const size = 2 ** (32 - Number(cidr.split('/')[1] ?? 32));
@@ -65,6 +67,11 @@ export class Networks implements Network {
 
   isOnThisNode(client: string): boolean {
     return this.isInternal(client) || this.addresses.some(({ address }) => address === client);
+  }
+
+  /** A program of this node, or one of its containers with `network_mode: host`. */
+  isInHostNetwork(client: string): boolean {
+    return isLoopback(client) || this.addresses.some(({ address }) => address === client);
   }
 
   isLocal(client: string): boolean {

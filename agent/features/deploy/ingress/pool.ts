@@ -15,6 +15,7 @@ export interface Network {
   nameOf(node: string): string;
   isLocal(client: string): boolean;
   isOnThisNode(client: string): boolean;
+  isInHostNetwork(client: string): boolean;
 }
 
 export interface Target extends Backend {
@@ -137,7 +138,8 @@ export class Pool {
   }
 
   #backendsFor(client: string): readonly Backend[] {
-    const { backends, staysOnNode = false } = this.publication;
+    const { backends, staysOnNode = false, refusesHostNetwork = false } = this.publication;
+    if (refusesHostNetwork && this.#network.isInHostNetwork(client)) return [];
     if (!staysOnNode || !this.#network.isOnThisNode(client)) return backends;
     return backends.filter(({ node }) => this.#network.hostOf(node) === OWN_HOST);
   }
@@ -151,7 +153,10 @@ export class Pool {
       ({ node, state, detail }) =>
         `${this.#network.nameOf(node)}: ${state === 'healthy' ? (failures.get(node) ?? 'stopping') : detail}`,
     );
-    const absence = this.publication.staysOnNode === true ? 'it is stopped on this node' : 'it runs on no node';
+    const { staysOnNode = false, refusesHostNetwork = false } = this.publication;
+    let absence = 'it runs on no node';
+    if (staysOnNode) absence = 'it is stopped on this node';
+    if (refusesHostNetwork) absence = 'it does not run on this node';
     return `${holderOf(this.publication)} has no healthy replica (${reasons.join('; ') || absence})`;
   }
 }

@@ -6,6 +6,7 @@ import { connect, createServer as createTcpServer } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { HttpProxy } from './http-proxy.ts';
+import { Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import { publicationOf } from './public/publication.ts';
@@ -383,4 +384,13 @@ test("a node's own containers reach only its replica of a global service, and ot
     );
   expect(await serve('10.89.0.2')).toBe('service lidar has no healthy replica (own: a device is missing)');
   expect(await serve('192.0.2.9')).toBeNull();
+});
+
+test("a client in the host's network does not reach a service that its node lacks", async () => {
+  const backends = [{ node: 'other', state: 'healthy', detail: '' }];
+  const networks = new Networks({ list: () => [{ aid: 'other', address: '192.0.2.2:7411' }] }, () => []);
+  networks.refresh();
+  const pool = new Pool({ ...publicationOf('lidar', {}, true, backends), refusesHostNetwork: true }, networks);
+  expect(pool.pick('127.0.0.1')).toBeUndefined();
+  expect(pool.pick('192.0.2.9')?.node).toBe('other');
 });

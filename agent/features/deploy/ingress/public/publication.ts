@@ -46,6 +46,8 @@ export interface Publication {
   readonly isPage?: boolean;
   /** The service is global, so this node's own programs and containers reach only the replica on this node. */
   readonly staysOnNode?: boolean;
+  /** The same, but only for the clients in this node's own network namespace. This node has no replica. */
+  readonly refusesHostNetwork?: boolean;
 }
 
 /** A port of this node that a replica needs. */

@@ -1,4 +1,5 @@
 /** Whether a node has a replica of its own of a global service. Pure. */
+import type { Publication } from '#agent/features/deploy/ingress/public/publication.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal } from '../public/versions.ts';
@@ -20,4 +21,19 @@ export function presenceOn(
   if (!isGlobal(spec)) return undefined;
   if (stoppedOn.includes(node.aid) || replicas.some((replica) => replica.node === node.aid)) return 'placed';
   return matches(node, spec) ? 'absent' : undefined;
+}
+
+/**
+ * Which of a node's own clients its proxy keeps from the replicas on other nodes. `specsHere` are the node's services.
+ * A container with its own network needs no rule for an absent service, because it gets no route to it (peers.ts).
+ */
+export function confinementOf(
+  presence: Presence | undefined,
+  specsHere: () => readonly ServiceSpec[],
+): Pick<Publication, 'refusesHostNetwork' | 'staysOnNode'> {
+  if (presence === undefined) return {};
+  if (presence === 'placed') return { staysOnNode: true };
+  const usesHostNetwork = ({ containers = {} }: ServiceSpec): boolean =>
+    Object.values(containers).some(({ network }) => network === 'host');
+  return specsHere().filter(isGlobal).some(usesHostNetwork) ? { refusesHostNetwork: true } : {};
 }

@@ -31,7 +31,7 @@ import {
   usesHostNetwork,
 } from './endpoints.ts';
 import type { Nodes } from './nodes.ts';
-import { presenceOn } from './presence.ts';
+import { confinementOf, presenceOn } from './presence.ts';
 import { withholdsFrontend } from './serving.ts';
 import type { Records } from '../records/records.ts';
 import { isPrivileged, portsOf } from '../public/versions.ts';
@@ -275,8 +275,10 @@ export class Publisher {
           detail: detail ?? state,
         };
       });
-      const staysOnNode = presenceOn(this.#platform.members.self(), spec, placement) === 'placed';
-      return [{ ...publicationFor(name, spec, this.#pages.get(name)), backends, ...(staysOnNode && { staysOnNode }) }];
+      const self = this.#platform.members.self();
+      const specsHere = (): readonly ServiceSpec[] => this.#nodes.assignedTo(self.aid).map((each) => each.spec);
+      const confinement = confinementOf(presenceOn(self, spec, placement), specsHere);
+      return [{ ...publicationFor(name, spec, this.#pages.get(name)), backends, ...confinement }];
     });
   }
 }
