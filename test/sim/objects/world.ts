@@ -254,7 +254,7 @@ export class World {
           isTrusted: each.isTrusted,
           isGateway: each.isGateway,
           isDraining: each.isDraining || each.isGateway,
-          sleeps: false,
+          isLastResort: false,
         })),
       call: (id, method, request) =>
         new Promise((resolve, reject) => {

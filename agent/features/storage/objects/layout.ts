@@ -18,14 +18,19 @@ export function storeMembers({ streams, members, config }: Platform): Member[] {
     isTrusted: view.self || view.access?.rights.work === true,
     isGateway: !storageNodes.has(view),
     isDraining: !storageNodes.has(view) || view.capabilities?.drain !== undefined,
-    sleeps: view.capabilities?.sleeps === true,
+    isLastResort: view.capabilities?.sleeps === true || isSparedAsEdge(view),
   }));
 }
 
-/** Labelled nodes, then the longest-standing members. A node keeps its place while it is down. */
+const isLabelled = ({ capabilities }: NodeView): boolean => capabilities?.labels?.['objects'] === 'storage';
+const isSparedAsEdge = (node: NodeView): boolean => node.capabilities?.class === 'edge' && !isLabelled(node);
+
+/** Labelled nodes, then the longest-standing members, with edge nodes last. A node keeps its place while it is down. */
 function byPreference(a: NodeView, b: NodeView): number {
-  const isLabelled = ({ capabilities }: NodeView): boolean => capabilities?.labels?.['objects'] === 'storage';
   return (
-    Number(isLabelled(b)) - Number(isLabelled(a)) || (a.joinedAt ?? 0) - (b.joinedAt ?? 0) || (a.aid < b.aid ? -1 : 1)
+    Number(isLabelled(b)) - Number(isLabelled(a)) ||
+    Number(isSparedAsEdge(a)) - Number(isSparedAsEdge(b)) ||
+    (a.joinedAt ?? 0) - (b.joinedAt ?? 0) ||
+    (a.aid < b.aid ? -1 : 1)
   );
 }

@@ -14,7 +14,8 @@ export interface Member {
   readonly isGateway: boolean;
   /** It counts as no copy, and gives its chunks away. True for every gateway. */
   readonly isDraining: boolean;
-  readonly sleeps: boolean;
+  /** It is often away, so it gets chunks only when there are too few other nodes. */
+  readonly isLastResort: boolean;
 }
 
 export interface JournalFile {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { rank } from './placement.ts';
 
 const chunks = Array.from({ length: 10_000 }, (_, index) => hash('md5', String(index)));
-const nodes = [1, 1, 2, 4].map((weight, index) => ({ id: `node${index}`, weight, sleeps: false }));
+const nodes = [1, 1, 2, 4].map((weight, index) => ({ id: `node${index}`, weight, isLastResort: false }));
 
 test('nodes get shares in proportion to their weights', () => {
   for (const node of nodes)
@@ -13,8 +13,8 @@ test('nodes get shares in proportion to their weights', () => {
     );
 });
 
-test('a new node changes nothing among the others, and comes last if it sleeps', () => {
-  const laptop = { id: 'laptop', weight: 100, sleeps: true };
+test('a new node changes nothing among the others, and comes last if it is a last resort', () => {
+  const laptop = { id: 'laptop', weight: 100, isLastResort: true };
   for (const chunk of chunks.slice(0, 200))
     expect(rank(chunk, [laptop, ...nodes])).toEqual([...rank(chunk, nodes), laptop]);
 });

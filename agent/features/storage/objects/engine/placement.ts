@@ -4,7 +4,7 @@ export interface Candidate {
   readonly id: string;
   readonly weight: number;
   /** Used only when there are too few others. */
-  readonly sleeps: boolean;
+  readonly isLastResort: boolean;
 }
 
 /** The nodes in the order in which they should hold this chunk. */
@@ -12,7 +12,7 @@ export function rank<Node extends Candidate>(chunk: string, nodes: readonly Node
   const seed = Number.parseInt(chunk.slice(-8), 16);
   return nodes
     .map((node) => ({ node, score: -node.weight / Math.log((hash(seed, node.id) + 0.5) / 2 ** 32) }))
-    .sort((a, b) => Number(a.node.sleeps) - Number(b.node.sleeps) || b.score - a.score)
+    .sort((a, b) => Number(a.node.isLastResort) - Number(b.node.isLastResort) || b.score - a.score)
     .map(({ node }) => node);
 }
 

@@ -397,10 +397,10 @@ export class Repair {
     const { cluster } = this.#context;
     const nodes = cluster
       .reachable()
-      .map(({ id, weight, sleeps, isDraining, report }) => [
+      .map(({ id, weight, isLastResort, isDraining, report }) => [
         id,
         weight,
-        sleeps,
+        isLastResort,
         isDraining,
         report.state,
         report.hasKey,
