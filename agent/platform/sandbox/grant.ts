@@ -3,24 +3,27 @@ import * as z from 'zod';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 
 /** The excluded characters have a meaning in systemd's properties. */
-const path = z
+const PLAIN_PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u;
+const PATH_ERROR = 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %';
+
+/** udev's links may have colons. Their folders hold only links, so a sandbox can show the whole folder. */
+const UDEV_LINK = /^\/dev\/(?:disk|dri|input|serial|snd|v4l)\/by-(?:id|path)\/\w[\w#+.:=@-]*$/;
+
+const anyPath = z
   .string()
   .max(200)
-  .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
-  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, {
-    error: 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %',
-  });
+  .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''));
+const path = anyPath.regex(PLAIN_PATH, { error: PATH_ERROR });
+const device = anyPath
+  .refine((text) => PLAIN_PATH.test(text) || UDEV_LINK.test(text), { error: PATH_ERROR })
+  .regex(/^\/dev\/\S+$/, { error: 'expected a path under /dev, such as /dev/video0' });
 
 export const grantSchema = z.strictObject({
   user: z
     .string()
     .regex(/^[A-Za-z_][\w.-]{0,31}$/, { error: 'expected the name of an account, such as pi or root' })
     .optional(),
-  devices: z
-    .array(path.regex(/^\/dev\/\S+$/, { error: 'expected a path under /dev, such as /dev/video0' }))
-    .max(LIMITS.grantedPathsMax)
-    .readonly()
-    .optional(),
+  devices: z.array(device).max(LIMITS.grantedPathsMax).readonly().optional(),
   write: z.array(path).max(LIMITS.grantedPathsMax).readonly().optional(),
   workdir: path.optional(),
 });

@@ -1,5 +1,6 @@
 /** The properties that the transient units of tasks and services share. */
-import { chmodSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import {
   deviceNodes,
   DYNAMIC_UIDS,
@@ -78,9 +79,16 @@ function isolation({ grant = {}, passwdFile, aliasOf = String }: Unit): readonly
     `ProtectHome=${write.length + readOnly.length === 0 ? 'yes' : 'tmpfs'}`,
     `BindReadOnlyPaths=-${passwdFile}:/etc/passwd`,
     ...readOnly.map((path) => `BindReadOnlyPaths=-"${aliasOf(path)}"`),
-    ...devices.map((path) => `BindPaths=-${path}`),
+    ...devices.flatMap(deviceBindings),
     ...deviceNodes(grant).map((path) => `DeviceAllow=${path} rw`),
   ];
+}
+
+/** A colon separates the fields of `BindPaths`. A link with one therefore appears with its folder, and its target beside it. */
+export function deviceBindings(path: string): readonly string[] {
+  if (!path.includes(':')) return [`BindPaths=-${path}`];
+  if (!existsSync(path)) return [];
+  return [`BindReadOnlyPaths=-${dirname(path)}`, `BindPaths=-${realpathSync(path)}`];
 }
 
 /** Names every uid that systemd may choose. Without libnss-systemd, a dynamic user has no name. */

@@ -16,3 +16,8 @@ test.each([
   await expect(checkAgents(besideAgent(5), 'rover', spec)).rejects.toThrow('the agent on attic is too old');
   await expect(checkAgents(besideAgent(6), 'rover', spec)).resolves.toBeUndefined();
 });
+
+test('so is a granted device with a colon', async () => {
+  const spec = { on: [], grant: { devices: ['/dev/serial/by-path/usb-0:1'] } };
+  await expect(checkAgents(besideAgent(5), 'rover', spec)).rejects.toThrow('a device name with a colon');
+});

@@ -57,14 +57,15 @@ export async function refuseOlder(
   );
 }
 
-function optionAfter05({ containers = {} }: ServiceSpec): string | undefined {
+function optionAfter05({ containers = {}, grant }: ServiceSpec): string | undefined {
   const all = Object.values(containers);
   if (all.some(({ cpuSet }) => cpuSet !== undefined)) return '`cpuset`';
   if (all.some(({ sharedNamespaces }) => sharedNamespaces !== undefined)) return 'a shared `ipc` or `pid` namespace';
   const hostMounts = all.flatMap(({ mounts = [] }) => mounts.filter((each) => each.type === 'host'));
   if (hostMounts.some(({ mustExist }) => mustExist !== undefined)) return '`create_host_path`';
   const mappings = [...hostMounts, ...all.flatMap(({ devices = [] }) => devices)];
-  const hasColon = mappings.some(({ source, target = '' }) => `${source}${target}`.includes(':'));
+  const paths = [...mappings.flatMap(({ source, target = '' }) => [source, target]), ...(grant?.devices ?? [])];
+  const hasColon = paths.some((path) => path.includes(':'));
   return hasColon ? 'a device name with a colon' : undefined;
 }
 
