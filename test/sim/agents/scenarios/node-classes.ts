@@ -1,6 +1,9 @@
 /** What follows from a node's class, and from a node on which an app cannot run. */
 import assert from 'node:assert/strict';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { inject } from '../faults.ts';
+import { FACTS_FOLDER } from '../os/facts.ts';
 import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { Owner } from '../owner.ts';
@@ -39,6 +42,24 @@ export const scenarios: Record<string, Scenario> = {
     await sleep(45_000);
     assert.doesNotMatch(await status(world), /[bc] is offline|is a voter, but/);
     await world.must('config set log_level notice', a);
+  },
+
+  async 'a voter on Wi-Fi leaves the lead to a wired one'(world) {
+    await Owner.setUp(world, 3, 0);
+    const wireless = world.machines[1];
+    const interfaces = join(wireless.root, FACTS_FOLDER, 'sys/class/net');
+    rmSync(interfaces, { recursive: true, force: true });
+    mkdirSync(join(interfaces, 'wlan0/device'), { recursive: true });
+    writeFileSync(join(interfaces, 'wlan0/type'), '1\n');
+    await inject(world, 'agent-crash', wireless, 15_000);
+    for (let election = 0; election < 6; election += 1) {
+      await sleep(15_000);
+      const { nodes } = await wireless.api('status');
+      const leader = world.machines.find(({ name }) => name === nodes.find((node) => node.leader).name);
+      assert.equal(await votersOf(world), 'abc');
+      assert(leader !== wireless, 'the voter on Wi-Fi leads');
+      await inject(world, 'agent-crash', leader, 15_000);
+    }
   },
 
   async 'an app that crashes only where it failed over to moves on with every write'(world) {

@@ -83,6 +83,12 @@ describe('the plan of a seed', () => {
     expect(words.join()).not.toMatch(/rnj1|12345678/);
   });
 
+  it("writes the class into the node's settings, and refuses an unknown one", () => {
+    const step = planSeed(readSeed('class: edge').seed).find(({ kind }) => kind === 'write');
+    expect(step).toMatchObject({ kind: 'write', text: expect.stringMatching(/class"?: ?"?edge/) });
+    expect(readSeed('class: robot').kind).not.toBe('seed');
+  });
+
   it('gives Wi-Fi names and passwords no way out of their line', () => {
     const reading = readSeed(`wifi: {country: DE, network: 'a"}', password: 'x"#}{ \\ yz'}`);
     const [step] = reading.kind === 'seed' ? planSeed(reading.seed) : [];
