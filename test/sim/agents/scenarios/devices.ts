@@ -38,7 +38,7 @@ async function deployWith(world: World, owner: Owner, device: string) {
 const status = async (world: World): Promise<string> => (await world.robonet('status')).out;
 
 /** A global app: `motors` and `lidar` each have a stick, and `nav` depends on `lidar`. */
-function deployRobot(world: World, release: number) {
+function deployRobot(world: World, release: number, lidarRelease = 1, ...flags: string[]) {
   const folder = `${SHARED_FOLDER}/rover`;
   const common = `image: ${IMAGE}, restart: always, deploy: {mode: global}`;
   mkdirSync(folder, { recursive: true });
@@ -46,11 +46,11 @@ function deployRobot(world: World, release: number) {
     `${folder}/compose.yaml`,
     `services:
   motors: {${common}, devices: ['${stickPath('motors')}:/dev/motors'], environment: {RELEASE: '${release}'}}
-  lidar: {${common}, devices: ['${stickPath('lidar')}:/dev/lidar']}
+  lidar: {${common}, devices: ['${stickPath('lidar')}:/dev/lidar'], environment: {RELEASE: '${lidarRelease}'}}
   nav: {${common}, depends_on: [lidar]}
 `,
   );
-  return world.robonet(['app', 'up', folder, '--yes']);
+  return world.robonet(['app', 'up', folder, '--yes', ...flags]);
 }
 
 const containersOn = (machine: SimMachine) =>
@@ -89,6 +89,27 @@ export const scenarios: Record<string, Scenario> = {
     assert.equal(running(), 'lidar,motors,nav');
     assert.equal(containersOn(a).get('motors'), motors);
     assert.doesNotMatch(await status(world), /missing/);
+  },
+
+  async 'a canary without its sensor proves only an update that leaves that container alone'(world) {
+    await Owner.setUp(world, 2, 0);
+    const [a, b] = world.machines;
+    const releaseOnA = (container: string): string => containersOn(a).get(container).context.environment.RELEASE;
+    for (const robot of [a, b]) plug(robot, 'motors');
+    plug(a, 'lidar', 1);
+    await sleep(4_000);
+    await deployRobot(world, 1);
+    await sleep(15_000);
+    await deployRobot(world, 2, 1, '--canary', 'b');
+    assert.equal(releaseOnA('motors'), '2');
+
+    const { code, err } = await deployRobot(world, 2, 2, '--canary', 'b');
+    assert.equal(code, EXIT.partlyFailed, err);
+    assert.match(err, /must first succeed on b, which lacks the device of a changed container/);
+    await sleep(30_000);
+    assert.equal(releaseOnA('lidar'), '1');
+    plug(b, 'lidar', 1);
+    assert(await world.until(() => containersOn(a).get('lidar')?.context.environment.RELEASE === '2', 60_000));
   },
 
   async 'a second stick of the same name is reported, and does not replace the first'(world) {

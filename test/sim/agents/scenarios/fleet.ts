@@ -1,8 +1,11 @@
 /** Devices that lose their link or are expected to be away, and daily work on single nodes of a fleet. */
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { DAY, HOUR } from '#core/time/time.ts';
+import { IMAGE } from '../app.ts';
 import { inject } from '../faults.ts';
 import { GlobalApp } from '../global-app.ts';
+import { SHARED_FOLDER } from '../os/files.ts';
 import { sleep } from '../os/time.ts';
 import { BACKUP, Owner } from '../owner.ts';
 import type { Scenario, World } from '../world.ts';
@@ -101,6 +104,19 @@ const atEachStep =
   };
 
 export const scenarios: Record<string, Scenario> = {
+  async 'app up does not succeed before a node that has just joined runs the app'(world) {
+    const owner = await Owner.setUp(world, 1, 0);
+    const folder = `${SHARED_FOLDER}/beacon`;
+    mkdirSync(folder, { recursive: true });
+    const compose = `services: {main: {image: ${IMAGE}, restart: always, deploy: {mode: global}}}`;
+    writeFileSync(`${folder}/compose.yaml`, compose);
+    await world.must(`app up ${folder} --yes`);
+    const newcomer = await world.addMachine();
+    assert(await owner.join(newcomer));
+    assert.match(await world.must(`app up ${folder} --yes`), /2 of 2 replicas healthy/);
+    assert.equal(newcomer.programs('beacon').length, 1);
+  },
+
   async 'a device that loses its link keeps a good update, undoes a bad one, and repeats an interrupted one'(world) {
     const fleet = await deployed(world, 'on: [b]');
     await loseLink(world, fleet, 'download', 'good', 1_500);

@@ -4,9 +4,10 @@ import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { mayRunOwn } from '#agent/platform/peers/remote.ts';
 import { canariesOf, selects } from '../records/node-selectors.ts';
-import { matches, refusalOf, type Reports } from './nodes.ts';
+import { isSelected, matches, refusalOf, type Reports } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { refused } from '../public/errors.ts';
+import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { isGlobal, versionOf } from '../public/versions.ts';
 import { deviceObstacles } from '../placement/devices.ts';
@@ -47,6 +48,29 @@ export function isMissingOn({ records }: Parts, node: NodeView, name: string, sp
   return hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && mayRunOwn(node);
 }
 
+/** The online nodes whose first replica the scheduler has yet to assign. A new member may not respond for a moment. */
+export async function nodesAwaitingReplica(
+  parts: Parts,
+  name: string,
+  spec: ServiceSpec,
+  reports: Reports,
+): Promise<readonly string[]> {
+  const { platform, records, nodes } = parts;
+  if (!isGlobal(spec) || spec.replicas === 0) return [];
+  const { replicas, stoppedOn = [] } = records.placementOf(name);
+  const settled = new Set([...replicas.map(({ node }) => node), ...stoppedOn]);
+  const isAwaiting = async (node: NodeView): Promise<boolean> => {
+    const isNew = platform.clock.wall() - (node.joinedAt ?? 0) < LIMITS.startupGraceMs;
+    if (node.capabilities === null) return isNew && isSelected(node, spec);
+    if (!isMissingOn(parts, node, name, spec) || nodes.obstacles(node, name, spec).length > 0) return false;
+    const report = await reports(node.aid);
+    return report === undefined ? isNew : refusalOf(report, spec) === null;
+  };
+  const others = platform.members.online().filter(({ aid }) => !settled.has(aid));
+  const names = await Promise.all(others.map(async (node) => ((await isAwaiting(node)) ? [node.name] : [])));
+  return names.flat();
+}
+
 /** It runs on no reachable node only because the owner has stopped it there, or expects its nodes to be away. */
 export function isExpectedlyAbsent({ platform, records }: Parts, name: string, spec: ServiceSpec): boolean {
   if (!isGlobal(spec)) return spec.on.length > 0 && spec.on.every((node) => isAway(platform, node));
@@ -55,8 +79,12 @@ export function isExpectedlyAbsent({ platform, records }: Parts, name: string, s
 }
 
 export function whyUpdateWaits({ records, nodes }: Parts, name: string): string | null {
-  const names = records.placementOf(name).awaited?.map((node) => nodes.nameOf(node)) ?? [];
-  return names.length === 0 ? null : `its update must first succeed on ${names.join(' or ')}, which is unavailable`;
+  const { awaited = [], replicas } = records.placementOf(name);
+  if (awaited.length === 0) return null;
+  const names = awaited.map((node) => nodes.nameOf(node));
+  const lacksDevice = replicas.some(({ node, isPartlyTried }) => isPartlyTried === true && awaited.includes(node));
+  const cause = lacksDevice ? 'lacks the device of a changed container' : 'is unavailable';
+  return `its update must first succeed on ${names.join(' or ')}, which ${cause}`;
 }
 
 /** Null if every online node that should run it can. */

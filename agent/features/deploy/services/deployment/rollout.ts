@@ -38,6 +38,7 @@ export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo:
   );
   const progress = [
     ...underWay.map((each) => `${each.node}: ${each.state}${each.detail === null ? '' : `, ${each.detail}`}`),
+    ...(view.pendingOn ?? []).map((node) => `${node}: waiting for its replica`),
     ...waits,
   ];
   const isPostponed = waits.length > 0 && underWay.every((each) => hasPassedChecks(each) && each.isMonitored !== true);

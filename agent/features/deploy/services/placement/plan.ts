@@ -34,6 +34,8 @@ export interface ObservedReplica extends PlannedReplica {
   readonly hasData: boolean;
   readonly healthyMs?: number | undefined;
   readonly isCanary?: boolean;
+  /** A missing device withholds a container that the present update changes. */
+  readonly withholdsChange?: boolean;
   /** A hold or the weekly window of its node forbids an update or a move now. A failover and a stop ignore this. */
   readonly isPostponed?: boolean;
 }

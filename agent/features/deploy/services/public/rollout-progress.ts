@@ -42,8 +42,10 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
     );
   if (view.stalled != null) output.complain(printable(`${view.name} is stalled: ${view.stalled}`));
   if (view.unplaced !== null) output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
+  const pending = isUnderWay ? [] : (view.pendingOn ?? []);
+  for (const node of pending) output.complain(printable(`${view.name} does not run on ${node} yet.`));
   if (!failing.every(hasPassedChecks) || view.stalled != null) return EXIT.failed;
-  if (failing.length > 0) return EXIT.partlyFailed;
+  if (failing.length > 0 || pending.length > 0) return EXIT.partlyFailed;
   if (isRolledOut(view)) {
     for (const { node } of view.replicas.filter(({ state }) => state === 'unreachable'))
       output.line(printable(`${node} is unreachable, and catches up when it is back.`));

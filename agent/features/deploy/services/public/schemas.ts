@@ -98,6 +98,7 @@ export const serviceView = z.strictObject({
     }),
   ),
   stoppedOn: z.array(z.string()).optional().describe('the nodes on which a global service was stopped'),
+  pendingOn: z.array(z.string()).optional().describe('the nodes that are about to get a replica of a global service'),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
   author: z.string().nullable().optional().describe('whose rights it runs with'),

@@ -39,7 +39,8 @@ export const hasPassedChecks = ({ state, runsInPart }: ServiceView['replicas'][n
   state === 'healthy' || runsInPart === true;
 
 /** A global service does not wait for its offline nodes, which catch up. No service waits for a missing device. */
-export function isRolledOut({ state, spec, version, replicas, unplaced, stalled }: ServiceView): boolean {
+export function isRolledOut({ state, spec, version, replicas, unplaced, stalled, pendingOn }: ServiceView): boolean {
+  if (pendingOn !== undefined) return false;
   if (spec.replicas === 0 || (unplaced ?? stalled) != null) return state === 'healthy';
   const isDone = (each: ServiceView['replicas'][number]): boolean =>
     hasPassedChecks(each) && each.version === version && each.isMonitored !== true;

@@ -50,6 +50,8 @@ const placedReplica = z.object({
   earlier: z.string().optional(),
   /** It was updated, and has not been healthy for long enough yet. */
   isMonitored: z.boolean().optional(),
+  /** It has the new version, but a missing device has kept it from trying a container that the update changes. */
+  isPartlyTried: z.boolean().optional(),
   /** The last update that failed here. It is not repeated within that `attempt` of the definition. */
   undone: z
     .object({ version: z.string(), reason: z.string(), withData: z.boolean(), attempt: z.int().optional() })

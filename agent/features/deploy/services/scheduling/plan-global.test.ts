@@ -121,3 +121,25 @@ test('a pin ends with the approval of its version', () => {
   expect(updated(planGlobal(pinned))).toEqual([1]);
   expect(updated(planGlobal({ ...pinned, mayRun: (version) => version === 'new' }))).toEqual([0, 1]);
 });
+
+const partial = { withholdsChange: true };
+const offline = { standing: 'lost', condition: 'unknown' };
+
+test.each([
+  ['is not chosen as the first stage', [partial], {}, [1], []],
+  ['does not pass for the first stage', [{ ...partial, version: 'new' }], {}, [0, 1], []],
+  ['follows a node that has passed', [partial, { version: 'new' }], {}, [0, 1, 2], []],
+  ['goes first if no node has the device', [partial, partial, partial, partial], {}, [0], []],
+  ['does not wait for a hold', [partial, ...Array(3).fill({ isPostponed: true })], {}, [0], []],
+  ['is awaited as the canary', [{ ...partial, version: 'new', isCanary: true }], { canary: '00' }, [0], ['00']],
+  [
+    'is still awaited once it is offline',
+    [{ ...offline, version: 'new', isCanary: true, isPartlyTried: true }],
+    { canary: '00' },
+    [0],
+    ['00'],
+  ],
+])('a node without the device of a changed container %s', (_, replicas, policy, expected, awaited) => {
+  const next = planGlobal(situation(4, replicas, { policy }));
+  expect([updated(next), next.awaited, next.proven]).toEqual([expected, awaited, ['old']]);
+});

@@ -43,11 +43,14 @@ export interface GlobalPlan extends Plan {
 }
 
 const isUp = ({ standing }: Replica): boolean => standing === 'up';
+const triesAll = ({ withholdsChange, isPartlyTried }: Replica): boolean =>
+  withholdsChange !== true && isPartlyTried !== true;
 const hasFailed = (replica: Replica): boolean =>
   replica.rejection !== undefined || replica.condition === 'looping' || isRelapsing(replica);
 
 export function planGlobal(situation: GlobalSituation): GlobalPlan {
   const step = new Step(situation);
+  step.markPartlyTried();
   step.judgeReplicas();
   step.judgeVersion();
   step.removeUnmatched();
@@ -79,6 +82,17 @@ class Step {
   get #target(): string {
     const { version } = this.#situation;
     return this.#failed.includes(version) ? (this.#proven[0] ?? version) : version;
+  }
+
+  /** The mark outlasts an absence of the node, and the start of a container whose device has returned. */
+  markPartlyTried(): void {
+    const { version, policy } = this.#situation;
+    const isOnTrial = this.#target === version && (this.#proven[0] ?? version) !== version;
+    this.#replicas = this.#replicas.map((replica) => {
+      const staysMarked = replica.isPartlyTried === true && !isHealthyFor(replica, policy.updateMonitorMs);
+      const isPartial = replica.withholdsChange === true || staysMarked;
+      return { ...replica, isPartlyTried: isOnTrial && replica.version === version && isPartial };
+    });
   }
 
   judgeReplicas(): void {
@@ -131,12 +145,16 @@ class Step {
     if (this.#proven.length === 0 && updated.some(isConvincing)) this.#proven = [target];
     if ((this.#proven[0] ?? target) === target) return this.#update(outdated);
 
-    const hasPassed = updated.some(({ isMonitored }) => isMonitored !== true);
+    // A replica that leaves out a changed container proves the version only if no other node could try that.
+    const canTryAll = untried.some((replica) => triesAll(replica) && !this.#pins.has(replica.node));
+    const canProve = (replica: Replica): boolean => triesAll(replica) || !canTryAll;
+    const proving = updated.filter(canProve);
+    const hasPassed = proving.some(({ isMonitored }) => isMonitored !== true);
     // The version may be why its first nodes are gone.
-    const first = updated.length > 0 ? updated : untried.filter(({ isCanary }) => isCanary);
+    const first = proving.length > 0 ? proving : untried.filter(({ isCanary }) => isCanary);
     const isAvailable = (replica: Replica): boolean =>
-      updated.length > 0 ? isUp(replica) : outdated.includes(replica);
-    if (!hasPassed && !first.some(isAvailable) && !this.#canDoWithout(updated, outdated)) this.#awaited = first;
+      proving.length > 0 ? isUp(replica) : outdated.includes(replica);
+    if (!hasPassed && !first.some(isAvailable) && !this.#canDoWithout(proving, outdated)) this.#awaited = first;
     if (this.#awaited.length > 0) return;
     // A replica that fails anyway says nothing about the version, so it follows once that is proven.
     const telling = outdated.filter(
@@ -147,7 +165,10 @@ class Step {
       isPostponed !== true || (isCanary === true && !hasPassed);
     const pending = (telling.length > 0 || hasPassed ? telling : outdated).filter(isInTurn);
     const present = updated.filter(({ standing }) => standing !== 'lost');
-    if (pending.length > 0) this.#update(nextStage([...present, ...pending], target, policy));
+    const mayGoFirst = (replica: Replica): boolean => canProve(replica) || replica.isCanary === true;
+    const isFirstStage = !hasPassed && pending.some(mayGoFirst);
+    const staged = [...present, ...pending].filter((replica) => !isFirstStage || mayGoFirst(replica));
+    if (pending.length > 0) this.#update(nextStage(staged, target, policy));
     else if (hasPassed && present.every(({ isMonitored }) => isMonitored !== true))
       this.#proven = withFirst(target, this.#proven);
   }
@@ -164,11 +185,12 @@ class Step {
   }
 
   result(): GlobalPlan {
-    const replicas = this.#replicas.map(({ node, version, earlier, isMonitored, undone }) => ({
+    const replicas = this.#replicas.map(({ node, version, earlier, isMonitored, isPartlyTried, undone }) => ({
       node,
       version,
       ...(earlier !== undefined && { earlier }),
       ...(isMonitored === true && { isMonitored }),
+      ...(isPartlyTried === true && { isPartlyTried }),
       ...(undone && { undone }),
     }));
     // A pinned node that was in its stage may have returned to the earlier version.

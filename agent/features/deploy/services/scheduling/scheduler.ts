@@ -31,6 +31,8 @@ import { interruptionByMove } from '#agent/features/cluster/holds/public/interru
 import { interruptionByUpdate } from '../cluster/interruptions.ts';
 import { Postponements, type Verdicts, withoutPostponedUpdate } from './postponements.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
+import { containerChanges } from '../replicas/container-changes.ts';
+import type { ServiceSpec } from '../public/spec.ts';
 import { nextArrival } from '../placement/arrival.ts';
 
 const REASON_CHARACTERS_MAX = 500;
@@ -147,9 +149,11 @@ export class Scheduler {
     const running = before.replicas.map((each) =>
       withoutPostponedUpdate(each, statusIn(responses.get(each.node), name, each.version), before),
     );
+    const proven = known.get(before.proven[0] ?? wanted)?.spec;
     const observed = running.map((each) => ({
       ...this.#observe(each, known.get(each.version), responses.get(each.node)),
       isCanary: canariesOf(spec).some((selector) => selects(selector, this.#parts.nodes.find(each.node))),
+      withholdsChange: withholdsChange(statusIn(responses.get(each.node), name, each.version), proven, spec),
       isPostponed: verdicts.get(each.node) === true,
     }));
     const situation = {
@@ -313,6 +317,16 @@ export class Scheduler {
 
 function statusIn(report: NodeReport | undefined, name: string, version: string): ReplicaStatus | undefined {
   return report?.replicas.find((each) => each.name === name && each.version === version);
+}
+
+function withholdsChange(
+  status: ReplicaStatus | undefined,
+  before: ServiceSpec | undefined,
+  after: ServiceSpec,
+): boolean {
+  if (status?.withheld === undefined) return false;
+  const { kept, removed } = containerChanges(before, after);
+  return status.withheld.some(({ container }) => !kept.includes(container) && !removed.includes(container));
 }
 
 /** Adds to a plan the definitions that it needs, and why its versions failed. */

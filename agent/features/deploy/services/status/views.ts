@@ -9,7 +9,7 @@ import type { Parts } from '../cluster/parts.ts';
 import { stallOf } from './problems.ts';
 import type { Definition } from '../records/records.ts';
 import { versionOf, isGlobal } from '../public/versions.ts';
-import { whyIncomplete } from '../cluster/global-services.ts';
+import { nodesAwaitingReplica, whyIncomplete } from '../cluster/global-services.ts';
 import { describeWithheld, replicasWanted } from '../public/state-words.ts';
 import { isAway } from '#agent/platform/peers/absence.ts';
 
@@ -49,8 +49,11 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   const version = versionOf(spec);
   const stalled = stallOf(parts, entry)?.why ?? null;
   const { pinned, stoppedOn = [] } = records.placementOf(name);
+  // Both read the placement at once, so that a replica that is assigned meanwhile is in one of them.
+  const placed = records.placementOf(name).replicas;
+  const pendingOn = await nodesAwaitingReplica(parts, name, spec, reports);
   const replicas = await Promise.all(
-    records.placementOf(name).replicas.map(async (replica) => {
+    placed.map(async (replica) => {
       const report = await reports(replica.node);
       const unreported: Omit<ReplicaStatus, 'version'> = {
         state: report === undefined ? 'unreachable' : 'starting',
@@ -100,6 +103,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     links: parts.publisher.linksOf(name, spec, replicas[0]?.page),
     replicas: replicas.sort((a, b) => a.node.localeCompare(b.node)),
     ...(stoppedOn.length > 0 && { stoppedOn: stoppedOn.flatMap((node) => nodes.find(node)?.name ?? []) }),
+    ...(pendingOn.length > 0 && { pendingOn: [...pendingOn] }),
     unplaced,
     stalled,
     author: author === undefined ? null : describePrincipal(author),
@@ -125,6 +129,7 @@ function stateOf({
   replicas: all,
   unplaced,
   stalled,
+  pendingOn,
 }: Omit<ServiceView, 'state'>): ServiceView['state'] {
   const present = all.filter((each) => each.isAway !== true);
   const replicas = isGlobal(spec) && present.length > 0 ? present : all;
@@ -140,5 +145,6 @@ function stateOf({
     replicas.some((each) => (each.version !== version && each.isPinned !== true) || each.isMonitored === true)
   )
     return 'updating';
+  if (pendingOn !== undefined) return 'starting';
   return replicas.filter(({ state }) => state === 'healthy').length === wanted ? 'healthy' : 'starting';
 }
