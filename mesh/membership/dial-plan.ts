@@ -266,7 +266,7 @@ export class DialPlan {
   }
 
   /** Requests a link to check whether the member is alive. An absent member keeps its slower schedule. */
-  wish(id: string, now: Millis): void {
+  requestProbeLink(id: string, now: Millis): void {
     const entry = this.#targets.get(`member ${id}`);
     if (entry === undefined || entry.linked || isAbsent(entry)) return;
     entry.dueAt = Math.min(entry.dueAt, now);

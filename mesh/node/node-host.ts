@@ -71,7 +71,7 @@ export class NodeHost implements SessionHost {
   }
 
   ownResolution(): SignedObject | null {
-    return this.#deps.resolutions.ownWord();
+    return this.#deps.resolutions.ownResolution();
   }
 
   establishedOf(aid: Aid): Established | undefined {

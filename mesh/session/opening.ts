@@ -141,7 +141,7 @@ export class Opening {
     const expected = this.#expected();
     if (frame.type !== expected) {
       const wanted = expected === undefined ? 'nothing' : messageTypeName(expected);
-      return this.#turn('FRAME_TYPE', `${messageTypeName(frame.type)} where ${wanted} was expected`);
+      return this.#refuseWith('FRAME_TYPE', `${messageTypeName(frame.type)} where ${wanted} was expected`);
     }
     switch (frame.type) {
       case MESSAGE_TYPE.HELLO:
@@ -198,16 +198,16 @@ export class Opening {
     if (sealed) {
       plaintext = this.#channel?.open(frame);
       if (plaintext === undefined) {
-        this.#turn('AEAD_FAIL', 'a sealed frame does not open');
+        this.#refuseWith('AEAD_FAIL', 'a sealed frame does not open');
         return undefined;
       }
     } else if (frame.type === MESSAGE_TYPE.ACCEPT || (this.#channel !== null && frame.type !== MESSAGE_TYPE.REJECT)) {
-      this.#turn('AEAD_FAIL', `${messageTypeName(frame.type)} in the clear`);
+      this.#refuseWith('AEAD_FAIL', `${messageTypeName(frame.type)} in the clear`);
       return undefined;
     }
     const wrong = checkHeader(frame, this.#received);
     if (wrong !== undefined || (frame.flags & FLAG.BATCH) !== 0) {
-      this.#turn(wrong?.code ?? 'FRAME_FLAGS', wrong?.why ?? 'a batch before the session is open');
+      this.#refuseWith(wrong?.code ?? 'FRAME_FLAGS', wrong?.why ?? 'a batch before the session is open');
       return undefined;
     }
     this.#received += 1;
@@ -220,7 +220,7 @@ export class Opening {
     return frame;
   }
 
-  #turn(code: RefusalCode, why: string): void {
+  #refuseWith(code: RefusalCode, why: string): void {
     this.#refuse({ kind: 'refuse', code, why });
   }
 
@@ -237,7 +237,7 @@ export class Opening {
   #onReject(plaintext: Uint8Array, sealed: boolean): void {
     const decoded = decodeMessage(MESSAGE_TYPE.REJECT, plaintext);
     if (decoded.kind === 'refused' || decoded.message.kind !== 'reject')
-      return this.#turn('RMP_INVALID', 'a REJECT does not decode');
+      return this.#refuseWith('RMP_INVALID', 'a REJECT does not decode');
     this.#stage = 'over';
     this.#session.rejected(decoded.message, sealed);
   }
@@ -245,10 +245,11 @@ export class Opening {
   #onHello(frame: Frame, plaintext: Uint8Array): void {
     const hello = this.#decodeHello(plaintext);
     if (hello === undefined) return;
-    if (hello.answer) return this.#turn('RMP_INVALID', 'a HELLO that answers nothing');
+    if (hello.answer) return this.#refuseWith('RMP_INVALID', 'a HELLO that answers nothing');
     const reflected = this.#host.recognize(this.#session, hello.random);
     if (reflected !== undefined) return this.#refuse(reflected);
-    if (!hello.versions.includes(PROTOCOL_VERSION)) return this.#turn('VERSION_FLOOR', versionAdvice(hello.versions));
+    if (!hello.versions.includes(PROTOCOL_VERSION))
+      return this.#refuseWith('VERSION_FLOOR', versionAdvice(hello.versions));
     this.mode = hello.mode;
     this.tokenId = hello.tokenId?.slice() ?? null;
     const verdict = this.#host.onHello(this.#session, hello);
@@ -274,10 +275,10 @@ export class Opening {
     const [version] = hello.versions;
     const reflected = this.#host.recognize(this.#session, hello.random);
     if (reflected !== undefined) return this.#refuse(reflected);
-    if (!hello.answer) return this.#turn('RMP_INVALID', 'the answer to our HELLO is not one');
+    if (!hello.answer) return this.#refuseWith('RMP_INVALID', 'the answer to our HELLO is not one');
     // Check the version first, because another version may define the other fields differently.
-    if (version !== PROTOCOL_VERSION) return this.#turn('VERSION_FLOOR', versionAdvice(hello.versions));
-    if (hello.mode !== this.mode) return this.#turn('RMP_INVALID', 'the answer to our HELLO is not one');
+    if (version !== PROTOCOL_VERSION) return this.#refuseWith('VERSION_FLOOR', versionAdvice(hello.versions));
+    if (hello.mode !== this.mode) return this.#refuseWith('RMP_INVALID', 'the answer to our HELLO is not one');
     const turned = this.#host.onHelloAnswer(this.#session, hello);
     if (turned !== undefined) return this.#refuse(turned);
     this.#begin(concat(PROLOGUE, this.#ownHello, bytesOf(frame)), this.mode === 1 ? this.#options.psk : null);
@@ -287,12 +288,12 @@ export class Opening {
 
   #decodeHello(plaintext: Uint8Array): Hello | undefined {
     if (plaintext.length > HELLO_BYTES_MAX) {
-      this.#turn('FRAME_SIZE', `a HELLO of ${plaintext.length} bytes exceeds the limit of ${HELLO_BYTES_MAX}`);
+      this.#refuseWith('FRAME_SIZE', `a HELLO of ${plaintext.length} bytes exceeds the limit of ${HELLO_BYTES_MAX}`);
       return undefined;
     }
     const decoded = decodeMessage(MESSAGE_TYPE.HELLO, plaintext);
     if (decoded.kind === 'refused' || decoded.message.kind !== 'hello') {
-      this.#turn('RMP_INVALID', decoded.kind === 'refused' ? decoded.why : 'not a HELLO');
+      this.#refuseWith('RMP_INVALID', decoded.kind === 'refused' ? decoded.why : 'not a HELLO');
       return undefined;
     }
     this.peerVersion = advertisedVersion(decoded.message.features);
@@ -319,9 +320,9 @@ export class Opening {
     if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session))
       return this.#defer('too many handshakes from unknown machines');
     const read = this.#noise().read(message);
-    if (read.kind === 'failed') return this.#turn(this.mode === 1 ? 'TOKEN_BAD' : 'HS_FAIL', read.why);
+    if (read.kind === 'failed') return this.#refuseWith(this.mode === 1 ? 'TOKEN_BAD' : 'HS_FAIL', read.why);
     if (this.mode === 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('too many handshakes');
-    if (read.payload.length > 0) return this.#turn('HS_FAIL', 'the first handshake message carries a payload');
+    if (read.payload.length > 0) return this.#refuseWith('HS_FAIL', 'the first handshake message carries a payload');
     this.#send(
       MESSAGE_TYPE.HS2,
       this.#noise().write((hash) => this.#payload('responder', hash, null)),
@@ -361,10 +362,10 @@ export class Opening {
   #onAccept(plaintext: Uint8Array): void {
     const decoded = decodeMessage(MESSAGE_TYPE.ACCEPT, plaintext);
     if (decoded.kind === 'refused' || decoded.message.kind !== 'accept')
-      return this.#turn('RMP_INVALID', 'an ACCEPT does not decode');
+      return this.#refuseWith('RMP_INVALID', 'an ACCEPT does not decode');
     this.#theirs = decoded.message;
     if (!this.#options.initiator) return this.#finish();
-    if (this.#peer === null) return this.#turn('HS_FAIL', 'accepted by nobody');
+    if (this.#peer === null) return this.#refuseWith('HS_FAIL', 'accepted by nobody');
     this.#stage = 'judging';
     this.#judged(this.#host.onAccepted(this.#session, this.#peer, decoded.message));
   }
@@ -384,7 +385,7 @@ export class Opening {
     const link = this.#link;
     const theirs = this.#theirs;
     if (peer === null || channel === null || link === null || theirs === null)
-      return this.#turn('HS_FAIL', 'the handshake is incomplete');
+      return this.#refuseWith('HS_FAIL', 'the handshake is incomplete');
     this.#stage = 'over';
     this.#session.open(peer, channel, link, theirs);
   }
@@ -419,7 +420,7 @@ export class Opening {
   #read(message: Uint8Array): HandshakePayload | undefined {
     const read = this.#noise().read(message);
     if (read.kind === 'failed') {
-      this.#turn(
+      this.#refuseWith(
         'HS_FAIL',
         `${read.why}: it was not made for this handshake, as when a recorded one is replayed, or it was changed on the way`,
       );
@@ -427,7 +428,7 @@ export class Opening {
     }
     const decoded = decodeHandshakePayload(read.payload);
     if (decoded.kind === 'ok') return decoded.message;
-    this.#turn(decoded.code, decoded.why);
+    this.#refuseWith(decoded.code, decoded.why);
     return undefined;
   }
 
@@ -486,10 +487,10 @@ export class Opening {
   #onLogFetch(plaintext: Uint8Array): void {
     const decoded = decodeMessage(MESSAGE_TYPE.EST_FETCH, plaintext);
     if (decoded.kind === 'refused' || decoded.message.kind !== 'est-fetch')
-      return this.#turn('RMP_INVALID', 'an EST_FETCH does not decode');
+      return this.#refuseWith('RMP_INVALID', 'an EST_FETCH does not decode');
     const answer = this.#ownLog.answer(decoded.message, this.#host.self.established);
     if (answer === undefined)
-      return this.#turn('NOT_PERMITTED', 'it asks for another log than ours, or for the same events again');
+      return this.#refuseWith('NOT_PERMITTED', 'it asks for another log than ours, or for the same events again');
     this.#send(MESSAGE_TYPE.EST, encodeMessage(answer), this.#channel);
   }
 
@@ -501,12 +502,12 @@ export class Opening {
     const unproved = this.#unproved;
     const decoded = decodeMessage(MESSAGE_TYPE.EST, plaintext);
     if (unproved === null || decoded.kind === 'refused' || decoded.message.kind !== 'est')
-      return this.#turn('RMP_INVALID', 'an EST does not decode');
+      return this.#refuseWith('RMP_INVALID', 'an EST does not decode');
     // Each piece of a stranger's log is charged like a handshake, because it must be verified.
     if (!this.#options.initiator && !this.#host.maySpendHandshake(this.#session))
-      return this.#turn('RATE_LIMIT', 'no budget left for long logs');
+      return this.#refuseWith('RATE_LIMIT', 'no budget left for long logs');
     const why = unproved.log.take(decoded.message);
-    if (why !== undefined) return this.#turn('IDENTITY_BAD', why);
+    if (why !== undefined) return this.#refuseWith('IDENTITY_BAD', why);
     if (!unproved.log.isComplete) return this.#askForLog(unproved.log);
     this.#unproved = null;
     this.#examine(unproved.role, unproved.payload, unproved.log.events);

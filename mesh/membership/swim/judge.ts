@@ -26,7 +26,7 @@ export interface Verdicts {
   /** Updates to gossip. */
   readonly news: Update[];
   /** Members to probe at once, because another member suspects them. */
-  readonly lookInto: string[];
+  readonly toProbe: string[];
 }
 
 export class Judge {
@@ -71,8 +71,8 @@ export class Judge {
   /** Returns and clears the accumulated effects. */
   take(): Verdicts {
     const taken = this.#verdicts;
-    const { changes, unstable, news, lookInto } = taken;
-    if (changes.length + unstable.length + news.length + lookInto.length > 0) this.#verdicts = empty();
+    const { changes, unstable, news, toProbe } = taken;
+    if (changes.length + unstable.length + news.length + toProbe.length > 0) this.#verdicts = empty();
     return taken;
   }
 
@@ -237,7 +237,7 @@ export class Judge {
         if (row.state !== 'suspect') this.#become(id, row, 'up', now, 'heard of');
       }
       row.accusers = [...row.accusers, by];
-      this.#verdicts.lookInto.push(id);
+      this.#verdicts.toProbe.push(id);
       if (
         row.own === 'nothing' &&
         now - row.heardAt < LIMITS.heardMs &&
@@ -272,7 +272,7 @@ export class Judge {
         this.#become(id, row, forGood ? 'left' : 'stopped', now, forGood ? 'left the mesh' : 'shut down cleanly');
       else {
         row.accusers = [...new Set([...row.accusers, from])];
-        this.#verdicts.lookInto.push(id);
+        this.#verdicts.toProbe.push(id);
         this.#suspect(id, row, now, 'another member reports that it shut down');
       }
     });
@@ -398,5 +398,5 @@ function caseOf(row: Row, now: Millis): Case {
 }
 
 function empty(): Verdicts {
-  return { changes: [], unstable: [], news: [], lookInto: [] };
+  return { changes: [], unstable: [], news: [], toProbe: [] };
 }

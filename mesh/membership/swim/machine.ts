@@ -217,10 +217,10 @@ export class Swim {
 
   /** Turns the judge's effects into gossip, state changes and probes. */
   #settle(now: Millis): void {
-    const { changes, unstable, news, lookInto } = this.#judge.take();
+    const { changes, unstable, news, toProbe } = this.#judge.take();
     for (const update of news)
       if (update.kind !== 'accuse' || !this.#isolation.holds(now)) this.#news.add(update, null);
-    for (const id of lookInto)
+    for (const id of toProbe)
       if (this.#watches(id) && this.#table.peek(id).own === 'nothing') this.#prober.begin(id, now, true);
     for (const change of changes) if (!this.#isHere(change.id)) this.#prober.drop(change.id);
     this.#out.changes.push(...changes);

@@ -53,7 +53,7 @@ export class ConflictResolver {
       );
     const original = contest.holders.find((other) => other !== holder) ?? holder;
     const machines = { copy: holder.digest, original: original.digest };
-    if (member.text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
+    if (member.text === this.#node.self.text && this.#deps.copies.roleOfThisMachine(machines) === 'copy')
       return this.#node.refuse(
         id,
         'RN-MESH-046',

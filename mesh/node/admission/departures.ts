@@ -237,7 +237,7 @@ export class Departures {
   #abandon(id: number, mesh: MeshState): void {
     if (this.#deps.proposals.hasQuorum(mesh))
       return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
-    this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderWords(mesh)})`);
+    this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderReason(mesh)})`);
   }
 
   /** Leaves without a log entry. The mesh shows this node as down until a user removes it. */

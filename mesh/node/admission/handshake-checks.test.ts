@@ -135,7 +135,7 @@ describe('a joining node', () => {
 
   test('ends the handshake if it does not believe the welcome', () => {
     const doubt = { kind: 'refuse', code: 'HS_FAIL' };
-    const { checks, session } = setUp({ ledger: null, joining: { joiner: { mode: 1 }, believeWelcome: () => doubt } });
+    const { checks, session } = setUp({ ledger: null, joining: { joiner: { mode: 1 }, acceptWelcome: () => doubt } });
     expect(checks.onAccepted(session, bob, {})).toBe(doubt);
   });
 
@@ -171,7 +171,7 @@ describe('a joining node', () => {
     const { node, deps, actions } = nodeWith(null, { node: { self: ada } });
     const joining = new Joining(node, deps());
     joining.startJoin(null, { mode: 'request', mesh: meshName, expect: null, peers: [] });
-    expect(joining.believeWelcome(bytes, bob)).toMatchObject(expected);
+    expect(joining.acceptWelcome(bytes, bob)).toMatchObject(expected);
     expect(actions()).not.toContain('replica.becomeMember');
   });
 });

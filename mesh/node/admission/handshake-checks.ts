@@ -268,7 +268,7 @@ export class HandshakeChecks {
     const turnedAway = this.#checkMember(session, peer, payload) ?? this.#checkTarget(context, peer);
     if (turnedAway !== undefined) return turnedAway;
     this.#deps.rotations.onProved(session, peer);
-    if (payload.settlement !== undefined) this.#deps.resolutions.onWord(peer, payload.settlement);
+    if (payload.settlement !== undefined) this.#deps.resolutions.onOwnResolution(peer, payload.settlement);
     const duplicate = this.#replaceRelayed(context, peer) ?? this.#checkDuplicate(session, peer);
     if (duplicate !== undefined) return duplicate;
     context.ourBlock = this.#deps.history.blockFor(this.#node.peerOf(peer.aid));
@@ -302,7 +302,7 @@ export class HandshakeChecks {
     const turnedAway = this.#checkMember(session, peer, payload) ?? this.#checkTarget(context, peer);
     if (turnedAway !== undefined) return turnedAway;
     this.#deps.rotations.onProved(session, peer);
-    if (payload.settlement !== undefined) this.#deps.resolutions.onWord(peer, payload.settlement);
+    if (payload.settlement !== undefined) this.#deps.resolutions.onOwnResolution(peer, payload.settlement);
     const duplicate = this.#checkDuplicate(session, peer);
     if (duplicate !== undefined) return duplicate;
     return this.#deps.history.resume(
@@ -334,7 +334,7 @@ export class HandshakeChecks {
       if (joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');
       if (joiner.mode === 2 && accept.role === 'lobby')
         return this.#deps.joining.enterLobbyAsGuest(context, peer, accept, joiner);
-      const refusal = this.#deps.joining.believeWelcome(accept.proof, peer);
+      const refusal = this.#deps.joining.acceptWelcome(accept.proof, peer);
       if (refusal !== undefined) return refusal;
     }
     return this.#deps.history.resume(context, peer, accept.resume, null, null);

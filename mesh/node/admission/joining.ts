@@ -86,7 +86,7 @@ export class Joining {
   }
 
   /** Verifies a welcome: the expected mesh's genesis, and this node's membership record signed by a voter. */
-  believeWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Rejection | undefined {
+  acceptWelcome(bytes: Uint8Array | null, peer: PeerIdentity): Rejection | undefined {
     const joiner = this.#joiner;
     const decoded = bytes === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, bytes);
     if (joiner === null || decoded === undefined || decoded.kind === 'refused' || decoded.message.kind !== 'welcome')
@@ -108,7 +108,7 @@ export class Joining {
     if (meshName !== null && genesis.name !== meshName)
       return rejection('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
     this.#deps.replica.becomeMember(verdict.mesh, verdict.recordBytes, { ...EMPTY_LOG, intact: true });
-    this.#node.mesh?.believeHost(peer.aid, peer.established.head, Math.floor(this.#node.now.wall));
+    this.#node.mesh?.addProvisionalHost(peer.aid, peer.established.head, Math.floor(this.#node.now.wall));
     this.#node.fx.persist({ kind: 'document', name: 'membership', record: encodeMessage({ ...message }) });
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: null });
     this.#node.event(

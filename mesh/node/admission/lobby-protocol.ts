@@ -94,7 +94,7 @@ export class LobbyProtocol {
     }
     if (context.lobby !== 'guest') return;
     if (message.kind === 'welcome') {
-      const refusal = this.#deps.joining.believeWelcome(encodeMessage(message), peer);
+      const refusal = this.#deps.joining.acceptWelcome(encodeMessage(message), peer);
       if (refusal !== undefined) {
         session.refuse(refusal);
         return;

@@ -173,7 +173,7 @@ test.each([
   const holders = ['10.0.0.1', '10.0.0.2'].map((address) => ({ address, macs: [], meaning: ada.boot }));
   const resolver = new ConflictResolver(
     node,
-    deps({ conflicts: { conflictOf: () => ({ holders }) }, copies: { weAre: () => 'copy' } }),
+    deps({ conflicts: { conflictOf: () => ({ holders }) }, copies: { roleOfThisMachine: () => 'copy' } }),
   );
   resolver.settle(1, 'ada', copy, mesh);
   expect([said, actions()]).toEqual([[expect.stringContaining(why)], []]);

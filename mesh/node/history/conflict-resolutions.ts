@@ -58,7 +58,7 @@ export class ConflictResolutions {
   #onResolved(member: Member, machines: ResolvedMachines | null): void {
     const { text, name } = member;
     this.#deps.conflicts.over(text);
-    if (machines !== null && text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
+    if (machines !== null && text === this.#node.self.text && this.#deps.copies.roleOfThisMachine(machines) === 'copy')
       return this.#giveUp(`the owner declared this machine the copy of ${name}`, 'copy');
     this.#node.event(
       'IDENTITY_SETTLED',
@@ -153,7 +153,7 @@ export class ConflictResolutions {
   }
 
   /** Records that a member refused this machine because another machine is using the same identity. */
-  keptOut(): void {
+  onIdentityInUse(): void {
     this.#isRefused = true;
   }
 
@@ -161,7 +161,7 @@ export class ConflictResolutions {
    * Returns the resolution about its own identity that this node, as a refused sole voter, sends in handshakes;
    * otherwise null. The copy holds the links, so no other node could deliver the entry.
    */
-  ownWord(): SignedObject | null {
+  ownResolution(): SignedObject | null {
     const { mesh, self } = this.#node;
     if (!this.#isRefused || mesh === null || mesh.log.config.voters.join() !== self.text) return null;
     return this.newestAbout(self.aid)[0] ?? null;
@@ -172,7 +172,7 @@ export class ConflictResolutions {
    * key, so the resolution is accepted only once, and only if its term is not behind the local log's. The log is then
    * taken from the machine that sent the resolution (C-41).
    */
-  onWord(peer: PeerIdentity, word: SignedObject): void {
+  onOwnResolution(peer: PeerIdentity, word: SignedObject): void {
     const { crypto, mesh } = this.#node;
     const known = this.#node.peers.get(peer.text);
     if (mesh === null || known === undefined || mesh.log.config.voters.join() !== peer.text) return;
@@ -226,7 +226,7 @@ export class ConflictResolutions {
   }
 
   #isCopyBy(machines: ResolvedMachines | undefined): boolean {
-    return machines !== undefined && this.#deps.copies.weAre(machines) === 'copy';
+    return machines !== undefined && this.#deps.copies.roleOfThisMachine(machines) === 'copy';
   }
 
   /**

@@ -37,7 +37,7 @@ export class KnownCopies {
    * Returns whether this machine is the copy, the original or neither in a resolution. Both machines share the boots
    * from before the copy was made, so the latest matching boot decides.
    */
-  weAre(machines: ResolvedMachines): 'copy' | 'original' | 'neither' {
+  roleOfThisMachine(machines: ResolvedMachines): 'copy' | 'original' | 'neither' {
     const past = [...this.#node.options.ownBoots, bootDigest(this.#node.crypto, this.#node.self.bootObject)].reverse();
     for (const own of past) {
       if (bytesEqual(own, machines.copy)) return 'copy';

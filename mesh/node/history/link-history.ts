@@ -196,7 +196,8 @@ export class LinkHistory {
     if (sending.kind === 'mismatch') {
       // One end's record is wrong, and neither can prove it. A new incarnation restarts this node's direction; a dishonest peer can force that at most once an
       // hour. On the first mismatch, let the peer recheck its record.
-      if (peer.mismatched) this.#deps.selfEvidence.beginAnew(`${this.#node.nameOf(peer.text)}: ${sending.why}`);
+      if (peer.mismatched)
+        this.#deps.selfEvidence.startNewIncarnation(`${this.#node.nameOf(peer.text)}: ${sending.why}`);
       peer.mismatched = true;
       return rejection('CHAIN_MISMATCH', sending.why);
     }

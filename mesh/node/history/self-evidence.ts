@@ -101,7 +101,7 @@ export class SelfEvidence {
     const { crypto, mesh, self } = this.#node;
     // A node without a mesh cannot be in conflict.
     if (mesh === null) return;
-    this.#deps.resolutions.keptOut();
+    this.#deps.resolutions.onIdentityInUse();
     for (const object of evidence) {
       const boot = verifyBoot(crypto, self.established, object);
       if (boot === undefined) continue;
@@ -114,7 +114,10 @@ export class SelfEvidence {
       }
       // The other machine has the same boot event, so memory was cloned. If both machines signed in this incarnation,
       // the identity would be convicted, so start a new incarnation.
-      if (this.beginAnew(`${name} has a live link to another machine in this very run: its memory was copied`)) return;
+      if (
+        this.startNewIncarnation(`${name} has a live link to another machine in this very run: its memory was copied`)
+      )
+        return;
       if (mesh.isVoter(by.text))
         this.#deps.conflicts.markOwnConflict(
           `another live machine uses this identity, in this very run, as ${name} says`,
@@ -162,7 +165,7 @@ export class SelfEvidence {
     if (code !== 'CHAIN_MISMATCH' || !mayBelieve || known === undefined) return;
     this.#deps.rechecks.beginFor(
       known,
-      () => void this.beginAnew(`${this.#node.nameOf(peer.text)} holds another account of our history`),
+      () => void this.startNewIncarnation(`${this.#node.nameOf(peer.text)} holds another account of our history`),
     );
   }
 
@@ -211,7 +214,7 @@ export class SelfEvidence {
    * Starts a higher incarnation on a peer's unproven claim, with back-off for repeats (H-31). Returns whether a new
    * incarnation was started.
    */
-  beginAnew(why: string): boolean {
+  startNewIncarnation(why: string): boolean {
     const restores = restoresInARow(this.#node.options.statements ?? [], this.#node.self.boot);
     if (this.#node.health.contested !== null || this.#node.now.mono - this.#node.startedAt < hearsayWaitMs(restores))
       return false;

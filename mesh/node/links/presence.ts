@@ -189,7 +189,7 @@ export class Presence {
     for (const { to, message } of send) this.#sendSwim(to, message);
     for (const change of changes) this.#onChange(change);
     for (const flip of unstable) this.#onStability(flip.id, flip.unstable);
-    for (const id of dial) this.#node.dials.wish(id, this.#node.now.mono);
+    for (const id of dial) this.#node.dials.requestProbeLink(id, this.#node.now.mono);
   }
 
   #sendSwim(to: string, message: SwimMessage): void {

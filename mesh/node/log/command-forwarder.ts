@@ -81,7 +81,7 @@ export class CommandForwarder {
   forward(id: number, command: GovernedCommand, mesh: MeshState): void {
     if (!this.#deps.proposals.hasQuorum(mesh)) {
       this.#deps.partitions.onRefused(command.kind);
-      return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
+      return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderReason(mesh));
     }
     if (this.#asked.size >= LIMITS.decisionsMax)
       return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands are already waiting for a response`);
@@ -226,7 +226,7 @@ export class CommandForwarder {
   }
 
   #words(mesh: MeshState): string {
-    const words = this.#deps.proposals.noLeaderWords(mesh);
+    const words = this.#deps.proposals.noLeaderReason(mesh);
     const { leader } = mesh.log;
     return leader !== null && !words.startsWith('read-only')
       ? `the leader, ${this.#node.nameOf(leader)}, is unreachable from this node`
@@ -292,7 +292,7 @@ export class CommandForwarder {
     if (!mesh.log.proposes)
       return refuse(
         this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019',
-        this.#deps.proposals.noLeaderWords(mesh),
+        this.#deps.proposals.noLeaderReason(mesh),
       );
     const id = this.#registerCallback((reply) => {
       if (session.state !== 'open') return;

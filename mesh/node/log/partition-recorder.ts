@@ -99,7 +99,7 @@ export class PartitionRecorder {
 
   /** Records an uncommitted entry that was overwritten. */
   #onDropped({ entry }: SealedEntry): void {
-    const deed = deedOf(entry.kind, entry.body, entry.at, entry.index);
+    const deed = partitionActionOf(entry.kind, entry.body, entry.at, entry.index);
     if (deed === undefined) return;
     this.#dropped = [...this.#dropped, { deed, droppedAt: this.#node.now.wall }].slice(-LIMITS.deedsMax);
     if (this.#account !== null && this.#settlesAt !== NEVER)
@@ -137,7 +137,9 @@ export class PartitionRecorder {
     const quorum = mesh?.log.quorum ?? 1;
     // A side without a quorum decided nothing. Its last entries were committed before the partition.
     const entries = reached < quorum ? [] : (mesh?.log.committed.filter(({ entry }) => entry.index > index) ?? []);
-    const decided = entries.flatMap(({ entry }) => deedOf(entry.kind, entry.body, entry.at, entry.index) ?? []);
+    const decided = entries.flatMap(
+      ({ entry }) => partitionActionOf(entry.kind, entry.body, entry.at, entry.index) ?? [],
+    );
     const refused = this.#refused.filter(({ at }) => at >= since);
     const dropped = this.#dropped.filter(({ droppedAt }) => droppedAt >= since).map(({ deed }) => deed);
     const leader = mesh?.log.leader ?? null;
@@ -157,7 +159,7 @@ export class PartitionRecorder {
 }
 
 /** Describes an entry for the report; undefined for the log's internal entries. */
-function deedOf(kind: string, body: Uint8Array, at: Millis, index: number): PartitionAction | undefined {
+function partitionActionOf(kind: string, body: Uint8Array, at: Millis, index: number): PartitionAction | undefined {
   const isDecision = kind === ENTRY_KINDS.config || decodeChange(kind, body) !== undefined;
   return isDecision ? { what: kind, at, index } : undefined;
 }

@@ -122,7 +122,7 @@ export class Proposals {
     const { mesh } = this.#node;
     const fault =
       this.#fault(mesh, false) ??
-      (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderWords(mesh)));
+      (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderReason(mesh)));
     if (mesh === null || fault !== undefined) return done(fault);
     const key = this.#takeKey();
     this.#waitFor(mesh, key, done);
@@ -164,7 +164,7 @@ export class Proposals {
   #fault(mesh: MeshState | null, despiteConflict: boolean): Refusal | undefined {
     if (mesh === null) return forbidden('this node belongs to no mesh');
     if (mesh.ledger.halted !== null) return { code: 'RN-MESH-111', text: mesh.ledger.halted };
-    if (!mesh.log.proposes) return undecided(this.noLeaderWords(mesh));
+    if (!mesh.log.proposes) return undecided(this.noLeaderReason(mesh));
     const superseded = this.#hooks.keyRefusal();
     if (superseded !== null) return forbidden(superseded);
     const behind = this.#behind(mesh);
@@ -211,7 +211,7 @@ export class Proposals {
   }
 
   /** Explains why there is no leader, with the reachable and required numbers of voters. */
-  noLeaderWords(mesh: MeshState): string {
+  noLeaderReason(mesh: MeshState): string {
     if (!this.hasQuorum(mesh))
       return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
     const { leader } = mesh.log;
@@ -240,7 +240,7 @@ export class Proposals {
         const { code, why } = answer.refusal;
         return this.#settle(
           answer.key,
-          undecided(code === 'not-leader' && mesh !== null ? this.noLeaderWords(mesh) : why),
+          undecided(code === 'not-leader' && mesh !== null ? this.noLeaderReason(mesh) : why),
         );
       }
       // The log will show the result.
@@ -274,7 +274,7 @@ export class Proposals {
       this.#deps.replica.onLog(mesh.log.wake(now));
     if (this.#waiting.size === 0) return;
     this.#checkedAt = now.mono;
-    const words = mesh === null ? 'no mesh' : this.noLeaderWords(mesh);
+    const words = mesh === null ? 'no mesh' : this.noLeaderReason(mesh);
     const isHopeless = mesh !== null && mesh.log.isStranded(now) && !this.hasQuorum(mesh);
     for (const { key, until } of [...this.#waiting.values()])
       if (isHopeless || now.mono >= until)

@@ -82,7 +82,7 @@ export function decodeSplitAccount(bytes: Uint8Array): SplitAccount | undefined 
   const together = readIds(map, 'w');
   const apart = readIds(map, 'a');
   const [reached, all, quorum] = (listField(map, 'v', 3) ?? []).map((value) => intOf(value));
-  const [decided, refused, dropped] = ['d', 'r', 'x'].map((key) => readDeeds(mapField(map, key)));
+  const [decided, refused, dropped] = ['d', 'r', 'x'].map((key) => readActions(mapField(map, key)));
   const leader = map.get('l');
   const leads =
     leader === null ? null : leader instanceof Uint8Array && leader.length === 32 ? aidText(leader) : undefined;
@@ -117,7 +117,7 @@ function readIds(map: RmpMap, key: string): readonly AidText[] | undefined {
   return ids?.length === list?.length ? ids : undefined;
 }
 
-function readDeeds(map: RmpMap | undefined): PartitionActions | undefined {
+function readActions(map: RmpMap | undefined): PartitionActions | undefined {
   const count = map === undefined ? undefined : intField(map, 'n');
   const list = map === undefined ? undefined : listField(map, 'l', LIMITS.deedsMax);
   if (count === undefined || list === undefined) return undefined;

@@ -32,7 +32,7 @@ export function createStoreReplica(
     outage: () => {
       const { mesh } = node;
       if (mesh === null) return undefined;
-      const text = `too few voters are reachable (${proposals.noLeaderWords(mesh)})`;
+      const text = `too few voters are reachable (${proposals.noLeaderReason(mesh)})`;
       return upgradeRefusal(mesh) ?? (proposals.hasQuorum(mesh) ? undefined : { code: STORE_ERRORS.unavailable, text });
     },
     rightsOf: (member) => {

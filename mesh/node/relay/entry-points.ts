@@ -89,7 +89,7 @@ export class EntryPoints {
     }
     const addresses = this.#addresses;
     this.#wakeAt = NEVER;
-    if (addresses.length === 0 || this.#hasWay(addresses)) {
+    if (addresses.length === 0 || this.#hasRoute(addresses)) {
       this.#since = null;
       return;
     }
@@ -120,7 +120,7 @@ export class EntryPoints {
     });
   }
 
-  #hasWay(addresses: readonly Address[]): boolean {
+  #hasRoute(addresses: readonly Address[]): boolean {
     const { mesh, peers, isRemote } = this.#node;
     const { uplink, connections } = this.#deps;
     if (mesh === null) return this.#hooks.joinAttempt()?.lobby !== null;

@@ -174,12 +174,12 @@ export class RelayDialer {
     if (peer.isRemote) return this.#dial(peer, inTurn(this.#deps.reports.watchersOf(peer.text), turn));
     const [offer] = search.offers;
     search.awaitsOffer = offer === undefined;
-    if (offer === undefined) return this.#askAround(peer, turn);
+    if (offer === undefined) return this.#requestRelays(peer, turn);
     search.offers.delete(offer);
     this.#dial(peer, offer);
   }
 
-  #askAround(peer: Peer, turn: number): void {
+  #requestRelays(peer: Peer, turn: number): void {
     const { peers, mesh } = this.#node;
     const linked = [...peers.values()].filter((each) => !each.isRemote && carrierOf(each) !== undefined);
     const rank = ({ text }: Peer): number => (mesh?.isVoter(text) === true ? 0 : 1);

@@ -226,7 +226,7 @@ export class MeshState {
   }
 
   /** Adds the voter that admitted this node as a provisional member, until the log arrives. */
-  believeHost(aid: Aid, establishment: Uint8Array, at: Millis): void {
+  addProvisionalHost(aid: Aid, establishment: Uint8Array, at: Millis): void {
     const meshId = this.mesh.id;
     const voter = aid;
     this.believe(

@@ -84,7 +84,7 @@ export function checkTrustExport(crypto: CryptoPort, json: unknown): ExportVerdi
       checkpoints: sum(both.map((party) => party.part.checkpoints.length)),
       proofs: parts.proofs.length,
     },
-    lines: [...explainTrust(history, profile), ...wordOnly(state.standing, parts.proofs.length)],
+    lines: [...explainTrust(history, profile), ...unprovenClaims(state.standing, parts.proofs.length)],
   };
 }
 
@@ -93,7 +93,7 @@ function numbers(score: Score, level: number, standing: string): string {
 }
 
 /** Returns a note if the document claims a conviction without containing a proof. */
-function wordOnly(standing: string, proofs: number): readonly string[] {
+function unprovenClaims(standing: string, proofs: number): readonly string[] {
   return standing === 'convicted' && proofs === 0
     ? ["It is convicted, but the document contains no proof; this is only the observer's claim."]
     : [];
