@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import type { StepLocks } from '#agent/platform/operations/step-locks.ts';
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { errors } from '#agent/platform/operations/errors.ts';
@@ -161,6 +162,7 @@ export interface Operations {
   follow(id: string, signal: AbortSignal, node?: string): AsyncIterable<Followed>;
   resume(id: string): Promise<void>;
   cancel(id: string): Promise<void>;
+  readonly stepLocks: StepLocks;
   /** What an admin has signed, for a reader who verifies it. Undefined if it is unsigned, or has ended. */
   signed(id: string): { ticket: Ticket; request: OperationRequest; signature: Signature } | undefined;
   /** For the dispatcher: the principal with which a call in an operation's name runs here. */

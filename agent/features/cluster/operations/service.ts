@@ -9,6 +9,7 @@ import { Mandates } from '#agent/platform/operations/mandates.ts';
 import { Records, requestOf } from '#agent/platform/operations/records.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
 import { Runner } from '#agent/platform/operations/runner.ts';
+import { StepLocks } from '#agent/platform/operations/step-locks.ts';
 import { standBy } from '#agent/platform/operations/standbys.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
@@ -59,6 +60,7 @@ export function start(platform: Platform): Service<'operations'> {
       follow: (id, signal, node) => follow(parts, id, signal, node),
       resume: (id) => control.resume(id),
       cancel: (id) => control.cancel(id),
+      stepLocks: new StepLocks(store, (id) => records.get(id)?.progress.state === 'running'),
       signed(id) {
         const intent = records.get(id)?.intent;
         return (

@@ -161,6 +161,32 @@ export const scenarios: Record<string, Scenario> = {
   ...onEachSize('update.install', (world, nodes) => rollOut(world, nodes, 'update.install')),
   ...onEachSize('update.release', (world, nodes) => rollOut(world, nodes, 'update.release'), { quick: 2 }),
 
+  async 'a release and scheduled packages take turns with the voters'(world) {
+    await Owner.setUp(world, 3, 0);
+    world.faults.begin(world.machines);
+    for (const { system } of world.machines)
+      Object.assign(system, { protection: 'full', repository: [{ name: 'linux', needsReboot: true }] });
+    const isUpdatingPackages = ({ system }) => system.state !== 'none';
+    const overlaps = [];
+    const undo = fakeExecutables(world, (machine) => {
+      for (const other of world.machines.filter(isUpdatingPackages)) overlaps.push([machine.name, other.name]);
+    });
+    try {
+      await publish('9.0.0');
+      void world.robonet('auto-update nodes --now --yes');
+      assert(await world.until(() => world.machines.some(isUpdatingPackages)));
+      void world.robonet(`update start ${ARCHIVE} --yes`);
+      const hasPackages = ({ system }) => system.installed.length === 1 && system.state === 'none';
+      const hasRelease = async () => (await world.terminal()?.api('update.status'))?.rollout?.state === 'done';
+      const isDone = async () => world.machines.every(hasPackages) && (await hasRelease());
+      const hasEnded = await world.until(isDone, 30 * MINUTE, 5_000);
+      assert.deepEqual(overlaps, []);
+      assert(hasEnded, (await world.robonet('operations')).out);
+    } finally {
+      undo();
+    }
+  },
+
   async 'another voter continues a rollout whose node is lost (long)'(world) {
     const undo = fakeExecutables(world);
     try {

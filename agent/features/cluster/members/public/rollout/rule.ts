@@ -164,7 +164,7 @@ function isCanary({ group }: Participant, participants: readonly Participant[]):
   return group === undefined || !participants.some((each) => each.state === 'done' && each.group === group);
 }
 
-function isInStep({ state }: Participant): boolean {
+export function isInStep({ state }: Participant): boolean {
   return state === 'preparing' || state === 'changing';
 }
 

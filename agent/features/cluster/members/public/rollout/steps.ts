@@ -6,6 +6,7 @@ import { type Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { ROLLOUT_LIMITS as LIMITS } from './limits.ts';
 import { listOf, type Move, nextMove, type Participant, type RolloutPolicy, whyLeft } from './rule.ts';
+import { withVoterLock } from './voter-lock.ts';
 
 export type Stop = Extract<Move, { kind: 'stop' }>;
 
@@ -110,7 +111,9 @@ export function rolloutSteps<Input, Checkpoint>(
     async observe(context) {
       const stalled = await rollout.poll?.(context);
       const snapshot = rollout.read(context.platform, context.input, context.checkpoint);
-      return snapshot && { snapshot, move: await decide(context, policy, snapshot, stalled) };
+      if (snapshot === undefined) return undefined;
+      const move = await decide(context, policy, snapshot, stalled);
+      return { snapshot, move: await withVoterLock(context, snapshot.participants, move) };
     },
     nextStep: (_, observed) =>
       observed === undefined
