@@ -5,7 +5,8 @@ import type { StatusAnswer } from '#agent/features/cluster/status/public/status-
 import type { Outcome, Runner } from '#agent/platform/changes/change.ts';
 import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault } from '#core/errors/fault.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -16,6 +17,10 @@ const POLL_MS = 300;
 const REPRINT_MS = 10 * SECOND;
 /** How long a node may take to start draining. */
 const BEGIN_MS_MAX = 10 * SECOND;
+
+/** A retirement meets these before its drain, and after its removal. */
+const NOT_DRAINING = 'RN-MESH-072';
+const NO_SUCH_NODE = 'RN-AGENT-019';
 
 export type DrainView = OutputOf<Api['drain-view']>;
 
@@ -55,14 +60,24 @@ export async function drainOutcome(api: ApiCaller, node: NodeView, view: DrainVi
 }
 
 /**
- * Prints the progress of a retiring node's drain, and throws if the node goes offline too early. The operation itself
- * reports all other faults.
+ * Prints the progress of a retiring node's drain, and throws if the node goes offline too early. The operation goes on
+ * without this client and reports its own faults, so a fault in following it is only printed, once for each cause.
  */
 export async function watchRetirement(node: NodeView, context: Follower): Promise<void> {
+  const { output, signal } = context;
+  const printed = new Set<string>();
   let view: DrainView | undefined;
-  while (view === undefined && !context.signal.aborted) {
+  while (view === undefined && !signal.aborted) {
     await systemClock.sleep(POLL_MS);
-    view = await awaitDrain(node, context).catch(() => undefined);
+    try {
+      view = await awaitDrain(node, context);
+    } catch (error) {
+      const isOutsideDrain = isFault(error, NOT_DRAINING) || isFault(error, NO_SUCH_NODE);
+      const cause = messageOf(error);
+      if (isOutsideDrain || error === signal.reason || printed.has(cause)) continue;
+      printed.add(cause);
+      output.note(printable(`cannot show what remains on ${node.name}, and trying again: ${cause}`));
+    }
   }
   if (view?.stage === 'cut-short')
     throw new Fault('RN-MESH-023', `${node.name} went offline before it was drained`, {
@@ -89,7 +104,7 @@ export async function awaitDrain(node: NodeView, { api, output, signal }: Follow
     const view = await api.call('drain-view', { node: node.aid });
     if (view.stage === 'done' || view.stage === 'cut-short') return view;
     if (view.stage === 'in-service')
-      throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
+      throw new Fault(NOT_DRAINING, `${node.name} was returned to service during the drain`);
     const lines = [...(await remainingLines(api, node, view)), ...waitingFor(await api.call('status', {}), view)];
     const known = new Set(printed);
     const hasNewLine = lines.some((line) => !known.has(line));
