@@ -1,6 +1,7 @@
 /** Decides when this node's schedules run. Each run is an operation. */
 import type { Operations } from '#agent/features/cluster/operations/contract.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { dueOf } from '#agent/features/work/workflows/public/timing.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -12,7 +13,7 @@ import { ANY_NODE, secretOf } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { scheduledRun, type ScheduledRunInput, scheduledRunInput } from '../public/backup-kinds.ts';
 import { keyOf, type Location, type Registry, type Schedule } from '../records/registry.ts';
-import { ageOf } from '../reports/report.ts';
+import { CLOCK_TOLERANCE_MS } from '../reports/report.ts';
 import type { RestoreList } from './restore-list.ts';
 import { errors } from '../storage/errors.ts';
 
@@ -41,6 +42,13 @@ interface Attempts {
 
 /** A person's run follows the one that is under way. */
 const isQueued = ({ run, nextAt }: Attempts): boolean => run !== undefined && nextAt === 0;
+
+/** How long until work that was last done at `doneAt` is due again. Work that was never done, or is dated in the future, is due now. */
+function msUntilDue(intervalMs: Millis, doneAt: Millis | undefined, now: Millis): Millis {
+  if (doneAt === undefined) return 0;
+  const due = dueOf({ afterMs: intervalMs }, doneAt, now, 'UTC', { clockSetBackMsMax: CLOCK_TOLERANCE_MS });
+  return due.kind === 'wait' ? Math.min(Math.max(0, intervalMs), due.until - now) : 0;
+}
 
 interface Dependencies {
   readonly registry: Registry;
@@ -159,7 +167,7 @@ export class Scheduler {
     const { mono, wall } = this.#platform.clock.now();
     const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
     const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
-    const nextAt = isProven ? mono + schedule.everyMs - ageOf(lastGood?.at, wall) : 0;
+    const nextAt = isProven ? mono + msUntilDue(schedule.everyMs, lastGood?.at, wall) : 0;
     const attempts = {
       signature: schedule.author.signature,
       failures: 0,
@@ -180,7 +188,7 @@ export class Scheduler {
     const { mono, wall } = this.#platform.clock.now();
     if (attempts.run !== undefined || Math.abs(wall - mono - attempts.clockOffset) < CLOCK_STEP_MS_MIN) return;
     attempts.clockOffset = wall - mono;
-    const dueByDate = mono + schedule.everyMs - ageOf(this.#registry.find(schedule)?.lastGood?.at, wall);
+    const dueByDate = mono + msUntilDue(schedule.everyMs, this.#registry.find(schedule)?.lastGood?.at, wall);
     attempts.nextAt = Math.min(attempts.nextAt, dueByDate);
     if (attempts.isDueByDate) attempts.dueAt = Math.min(attempts.dueAt, dueByDate);
   }
@@ -221,7 +229,8 @@ export class Scheduler {
     const now = this.#platform.clock.wall();
     const drills = this.#registry.drills.local.list('').entries.filter(({ value }) => value.target === path);
     // A drill ends after its run has begun, so without a margin it would slip by one run each time.
-    const isOld = ({ value }: (typeof drills)[number]): boolean => ageOf(value.at, now) > drillEveryMs - everyMs / 2;
-    return drillEveryMs > 0 && (drills.length === 0 || drills.some(isOld));
+    const intervalMs = drillEveryMs - everyMs / 2;
+    const hasOldDrill = drills.some(({ value }) => msUntilDue(intervalMs, value.at, now) === 0);
+    return drillEveryMs > 0 && (drills.length === 0 || hasOldDrill);
   }
 }

@@ -11,7 +11,7 @@ import type { Destination } from '../model/schemas.ts';
 import { ANY_NODE, NODE_GONE } from '../model/keys.ts';
 
 /** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
-const CLOCK_TOLERANCE_MS = HOUR;
+export const CLOCK_TOLERANCE_MS = HOUR;
 
 export function ageOf(at: Millis | undefined, now: Millis): Millis {
   return at === undefined || at > now + CLOCK_TOLERANCE_MS ? Infinity : Math.max(0, now - at);

@@ -2,6 +2,7 @@
  * Decides when and how a node without a gateway tries to recover its network. Pure.
  * No step reboots the machine, or touches an interface over which apps could still be serving.
  */
+import { backoffMs } from '#core/time/backoff.ts';
 import type { Millis } from '#core/time/time.ts';
 import { NETWORK_LIMITS as LIMITS } from '../model/limits.ts';
 
@@ -57,8 +58,8 @@ export interface Attempt {
 }
 
 const RECONNECTS_BEFORE_RESTART = 2;
-
-const doubled = (firstMs: Millis, times: number, maxMs: Millis): Millis => Math.min(firstMs * 2 ** times, maxMs);
+const ATTEMPT_BACKOFF = { firstMs: LIMITS.recoveryDelayMs, maxMs: LIMITS.recoveryDelayMsMax };
+const RESTART_BACKOFF = { firstMs: LIMITS.restartDelayMs, maxMs: LIMITS.restartDelayMsMax };
 
 export function beginOutage(now: Millis): Outage {
   return { since: now, attempts: 0, dueAt: now + LIMITS.recoveryDelayMs, restarts: 0, restartDueAt: now };
@@ -66,7 +67,7 @@ export function beginOutage(now: Millis): Outage {
 
 /** Schedules the attempt that follows the one at `now`. */
 export function afterAttempt(outage: Outage, now: Millis): Outage {
-  const delayMs = doubled(LIMITS.recoveryDelayMs, outage.attempts, LIMITS.recoveryDelayMsMax);
+  const delayMs = backoffMs(outage.attempts, ATTEMPT_BACKOFF);
   return { ...outage, attempts: outage.attempts + 1, dueAt: now + delayMs };
 }
 
@@ -75,7 +76,7 @@ export function planAttempt(outage: Outage, inspection: Inspection, now: Millis)
   const isReconnectingFutile = !inspection.isRunning || outage.attempts >= RECONNECTS_BEFORE_RESTART;
   const units = isReconnectingFutile && now >= outage.restartDueAt ? unitsToRestart(inspection) : [];
   if (units.length > 0) {
-    const restartDueAt = now + doubled(LIMITS.restartDelayMs, outage.restarts, LIMITS.restartDelayMsMax);
+    const restartDueAt = now + backoffMs(outage.restarts, RESTART_BACKOFF);
     return {
       steps: [{ kind: 'restart', units }],
       remedy: `restarting ${units.join(' and ')}`,
