@@ -15,7 +15,7 @@ function exceeding(pattern, known) {
 }
 
 test('no further handler refuses a caller by itself; declare `touches` instead', () => {
-  // Most of these refuse a stored definition whose author or approval has ended, or a signature.
+  // The manual says what each of these judges.
   const known = {
     'alerts/authorship.ts': 1,
     'backups/operations/backup-steps.ts': 1,
@@ -23,7 +23,6 @@ test('no further handler refuses a caller by itself; declare `touches` instead',
     'backups/records/registry.ts': 1,
     'backups/service.ts': 1,
     'backups/state/exporter.ts': 1,
-    'images/library.ts': 1,
     'sentinel/undo.ts': 1,
     'services/backups/host-paths.ts': 1,
     'services/deployment/jobs.ts': 1,
@@ -36,7 +35,7 @@ test('no further handler refuses a caller by itself; declare `touches` instead',
 });
 
 test('no further handler asks whether its caller is an admin', () => {
-  // Each of these adapts its result to the caller, for example by requesting an approval, and refuses nothing.
+  // Each of these adapts its result to the caller, for example by requesting an approval.
   const known = {
     'apply/service.ts': 1,
     'backups/service.ts': 2,
@@ -51,8 +50,19 @@ test('no further handler asks whether its caller is an admin', () => {
   expect(exceeding(/\.(?:actsAsAdmin|isAdmin)\(/g, known)).toEqual([]);
 });
 
+test('no further handler asks whether an app is closed to its caller', () => {
+  // One refuses a stop with its released error code. The others request an approval, or leave something out.
+  const known = {
+    'services/cluster/permissions.ts': 1,
+    'services/deployment/folders.ts': 1,
+    'services/deployment/registry.ts': 4,
+  };
+  expect(exceeding(/\bisClosedTo\(/g, known)).toEqual([]);
+});
+
 test('a handler passes to the policy only what it cannot know before it works', () => {
   const known = {
+    'images/library.ts': 1,
     'objects/service.ts': 2,
     'services/deployment/compose.ts': 1,
     'services/deployment/registry.ts': 2,

@@ -2,18 +2,38 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { Safeguard } from '../contract/contract.ts';
 
+interface WorkKeys {
+  readonly keys: RegExp;
+  /** The only methods that may write them. Without it, other features reach them too, through the feature's interface. */
+  readonly methods?: RegExp;
+}
+
 /** The records of work, of its results and of elections. They define nothing, so every safeguard permits them. */
-const WORK_KEYS = [
-  /^[\w-]+\/(?:trusted\/leader|voters)\//,
-  /^(?:operations|drills|forge|ui|kv-operator)\//,
-  /^alerts\/(?!trusted\/(?:settings|silences)\/)/,
-  /^plugins\/(?!trusted\/)/,
-  /^pools\/(?!trusted\/deployments\/)/,
-  /^services\/(?!trusted\/(?:definitions|histories)\/)/,
-  /^voice\/(?!users\/)/,
-  /^workflows\/(?!trusted\/saved\/)/,
-  // These features keep what must last under `approved/`, or outside the store, and record its progress here.
-  /^(?:autoupdate|backups|images|members|objects|onboarding|s3|secrets|update|voters|volumes)\//,
+const WORK_KEYS: readonly WorkKeys[] = [
+  { keys: /^[\w-]+\/(?:trusted\/leader|voters)\// },
+  { keys: /^alerts\/trusted\/alerts\// },
+  { keys: /^autoupdate\/trusted\/(?:run$|operation$|unfinished\/)/, methods: /^autoupdate\.run-nodes$/ },
+  // The record of an app has the result of its last check.
+  { keys: /^autoupdate\/trusted\/apps\//, methods: /^autoupdate\.run-app$/ },
+  { keys: /^backups\/trusted\/(?:locks|operations|results)\//, methods: /^backups\./ },
+  { keys: /^forge\/trusted\/ranks\// },
+  // Any workload may pull its image.
+  { keys: /^images\/trusted\/images\// },
+  { keys: /^kv-operator\/last$/ },
+  { keys: /^members\/trusted\/(?:pending-invitations|unsigned)\// },
+  // The first use of the object store creates its keys.
+  { keys: /^objects\/trusted\/(?:key$|data-keys\/)/ },
+  { keys: /^operations\/trusted\/(?:intents\/|progress\/|sequence$)/ },
+  { keys: /^plugins\/(?:data|disabled|retained)\//, methods: /^plugins\./ },
+  { keys: /^pools\/(?:barriers\/|semaphores\/|trusted\/(?:journal\/|problems$))/ },
+  { keys: /^secrets\/trusted\/shares\// },
+  { keys: /^services\/trusted\/(?:active-approvals|deployments|disk-stops|first-labels|placements)\// },
+  { keys: /^ui\/pairings\//, methods: /^ui\./ },
+  { keys: /^voice\/(?:audit|spoken)\//, methods: /^voice\./ },
+  // Its holder and its standbys, which a takeover or a recovery changes.
+  { keys: /^volumes\/trusted\/sets\// },
+  // A run keeps its own copy of the definition, so only the list of saved workflows defines anything.
+  { keys: /^workflows\/trusted\/(?!saved\/)/ },
 ];
 
 /** These revert their keys with a method `FEATURE.revert-node`, instead of declaring them `undoable`. */
@@ -35,7 +55,8 @@ export function refusalOfWrite(call: GuardedCall, key: string): Fault | undefine
   const [feature = ''] = key.split('/', 1);
   const isOwnNodes = key.startsWith(`${feature}/nodes/${self}`);
   const isUndoable = safeguard === 'undo' && call.hasUndo(feature);
-  if (isOwnNodes || isUndoable || WORK_KEYS.some((pattern) => pattern.test(key))) return undefined;
+  const isWork = WORK_KEYS.some(({ keys, methods }) => keys.test(key) && (methods?.test(method) ?? true));
+  if (isOwnNodes || isUndoable || isWork) return undefined;
   return new Fault(
     'RN-MESH-131',
     `${method} has the safeguard ${safeguard}, so only an admin may change ${key} with it`,

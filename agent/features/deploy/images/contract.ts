@@ -196,7 +196,7 @@ export const contract = {
       summary: 'Name an image whose layers and manifests are stored.',
       role: 'admin',
       risk: 'write',
-      touches: 'unprotected',
+      touches: 'computed',
       safeguard: 'undo',
       timeline: 'push the image {image}',
       input: z.strictObject({

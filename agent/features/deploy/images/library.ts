@@ -1,4 +1,5 @@
 /** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
+import type { Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 import { systemName } from '#agent/features/storage/objects/public/store-types.ts';
@@ -86,12 +87,20 @@ export class Library {
     return target === digest ? undefined : (pushers[name] ?? pushers[localName]);
   }
 
-  /** Throws if a protected service would take its next image from one of these tags, and no member has set that tag. */
-  async #requireUnprotected(tags: readonly string[], nonAdmin: string): Promise<void> {
-    const use = await this.protectedUse(tags);
-    if (use === undefined) return;
-    const text = `${use.user} is protected, so only an admin may change its image ${use.image}; ${nonAdmin} is none`;
-    throw new Fault('RN-MESH-131', text, { next: `Use another tag. Or: ${USE_ADMIN_KEY}` });
+  /** Setting the tag needs an admin if a protected service would take its next image from it, and no member has set it. */
+  async touchesOfTag(image: string): Promise<readonly Touch[]> {
+    const use = await this.protectedUse([parseReference(image).name]);
+    if (use === undefined) return [];
+    return [
+      {
+        kind: 'admin',
+        needs: 'role',
+        excludesAgents: true,
+        action: `change its image ${use.image}`,
+        reason: `${use.user} is protected`,
+        next: `Use another tag. Or: ${USE_ADMIN_KEY}`,
+      },
+    ];
   }
 
   async protectedUse(tags: readonly string[]): Promise<{ user: string; image: string } | undefined> {
@@ -159,7 +168,11 @@ export class Library {
     const client = new ImageSource(this.#platform, reference, signal);
     const digest = await client.resolve(known?.key);
     const pusher = this.#isLikePush(reference, digest) ? nonAdmin : undefined;
-    if (pusher !== undefined) await this.#requireUnprotected([reference.name], pusher);
+    if (pusher !== undefined) {
+      const { authority, policy } = this.#platform;
+      // The pull for a workload has no caller, and gets a user's rights.
+      policy.check(this.#by ?? authority.ofAuthor(undefined, '', pusher), await this.touchesOfTag(image));
+    }
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
     const variants = await this.#variantsFor(image, digest, async (each, kind) => {
@@ -183,7 +196,6 @@ export class Library {
 
   async tag(image: string, digest: string, pusher: string | undefined, isPushed = true): Promise<ImagePin> {
     const reference = parseReference(image);
-    if (pusher !== undefined) await this.#requireUnprotected([reference.name], pusher);
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));

@@ -49,6 +49,7 @@ export function start(platform: Platform): Service<'images'> {
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {
     touches: {
+      'images.tag': ({ image }) => library.touchesOfTag(image),
       'images.prune': async ({ image }) => {
         const use = image === undefined ? undefined : await library.protectedUse(library.find(image)?.value.tags ?? []);
         if (use === undefined) return [];

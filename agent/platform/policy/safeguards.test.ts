@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { refusalOfWrite } from './safeguards.ts';
+
+const mayWrite = (method, key) =>
+  refusalOfWrite({ method, safeguard: 'transient', self: 'a', hasUndo: () => true }, key) === undefined;
+
+test.each([
+  'alerts/trusted/settings/current',
+  'autoupdate/trusted/apps/shop',
+  'backups/trusted/results/disk',
+  'onboarding/nodes/b/adopted/x',
+  'operations/trusted/step-locks/voters',
+  'plugins/trusted/lights',
+  'pools/trusted/deployments/render',
+  's3/trusted/named-keys/camera',
+  'services/nodes/b',
+  'services/trusted/protected/vault',
+  'ui/trusted/signed-out/key',
+  'update/trusted/rollout',
+  'workflows/trusted/saved/tidy',
+])('a task may not write %s', (key) => expect(mayWrite('run', key)).toBe(false));
+
+test.each([
+  ['run', 'images/trusted/images/sha256:0'],
+  ['run', 'onboarding/nodes/a/adopted/x'],
+  ['autoupdate.run-app', 'autoupdate/trusted/apps/shop'],
+  ['autoupdate.run-nodes', 'autoupdate/trusted/run'],
+  ['operations.cancel', 'operations/trusted/progress/0'],
+])('%s may write %s', (method, key) => expect(mayWrite(method, key)).toBe(true));
