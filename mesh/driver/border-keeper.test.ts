@@ -65,7 +65,9 @@ test('a machine that leads strangers to the gateway counts them from their first
   const keeper = new BorderKeeper(portWith({ transport, leads: () => false, sites: () => ({ ...NO_SITES, seats }) }));
   keeper.look();
   await expect.poll(() => knock.length).toBe(1);
+  expect(keeper.hasAcceptedOutsider).toBe(false);
   for (let count = 0; count < 3 * LIMITS.ledMax; count += 1) knock[0]?.();
+  expect(keeper.hasAcceptedOutsider).toBe(true);
   expect([dialled, turnedAway]).toEqual([LIMITS.ledMax, 2 * LIMITS.ledMax]);
   keeper.close();
 });

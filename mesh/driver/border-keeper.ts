@@ -60,6 +60,7 @@ export class BorderKeeper {
   #toldAt: Millis = 0;
   /** The inputs queued since the leader lease was lost; null while this node has the lease. */
   #held: BorderInput[] | null = null;
+  #hasAcceptedOutsider = false;
 
   constructor(port: BorderPort) {
     this.#port = port;
@@ -79,6 +80,10 @@ export class BorderKeeper {
   /** The federation state machine; null unless this node is the gateway. */
   get border(): Border | null {
     return this.#border;
+  }
+
+  get hasAcceptedOutsider(): boolean {
+    return this.#hasAcceptedOutsider;
   }
 
   async call(site: string, body: Uint8Array): Promise<CallResult> {
@@ -164,11 +169,17 @@ export class BorderKeeper {
       dial: (address, events) => transport.dial(address, events),
       listen: (address, accept) =>
         transport.listen(address, (connection) => {
+          // Members proxy only to the gateway.
+          this.#hasAcceptedOutsider ||= this.#border === null || !this.#isFromMember(connection);
           if (this.#border === null) this.#lead(connection);
           else if ((this.#held?.length ?? 0) >= LIMITS.heldMax) connection.destroy();
           else accept(connection);
         }),
     };
+  }
+
+  #isFromMember({ remote }: Connection): boolean {
+    return this.#port.nodes().some(({ address }) => address !== null && parseAddress(address, 0)?.host === remote.host);
   }
 
   #lead(guest: Connection): void {

@@ -113,6 +113,10 @@ export class FederationService implements Federation {
     return [...this.#sites.known.values()].map((site) => siteView(site, null));
   }
 
+  hasAcceptedOutsider(): boolean {
+    return this.#keeper.hasAcceptedOutsider;
+  }
+
   async #atGateway(
     verb: string,
     body: Uint8Array,

@@ -69,6 +69,8 @@ export interface Federation {
   view(): Promise<FederationView>;
   /** The neighbours in this node's copy of the log, without live state. */
   sites(): readonly SiteView[];
+  /** Whether a machine that is no member has connected to this node's federation port since the agent started. */
+  hasAcceptedOutsider(): boolean;
   /** Sends a task call to the neighbouring mesh with this identity, and returns its response or failure. */
   call(site: string, body: Uint8Array): Promise<CallResult>;
   /** Registers the handler of the neighbours' task calls. */

@@ -16,6 +16,7 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { COMMAND } from '#mesh/federation/site-order.ts';
 import { aidText, fingerprintOf, parseAid } from '#mesh/hcth/identity-text.ts';
+import { federationConsequences } from './consequences.ts';
 import type { AskedAnswer } from './contract.ts';
 
 const TASK_DIGITS = 16;
@@ -24,7 +25,11 @@ const JOB_MS = 5 * SECOND;
 
 export async function start({ node, use }: Platform): Promise<Service<'federation'>> {
   offerJobs(node, await use('tasks'));
-  return { api: apiHandlers(node.federation), wire: { [DRILL_VERB]: () => new Uint8Array(0) } };
+  return {
+    api: apiHandlers(node.federation),
+    wire: { [DRILL_VERB]: () => new Uint8Array(0) },
+    consequences: (member, change) => federationConsequences(node.federation, member, change),
+  };
 }
 
 function apiHandlers(federation: Federation): Service<'federation'>['api'] {

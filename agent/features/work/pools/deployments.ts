@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import type { Consequence, NodeChange } from '#agent/platform/health/consequence.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import { PATH } from '#agent/platform/sandbox/sandbox.ts';
@@ -12,6 +13,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { checkTemplate } from './arguments.ts';
+import { poolConsequences } from './consequences.ts';
 import type { Deployment } from './contract.ts';
 import { errors } from './errors.ts';
 import { commandExecutor } from './executors.ts';
@@ -114,6 +116,18 @@ export class Deployments {
               },
             ];
       });
+  }
+
+  consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
+    const { store, members } = this.#platform;
+    const pools = deploymentsIn(store)
+      .local.list('')
+      .entries.filter(({ key }) => !isTemporary(key))
+      .map(({ key: name, value }) => ({
+        name,
+        nodes: members.list().filter((member) => obstaclesOf(member, value).length === 0),
+      }));
+    return poolConsequences(pools, node, change);
   }
 
   #reconcile(): void {

@@ -8,8 +8,9 @@ import type { Authorizations, Permit } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
 import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './public/check.ts';
 import type { WorkflowProblem } from './public/schemas.ts';
+import type { BoundWorkflow } from './consequences.ts';
 import type { WorkflowView } from './contract.ts';
-import type { Workflow } from './public/definition.ts';
+import type { Activity, Workflow } from './public/definition.ts';
 import { errors } from './public/errors.ts';
 import type { History } from './history.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './public/limits.ts';
@@ -234,11 +235,24 @@ export class Registry {
     return versions;
   }
 
-  async #isPrivileged(workflow: Workflow): Promise<boolean> {
+  /** The triggered workflows with a step that only their origin may start. Any node can request an action. */
+  async boundToOrigin(): Promise<readonly BoundWorkflow[]> {
+    const { saved, definitions } = this.#repository;
+    const bound: BoundWorkflow[] = [];
+    for (const { key: name, value } of saved.list()) {
+      const workflow = definitions.get(value.version);
+      if (workflow === undefined || (workflow.triggers ?? []).length === 0) continue;
+      const isBound = await this.#isPrivileged(workflow, ({ action }) => action === undefined);
+      if (isBound) bound.push({ name, origin: value.origin });
+    }
+    return bound;
+  }
+
+  async #isPrivileged(workflow: Workflow, counts = (_activity: Activity): boolean => true): Promise<boolean> {
     // A method that no longer exists cannot be called, so it needs no admin.
-    const verdicts = activitiesOf(workflow).map(([, activity]) =>
-      needsAdmin(this.#platform.features, activity).catch(() => false),
-    );
+    const verdicts = activitiesOf(workflow)
+      .filter(([, activity]) => counts(activity))
+      .map(([, activity]) => needsAdmin(this.#platform.features, activity).catch(() => false));
     return (await Promise.all(verdicts)).includes(true);
   }
 

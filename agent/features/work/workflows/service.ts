@@ -6,6 +6,7 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Attempts } from './attempts.ts';
 import { Authorizations } from './authorizations.ts';
+import { workflowConsequences } from './consequences.ts';
 import type { GrantClaim } from './contract.ts';
 import { Coordinator } from './coordinator.ts';
 import type { Workflow } from './public/definition.ts';
@@ -70,6 +71,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
 
   let privileged = await registry.privilegedVersions();
+  let bound = await registry.boundToOrigin();
 
   await localSchedules.restore();
   const noting = platform.health.loop('authorizing triggered workflow runs');
@@ -81,8 +83,9 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     replicated.saved.onChange(
       '',
       () =>
-        void registry.privilegedVersions().then((versions) => {
+        void Promise.all([registry.privilegedVersions(), registry.boundToOrigin()]).then(([versions, workflows]) => {
           privileged = versions;
+          bound = workflows;
         }),
     ),
     ...repositories.map(({ active }) =>
@@ -202,6 +205,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       ...runs.approvals().map(approvalProblem),
       ...[coordinator, localCoordinator].flatMap(({ stalled }) => (stalled === null ? [] : [stalledProblem(stalled)])),
     ],
+    consequences: (node, change) => workflowConsequences(bound, node, change),
     obligations: () => scheduleObligations(replicated, platform.clock.wall()),
     metrics: () => samples(replicated, runs.approvals().length),
     stop: async () => {

@@ -47,6 +47,14 @@ const DEPENDENCIES = {
     named: /the backup to \S+ on c/,
     create: (world) => world.must(`backup run ${BACKUP} --system-disk --every 24h --on c`),
   },
+  workflow: {
+    changes: ['stop', 'drain'],
+    named: /admin steps of workflow tidy wait while c is off/,
+    create: (_, __, c) =>
+      c.api('workflows.apply', {
+        definition: { name: 'tidy', triggers: [{ cron: '0 3 1 1 *' }], steps: { prune: { call: 'images.prune' } } },
+      }),
+  },
   relay: {
     changes: [...OFF, 'readdress'],
     named: /d connects through c/,
@@ -113,6 +121,7 @@ const ANNOUNCEMENTS = {
   BACKUP_FAILED: () => /the backup to \S+ on c ends/,
   BACKUP_MISSING: () => /no other backup remains/,
   SECRET_EXPOSED: ({ text }) => new RegExp(/the secret \S+/.exec(text)[0]),
+  WORKFLOW_SUSPENDED: () => /until an admin takes it over: workflow tidy/,
 };
 
 class Mesh {
