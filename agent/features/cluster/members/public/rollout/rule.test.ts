@@ -47,10 +47,16 @@ test.each([
   ['an excluded node stops nobody', 'L mk', 'begin 0'],
   ['voters go one at a time', 'L vp v mn', 'wait'],
   ['a voter that the quorum needs waits', 'L v v-', 'wait'],
+  ['two of four voters are no majority', 'L v v v-', 'wait'],
+  ['three of five voters are a majority', 'L v v v v-', 'begin 1'],
+  ['a node without a vote is no part of the majority', 'L v v- mn mn', 'wait'],
+  ['a mesh of two voters pauses for each', 'L v', 'begin 1'],
+  ['a node without a vote begins beside a voter', 'Ln vc vn m', 'begin 3'],
   ['an offline node delays nobody', 'L m-', 'begin 0'],
   ['a server that has just gone offline is waited for', 'Ln m-', 'wait'],
   ['an edge node that is away is left for later', 'Ln e-', 'done 1'],
   ['an edge node that leaves while it prepares delays nobody', 'exp- ex', 'begin 1'],
+  ['an edge node that leaves while it changes is waited for', 'ec- e', 'wait'],
   ['a held node delays nobody', 'L mh', 'begin 0'],
   ['a held node is left for later', 'Ln mh', 'done 1'],
   ['a node that is held after its download gives way', 'L mpsh', 'withdraw 1'],
@@ -68,6 +74,11 @@ test.each([
   ['a stalled canary does not give way to one that has stalled before', 'Ld mps', 'wait'],
   ['a node that has stalled comes last', 'L md', 'begin 0'],
 ])('after an hour, %s', (_name, words, expected) => expect(move(words, HOUR)).toBe(expected));
+
+test('no more nodes change at once than the policy allows', () => {
+  expect(move('Ln mc mc m', 0, { nodesAtOnce: 2 })).toBe('wait');
+  expect(move('Ln mc mc m', 0, { nodesAtOnce: 3 })).toBe('begin 3');
+});
 
 test('a policy may stop at the first lost node, and wait for holds', () => {
   expect(move('L mc-', HOUR, { lostCanariesMax: 0 })).toBe('stop 1');
