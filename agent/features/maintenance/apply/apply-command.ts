@@ -2,7 +2,7 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { invalid, loadCatalog } from '#agent/features/cluster/config/public/catalog.ts';
 import { errors } from '#agent/features/cluster/config/public/errors.ts';

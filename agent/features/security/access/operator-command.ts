@@ -1,7 +1,7 @@
 /** `robonet operator add` and `revoke`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { checkedOperator, type Operator } from '#agent/features/cluster/approvals/public/operators.ts';
-import { agrees } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { agrees } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.ts';
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';

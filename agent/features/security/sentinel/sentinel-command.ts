@@ -1,5 +1,5 @@
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import * as changes from './changes.ts';
 import { undoChanges } from './undo-change.ts';

@@ -5,7 +5,7 @@ import { encodeRequestEntry } from '#mesh/approvals/request.ts';
 import { MESH_ID, requestOf, restartOf } from '#test/kit/electorates.ts';
 import { stub } from '#test/kit/stub.ts';
 import { approved } from './approval.ts';
-import { confirm } from './run-operation.ts';
+import { confirm } from './prompt.ts';
 import { sign } from './signing.ts';
 
 const entry = requestOf('ada', restartOf('bob'));

@@ -1,7 +1,7 @@
 /** Prints a plan in the terminal, and asks for its confirmation. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { approvalText } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { type DeclaredError, Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -3,7 +3,7 @@ import { resolve } from 'node:path/posix';
 import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';

@@ -3,7 +3,7 @@ import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Outcome } from '#agent/platform/changes/change.ts';
 import { outcomeOf, replace, replaceNode, type Replacing } from '../public/replacement-change.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { nameOfCaller } from '#agent/features/cluster/approvals/public/signing.ts';
 import { submitChange } from '#agent/features/cluster/config/public/submit-change.ts';
 import { recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';

@@ -5,7 +5,7 @@ import { isatty } from 'node:tty';
 import { clientFor } from '#agent/cli/connection.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { approved, signIfAdmin } from '#agent/features/cluster/approvals/public/approval.ts';
-import { confirm } from '#agent/features/cluster/approvals/public/run-operation.ts';
+import { confirm } from '#agent/features/cluster/approvals/public/prompt.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { signerOf } from '#agent/features/cluster/operations/public/command.ts';
 import { type RecoveryFile, recoveryLines } from '#agent/features/storage/objects/public/recovery-file.ts';
