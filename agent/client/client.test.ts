@@ -9,6 +9,7 @@ import { updateContexts } from '#mesh/driver/operator/contexts.ts';
 import { packClient } from '#scripts/packages/npm-client.ts';
 import { eventually } from '#test/kit/agents.ts';
 import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
+import { runRobonet } from '#test/kit/command-line.ts';
 import { IS_FULL_RUN } from '#test/kit/effort.ts';
 import { connect } from './index.ts';
 
@@ -52,6 +53,28 @@ test('an operator uploads, downloads and makes calls in parallel', async () => {
     'attic',
   ]);
   await expect(mesh.call('leave')).rejects.toMatchObject({ code: 'RN-MESH-131' });
+});
+
+test("an operator sees the terminal's plan of a change, and makes the change", async () => {
+  const mesh = connect({ env: agent.operator });
+  const asked = { change: 'kv.put', input: { key: 'planned', value: 'yes' } };
+  const { id, lines } = await mesh.call('changes.plan', asked);
+  const printed = await runRobonet(agent.local.ROBONET_SOCKET, ['kv', 'put', 'planned', 'yes', '--dry-run']);
+  expect(`${lines.join('\n')}\n`).toBe(printed.out);
+  expect((await mesh.call('kv.list', { prefix: 'planned' })).entries).toEqual([]);
+  expect(await mesh.call('changes.apply', { ...asked, plan: id })).toMatchObject({ state: 'done' });
+  expect((await mesh.call('kv.list', { prefix: 'planned' })).entries).toMatchObject([{ value: 'yes' }]);
+});
+
+test('a change that needs a person waits until an admin has approved its request', async () => {
+  const mesh = connect({ env: agent.operator });
+  const asked = { change: 'sentinel.mode', input: { mode: 'observe' } };
+  const applied = mesh.call('changes.apply', { ...asked, plan: (await mesh.call('changes.plan', asked)).id });
+  const request = await eventually(async () => (await mesh.call('status')).approvals[0].id);
+  const { HOME } = agent.operator;
+  await runRobonet(agent.local.ROBONET_SOCKET, ['approve', request, '--yes'], undefined, { HOME });
+  expect(await applied).toMatchObject({ state: 'done', result: { mode: 'observe' } });
+  expect((await mesh.call('sentinel.status')).mode).toBe('observe');
 });
 
 test('an operator makes more calls at once than a member has connections, and each keeps its time limit', async () => {

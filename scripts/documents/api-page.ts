@@ -18,6 +18,9 @@ export async function apiPage(): Promise<string> {
     'trailer. To upload raw bytes, send the input as base64url JSON in the `robonet-input` header. `GET /v1/events` streams events.',
     '`GET /v1/allowed/METHOD` checks your role for a method without calling it.',
     '',
+    '`changes.plan` returns the plan of a change from the tables below, with the `lines` to show. Pass its `id` to `changes.apply` to make the change. That call',
+    'signs nothing: if a request needs a person, it waits until an admin runs `robonet approve`. Check its `state`, because only `done` is success.',
+    '',
     "*Role* is the lowest operator role that may call the method; `local` means only on the node's own socket. The [safeguard](security.md#safeguards) limits what one member can do with it. `?` marks an optional field.",
   ];
   for (const feature of features) {
@@ -73,7 +76,7 @@ export async function apiPage(): Promise<string> {
       summary,
       input === undefined ? `as of \`${method}\`` : fieldsOf(input),
     ]);
-    lines.push(...markdownTable(['Change, for `changes.plan`', 'Purpose', 'Input'], changes));
+    lines.push(...markdownTable(['Change, for `changes.plan` and `changes.apply`', 'Purpose', 'Input'], changes));
   }
   return `${lines.join('\n')}\n`;
 }

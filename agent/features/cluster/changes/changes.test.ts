@@ -15,6 +15,7 @@ const run = vi.fn();
 const declared = { summary: '', method: 'drain', input: z.strictObject({}), plan, run };
 const known = defineChange({ ...declared, name: 'kv.probe' });
 const tooNew = defineChange({ ...declared, name: 'kv.of-a-later-release' });
+const probes = [known];
 const LOSS = { id: 'volume:notes', text: 'the volumes of notes' };
 const BACKUP = { kind: 'backup', name: 'usb', impact: 'stops', text: 'the backup to usb ends' };
 
@@ -22,7 +23,7 @@ let mesh;
 let agent;
 beforeAll(async () => {
   const withProbe = features.map((each) =>
-    each.name === 'kv' ? { ...each, changes: async () => ({ changes: [known] }) } : each,
+    each.name === 'kv' ? { ...each, changes: async () => ({ changes: probes }) } : each,
   );
   mesh = await startAgents(['a'], { features: withProbe });
   [agent] = mesh.agents;
@@ -58,6 +59,7 @@ async function command(words, { change = known, ...options } = {}) {
 
 const button = () => changeAction(agent.client, known, {}, { label: 'Open' });
 const click = (id) => button().run({ api: agent.client, values: {}, plan: id });
+const apply = (id, api = agent.client) => api.call('changes.apply', { change: known.name, plan: id });
 
 test('the terminal, the page and the API show the same plan, and none of them runs it', async () => {
   plan.mockReturnValue({ steps: ['open the valve'], consequences: [BACKUP], losses: [LOSS], resolved: 7 });
@@ -79,6 +81,8 @@ test('a plan cannot change anything', async () => {
 test("a role that may not call the change's method gets no plan", async () => {
   const viewer = agent.platform('changes').as({ kind: 'operator', name: 'lee', role: 'viewer' });
   await expect(viewer.api.call('changes.plan', { change: known.name })).rejects.toThrow(/needs the role admin/);
+  await expect(apply((await button().preview({})).id, viewer.api)).rejects.toThrow(/needs the role admin/);
+  expect(run).not.toHaveBeenCalled();
 });
 
 test('the client plans a change that the agent does not know', async () => {
@@ -111,6 +115,7 @@ test.each([
   run.mockResolvedValue({ message: 'Opened.', ...outcome });
   expect((await command([])).code).toBe(code);
   expect((await click((await button().preview({})).id)).tone).toBe(tone);
+  expect((await apply((await button().preview({})).id)).state).toBe(['done', 'failed', 'incomplete'][code]);
 });
 
 test("an operation's omission counts as skipped", async () => {
@@ -120,9 +125,29 @@ test("an operation's omission counts as skipped", async () => {
   expect(outcome.skipped).toEqual(['Not done: b was offline.']);
 });
 
-test('the page does not run a plan that has changed since it was shown', async () => {
+test('neither the page nor the API runs a plan that has changed since it was shown', async () => {
   const { id } = await button().preview({});
   plan.mockReturnValue({ steps: ['open the valve'], losses: [LOSS], resolved: 7 });
   expect((await click(id)).message).toContain('has changed');
+  await expect(apply(id)).rejects.toMatchObject({ code: 'RN-ACT-005', changedNothing: true });
   expect(run).not.toHaveBeenCalled();
+});
+
+test("a change through the API has only its caller's rights", async () => {
+  const reading = { ...known, name: 'kv.of-a-viewer', method: 'status' };
+  run.mockImplementation((_, { api }) => api.call('kv.put', { key: 'k', value: 'v' }));
+  probes.push(reading);
+  const { api } = agent.platform('changes').as({ kind: 'operator', name: 'lee', role: 'viewer' });
+  const { id } = await api.call('changes.plan', { change: reading.name });
+  await expect(api.call('changes.apply', { change: reading.name, plan: id })).rejects.toThrow(/needs the role/);
+  expect(run).toHaveBeenCalled();
+});
+
+test.each([
+  ['store prune --unreferenced', 'free nothing'],
+  ['image prune', 'remove no image'],
+  ['https off domain', 'change nothing'],
+])('the empty dry run of %s lists the step that release 0.5 listed', async (words, step) => {
+  const { out } = await agent.robonet([...words.split(' '), '--dry-run', '--json']);
+  expect(JSON.parse(out).would).toEqual([step]);
 });

@@ -1,5 +1,6 @@
 /** What a change prints with `--json`, and the schema of a plan. */
 import * as z from 'zod';
+import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { consequenceSchema } from '#agent/platform/health/consequence.ts';
 
@@ -20,8 +21,10 @@ const approval = z.strictObject({
   waitingFor: text.nullable(),
 });
 
-export const outputs = {
+export const outputs = defineOutputs({
   'changes.plan': z.strictObject({
+    id: text.describe('for `changes.apply`'),
+    lines: texts.describe('the whole plan, as text to show'),
     steps: texts.describe('each completes "would"; empty if there is nothing to do'),
     consequences: z.array(consequenceSchema).optional().describe('what depends on the node that it takes out'),
     warnings: texts.optional(),
@@ -36,4 +39,4 @@ export const outputs = {
     comparedBy: z.unknown().optional().describe("for roboNet's own clients"),
     resolved: z.unknown().optional().describe("for roboNet's own clients"),
   }),
-};
+});

@@ -1,6 +1,5 @@
 /** The page's driver: a button that shows the plan of a change, and runs only the plan that the person has read. */
-import { hash } from 'node:crypto';
-import type { Change, Outcome, Plan, Runner } from '#agent/platform/changes/change.ts';
+import type { Change, Outcome, Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
   Action,
@@ -12,6 +11,7 @@ import type {
 } from '#agent/platform/contract/panel.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { applyChange } from './apply.ts';
+import { idOf } from './plan-id.ts';
 import { planChange, withoutTimeLimit } from './plan.ts';
 import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.ts';
 
@@ -59,14 +59,6 @@ export function changeAction<Given, Input, Resolved, Result>(
     },
   };
   return { ...look, method: change.method, input: isFromFields ? { subject } : input, ...steps } as Action;
-}
-
-/** Equal for two plans that read the same. */
-function idOf(plan: Plan): string {
-  const texts = plan.comparedBy ?? [plan.steps, plan.warnings ?? [], plan.skipped ?? []];
-  const losses = (plan.losses ?? []).map(({ id }) => id);
-  const consequences = (plan.consequences ?? []).map(({ kind, name, impact }) => [kind, name, impact]);
-  return hash('sha256', JSON.stringify([texts, losses, consequences]));
 }
 
 function runnerOf({ api, approved, operate, signer, progress }: ActionContext, signal: AbortSignal): Runner {

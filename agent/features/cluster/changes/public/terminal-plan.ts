@@ -7,7 +7,7 @@ import { type DeclaredError, Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { lossTextOf, type ShownPlan, warningsOf } from './wording.ts';
+import { dryRunLines, lossTextOf, type ShownPlan, warningsOf } from './wording.ts';
 
 /**
  * - `always`: a script must pass `--yes`.
@@ -35,9 +35,8 @@ export async function printDryRun(
   lines?: readonly string[],
 ): Promise<ExitCode> {
   const { output } = context;
-  const steps = plan.steps.length === 0 ? ['nothing to do'] : plan.steps.map((step) => `would ${step}`);
   // A folder can have more files than a call can have arguments.
-  for (const step of lines ?? steps) output.line(printable(step));
+  for (const step of lines ?? dryRunLines(plan)) output.line(printable(step));
   printLosses(plan, context);
   const warnings = lines === undefined ? warningsOf(plan) : [];
   output.line(...[...warnings, ...(await approvalLines(plan, client, context))].map(printable));

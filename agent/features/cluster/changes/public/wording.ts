@@ -43,6 +43,10 @@ export function cautionsOf(plan: ShownPlan): string[] {
   ];
 }
 
+/** The steps as a dry run prints them. */
+export const dryRunLines = ({ steps }: ShownPlan): string[] =>
+  steps.length === 0 ? ['nothing to do'] : steps.map((step) => `would ${step}`);
+
 export const stepSentences = ({ steps }: ShownPlan): string[] => steps.map((step) => `This will ${step}.`);
 
 export const shortfallsOf = ({ skipped = [], lost = [] }: Outcome): string[] => [...lost, ...skipped];
