@@ -1,7 +1,7 @@
 /** `robonet app catalog` and `app search`. */
 import { resolve } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { exitCodeOf, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -61,7 +61,7 @@ export function addCatalog(invocation: Invocation, context: VerbContext): Promis
         const added = await send(input);
         output.document('app-catalog-added', added);
         output.line(`Added ${describe(added)}.`);
-        return undefined;
+        return exitCodeOf({ message: '', skipped: added.skipped });
       },
     },
     invocation,

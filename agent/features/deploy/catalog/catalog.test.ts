@@ -146,7 +146,7 @@ test.each([
 test('a folder is added, and a search lists as text only what fits the nodes', async () => {
   expect(await attic.robonet(['app', 'catalog', 'add', join(store, 'none')])).toMatchObject({ code: 65 });
   expect(await attic.robonet(['app', 'catalog', 'add', store])).toMatchObject({
-    code: 0,
+    code: 2,
     err: expect.stringContaining('Skipped Broken'),
   });
   const { out, err } = await attic.robonet(['app', 'search', 'FAMILY']);

@@ -88,7 +88,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/changes.ts')).pruneImages,
       (invocation) => ({ image: invocation.argument(0) }),
-      { document: 'image-prune' },
+      { document: 'image-prune', stepIfEmpty: 'remove no image' },
     ),
   },
 ];

@@ -102,5 +102,8 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
 export function turnOff(invocation: Invocation, context: VerbContext): Promise<number> {
   const kind = keyKind.safeParse(invocation.argument(0)).data;
   if (kind === undefined) throw new Fault('RN-CLI-001', 'say `robonet https off domain` or `robonet https off local`');
-  return runChange(turnOffHttps, { kind }, invocation, context, { document: 'https-off' });
+  return runChange(turnOffHttps, { kind }, invocation, context, {
+    document: 'https-off',
+    stepIfEmpty: 'change nothing',
+  });
 }

@@ -182,7 +182,7 @@ const verbs: readonly VerbSpec[] = [
     run: changeCommand(
       async () => (await import('./public/data-changes.ts')).recoverVolumes,
       (invocation) => ({ service: invocation.argument(0), on: invocation.text('on') }),
-      { document: 'volume-recover' },
+      { document: 'volume-recover', stepIfEmpty: 'recover nothing' },
     ),
   },
   {
@@ -258,6 +258,7 @@ export const commands: readonly CommandGroup[] = [
           {
             asks: 'always',
             document: 'node-take-over',
+            stepIfEmpty: 'change nothing',
             exitCode: (outcome) => (outcome?.skipped?.length ? EXIT.failed : undefined),
           },
         ),

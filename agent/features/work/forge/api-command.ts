@@ -1,6 +1,7 @@
 /** `robonet forge api`: starts, shows or stops the OpenAI-compatible endpoint. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { type LocalPlan, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import { securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -14,18 +15,26 @@ export async function api(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const client = clientFor(invocation);
   const user = invocation.text('user') ?? ((await client.remote()) === undefined ? localUser(invocation) : undefined);
-  const current = await client.call('forge.endpoint', { user }, { signal });
   const isMoved =
     LISTEN_OPTIONS.some((option) => invocation.value(option) !== undefined) || invocation.texts('allowHost').length > 0;
-  const listen = invocation.flag('off')
-    ? null
-    : isMoved || current.urls.length === 0
-      ? listenSettings(invocation, ENDPOINT_PORT)
-      : undefined;
-  let step = 'change nothing';
-  if (listen === null) step = 'stop the endpoint and revoke its keys';
-  else if (listen !== undefined) step = `listen on ${listen.host}:${String(listen.port)}`;
+  /** Null stops the endpoint, and undefined leaves it as it is. */
+  const listenFor = (isOn: boolean): ReturnType<typeof listenSettings> | null | undefined => {
+    if (invocation.flag('off')) return null;
+    return isMoved || !isOn ? listenSettings(invocation, ENDPOINT_PORT) : undefined;
+  };
+  const plan = async (): Promise<LocalPlan> => {
+    // An older agent cannot show the endpoint without issuing a key.
+    const current = await client.call('forge.endpoint', { user, dryRun: true }, { signal }).catch(ifUnsupported(null));
+    const listen = listenFor(current !== null && current.urls.length > 0);
+    if (listen === null) return { steps: ['stop the endpoint and revoke its keys'] };
+    const warnings = ['A user who has no key yet gets one.'];
+    if (listen === undefined) return { steps: ['change nothing'], warnings };
+    const condition = current === null && !isMoved ? ', unless the endpoint is already on' : '';
+    return { steps: [`listen on ${listen.host}:${String(listen.port)}${condition}`], warnings };
+  };
   const run = async (): Promise<undefined> => {
+    const current = await client.call('forge.endpoint', { user }, { signal });
+    const listen = listenFor(current.urls.length > 0);
     const endpoint = listen === undefined ? current : await client.call('forge.endpoint', { listen, user }, { signal });
     output.document('forge-api', endpoint);
     const [url, ...others] = endpoint.urls.map((each) => `${each}/v1`);
@@ -36,5 +45,5 @@ export async function api(invocation: Invocation, context: VerbContext): Promise
       output.note(`The endpoint runs on ${member}. To reach it from here, use --listen :${String(ENDPOINT_PORT)}.`);
     output.note(...others.map((other) => `Also at ${other}`), ...securityNotes(endpoint));
   };
-  return runLocalChange({ method: 'forge.endpoint', plan: { steps: [step] }, run }, invocation, context);
+  return runLocalChange({ method: 'forge.endpoint', plan, run }, invocation, context);
 }

@@ -262,7 +262,11 @@ export const contract = {
       reveals: { what: 'a key of the OpenAI-compatible endpoint', field: 'key' },
       safeguard: 'own-node',
       timeline: 'show or change the endpoint for language models',
-      input: z.strictObject({ listen: listenSchema.nullable().optional(), user: userName.optional() }),
+      input: z.strictObject({
+        listen: listenSchema.nullable().optional(),
+        user: userName.optional(),
+        dryRun: z.boolean().default(false).describe('only show the endpoint as it is, without a key'),
+      }),
       output: endpointView,
     },
   },

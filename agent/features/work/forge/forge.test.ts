@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import OpenAI from 'openai';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { startModelServer } from '#test/kit/model-server.ts';
 import { FORGE_LIMITS } from './public/limits.ts';
@@ -179,4 +180,14 @@ test('a sentence goes to the grammar, then the smallest model, then a larger one
     expect.stringMatching(/small did not help: its plan fails the type check[^]*The language model large proposed/),
   ]);
   expect(large.requests[0].response_format.json_schema.schema.type).toBe('array');
+});
+
+test('a dry run of `forge api` issues no key', async () => {
+  const issue = vi.spyOn(HttpEndpoint.prototype, 'issue');
+  onTestFinished(() => issue.mockRestore());
+  const { out } = await a.robonet(['forge', 'api', '--user', 'newcomer', '--dry-run', '--json']);
+  expect(JSON.parse(out).would).toEqual(['change nothing']);
+  expect(issue).not.toHaveBeenCalled();
+  await a.robonet(['forge', 'api', '--user', 'newcomer']);
+  expect(issue).toHaveBeenCalled();
 });

@@ -86,7 +86,8 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       'forge.batch': (batch, context) =>
         batches.run({ ...batch, user: callerOf(batch, context).user }, context.body, context.signal),
       'forge.usage': ({ days }) => usage.meshWide(days),
-      'forge.endpoint': async ({ listen, user }, { principal }) => {
+      'forge.endpoint': async ({ listen, user, dryRun }, { principal }) => {
+        if (dryRun) return { ...endpoint.status(), key: null };
         const status =
           listen === undefined
             ? endpoint.status()

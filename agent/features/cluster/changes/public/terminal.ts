@@ -20,6 +20,8 @@ export interface TerminalOptions<Resolved, Result> {
   readonly document?: string;
   /** For a released command whose dry run prints another document than `dry-run`. */
   readonly dryRunDocument?: (plan: Plan<Resolved>) => readonly [type: string, fields: object];
+  /** For a released command whose dry run lists this one step when there is nothing to do. */
+  readonly stepIfEmpty?: string;
   /** For a released command whose plan has a layout that scripts read. The lines replace the steps and the warnings. */
   readonly planLines?: (plan: Plan<Resolved>) => readonly string[];
   /** Prints what text cannot hold, such as a table, after the outcome's message. */
@@ -54,7 +56,9 @@ export async function runChange<Given, Input, Resolved, Result>(
     const { confirmPlan, printDryRun } = await import('./terminal-plan.ts');
     const lines = options.planLines?.(plan);
     if (isDryRun) {
-      const code = await printDryRun(plan, client, context, options.dryRunDocument?.(plan), lines);
+      const { stepIfEmpty } = options;
+      const shown = plan.steps.length === 0 && stepIfEmpty !== undefined ? { ...plan, steps: [stepIfEmpty] } : plan;
+      const code = await printDryRun(shown, client, context, options.dryRunDocument?.(plan), lines);
       options.printPlan?.(plan, context);
       return options.exitCode?.(undefined, plan) ?? code;
     }

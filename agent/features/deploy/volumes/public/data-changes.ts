@@ -51,6 +51,14 @@ const describeFound = ({ service, volumes, folder }: FoundVolumes): string =>
 const recoverable = (found: readonly FoundVolumes[]): string[] =>
   found.filter(({ skipped }) => skipped === null).map(describeFound);
 
+/** An older copy of volumes that are recovered from another folder is no omission. */
+function omissionsOf(found: readonly FoundVolumes[]): string[] {
+  const recovered = new Set(found.filter(({ skipped }) => skipped === null).map(({ service }) => service));
+  return found.filter(({ service }) => !recovered.has(service)).map(leftOutText);
+}
+
+const leftOutText = (each: FoundVolumes): string => `Left out ${describeFound(each)}: ${each.skipped ?? ''}.`;
+
 export const recoverVolumes = defineChange({
   name: 'volumes.recover',
   summary: "Bring back the volumes on a reinstalled node's old data disk.",
@@ -59,17 +67,18 @@ export const recoverVolumes = defineChange({
   async plan(input, { api }) {
     const found = await api.call('volumes.recover', { ...input, dryRun: true });
     const steps = recoverable(found).map((what) => `recover ${what}`);
-    const warnings = found.flatMap((each) =>
-      each.skipped === null ? [] : [`This leaves out ${describeFound(each)}: ${each.skipped}.`],
-    );
+    const skipped = omissionsOf(found);
+    const leftOut = found.filter((each) => each.skipped !== null).map(leftOutText);
+    const warnings = leftOut.filter((text) => !skipped.includes(text));
     if (input.service !== undefined && steps.length > 0)
       warnings.push(`Any present contents of the volumes of ${input.service} are set aside.`);
-    return { steps, warnings, resolved: null };
+    return { steps, warnings, skipped, resolved: { skipped } };
   },
-  async run(_, { input, api, output }) {
+  async run(planned, { input, api, output }) {
     output.note('Copying the volumes. Their old folder stays.');
     const found = await api.call('volumes.recover', input);
-    return { message: `Recovered ${recoverable(found).join('; ') || 'nothing'}.`, result: { found } };
+    const skipped = omissionsOf(found).filter((text) => !planned.skipped.includes(text));
+    return { message: `Recovered ${recoverable(found).join('; ') || 'nothing'}.`, skipped, result: { found } };
   },
 });
 
