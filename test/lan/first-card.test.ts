@@ -89,7 +89,7 @@ test('the second card asks to join, and is confirmed on the page', async () => {
   await press(page, `Confirm ${second.name}`);
   await inspect(page, 'confirm');
   await press(page.getByRole('dialog'), 'Confirm');
-  expect(await owner.outcome(page)).toContain('is confirmed');
+  expect(await owner.outcome(page)).toContain('Confirmed');
 });
 
 test('a laptop becomes an operator, and the card that it writes needs no other step', async () => {

@@ -147,7 +147,7 @@ async function addCard(name, board) {
   await visit(admin, 'approvals');
   await press(admin, `Confirm ${name}`);
   await press(admin.getByRole('dialog'), 'Confirm');
-  expect(await byAddress.outcome(admin)).toContain('is confirmed');
+  expect(await byAddress.outcome(admin)).toContain('Confirmed');
   await visit(admin, 'more');
 }
 

@@ -352,7 +352,7 @@ describe.each([
     for (let turns = 0; turns < 4 && (await marked.count()) === 0; turns += 1) await click('Next');
     await click(/^Restore /, marked);
     await confirmPlan('Restore');
-    await reports('data is back');
+    await reports('Restored the volumes');
     await serves('hello\nwelcome');
   });
 
@@ -455,7 +455,7 @@ describe.each([
     await click('Dismiss', page.locator('.toast'));
     await click('Restart');
     await confirmPlan('Restart');
-    await reports(/recipes (?:was restarted|is running)/);
+    await reports(/Restarted .* of recipes|recipes is running/);
   });
 
   test('a viewer gets no buttons, and signs out', async () => {
@@ -578,7 +578,7 @@ describe.each([
     await shows(`Let ${returning} rejoin`);
     await click(`Let ${returning} rejoin`);
     await confirmPlan(`Let ${returning} rejoin`, 'rejoin');
-    await reports(`${returning} rejoined`);
+    await reports(`is now also that of ${returning}`);
     await serves('hello');
   });
 

@@ -16,7 +16,7 @@ const METER = `services:
 
 /** The shells only stage the world outside, and check the effects. `site` serves `folder`. */
 export function upkeepSteps({ lan, nodes, site, folder, phone }) {
-  const { page, open, click, confirm, confirmPlan, dialog, eventually, fill, follow, inspect, reports, shows } = phone;
+  const { page, open, click, confirmPlan, dialog, eventually, fill, follow, inspect, reports, shows } = phone;
   const last = nodes.at(-1);
   const hosts = () => nodes.map(lan.host);
   const list = () => page().getByRole('table', { name: 'All nodes' });
@@ -70,7 +70,7 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await open(`nodes/${last}`);
     await click('Restart here meter');
     await confirmPlan('Restart here');
-    await reports('meter was restarted');
+    await reports(/Restarted .* of meter/);
     await click('Pin version meter');
     await confirmPlan('Pin version');
     await reports('stays on version');
@@ -168,19 +168,19 @@ export function upkeepSteps({ lan, nodes, site, folder, phone }) {
     await open('releases');
     await schedule('System');
     await plan('Save', 'schedule');
-    await reports('every Sunday at 02:00');
+    await reports('The next scheduled run');
     await schedule('roboNet');
     await fill({ Address: `${site()}/served/` });
-    await confirm('Save');
-    await reports('every Sunday at 05:00');
+    await plan('Save', 'release-schedule');
+    await reports('The schedule is saved');
     await shows('every Sunday at 05:00');
     await shows('every Sunday at 02:00');
     await inspect('updates');
     for (const subject of ['System', 'roboNet']) {
       await schedule(subject);
       await dialog().getByLabel('When', { exact: true }).selectOption('off');
-      await (subject === 'System' ? plan('Save', 'unschedule') : confirm('Save'));
-      await reports('no longer');
+      await plan('Save', 'unschedule');
+      await reports(/no longer|no schedule/);
     }
   });
 

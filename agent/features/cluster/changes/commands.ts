@@ -15,7 +15,7 @@ const accept: VerbSpec = {
   examples: [['robonet status accept ALERT_RECEIVER_MISSING', 'do without alerts']],
   exits: [agentSilent, notApproved],
   run: changeCommand(
-    async () => (await import('./changes.ts')).acceptRisk,
+    async () => (await import('./public/changes.ts')).acceptRisk,
     (invocation) => ({ code: invocation.argument(0) ?? '', undo: invocation.flag('undo') }),
     { document: 'status-accept' },
   ),
@@ -43,7 +43,7 @@ export const commands: readonly CommandGroup[] = [
         examples: [['robonet operations cancel 3f9a', 'also ends the report of one that has stopped']],
         exits: [agentSilent],
         run: changeCommand(
-          async () => (await import('./changes.ts')).cancelOperation,
+          async () => (await import('./public/changes.ts')).cancelOperation,
           (invocation) => ({ id: invocation.argument(0) ?? '' }),
           { document: 'operation' },
         ),

@@ -7,8 +7,9 @@ export const changes: Feature = {
   requires: ['approvals', 'operations', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  changes: () => import('./changes.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
+  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   backup: 'it stores nothing',
 };

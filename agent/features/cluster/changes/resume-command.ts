@@ -4,7 +4,7 @@ import { awaitOutcome } from '#agent/features/cluster/operations/public/command.
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
-import { resumeOperation } from './changes.ts';
+import { resumeOperation } from './public/changes.ts';
 import { runChange } from './public/terminal.ts';
 
 export function resume(invocation: Invocation, context: VerbContext): Promise<ExitCode> {

@@ -5,7 +5,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { changeSettings } from './changes.ts';
+import { changeSettings } from './public/changes.ts';
 import { changeRequestOf, type Wanted } from './public/submit-change.ts';
 import { settingsTable } from './show-command.ts';
 

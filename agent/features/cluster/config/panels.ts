@@ -1,19 +1,20 @@
 /** Settings and their history on the web page. */
-import type { Action, Block, Panel } from '#agent/platform/contract/panel.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import type { Action, Block, Panel, Values } from '#agent/platform/contract/panel.ts';
 import { diffLines, showValue } from './public/diff-lines.ts';
+import { changeSettings } from './public/changes.ts';
+import type { ChangeInput } from './public/schemas.ts';
 
 const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;
 
-const changeAction = (key: string): Action => ({
-  label: 'Change',
-  method: 'config.change',
-  input: { edits: [{ key }] },
-  fields: [{ name: 'text', label: `Value of ${key}`, optional: true, hint: 'For all nodes. Empty is the default.' }],
-  async run({ callApproved, values: { text } }) {
-    await callApproved('config.change', { edits: [{ key, ...(text && { text }) }] });
-    return { message: 'The change is recorded. This page shows where it is in effect.' };
-  },
-});
+function editAction(api: ApiCaller, key: string): Action {
+  const fields = [
+    { name: 'text', label: `Value of ${key}`, optional: true, hint: 'For all nodes. Empty is the default.' },
+  ];
+  const inputOf = ({ text }: Values): ChangeInput => ({ edits: [{ key, ...(text && { text }) }] });
+  return changeAction(api, changeSettings, inputOf, { label: 'Change', subject: key, fields });
+}
 
 export const panels: readonly Panel[] = [
   {
@@ -62,7 +63,7 @@ export const panels: readonly Panel[] = [
         empty: 'No changes yet. Make one with `robonet config set KEY VALUE`.',
       };
       if (item === undefined) return [settings, history];
-      return [{ kind: 'toolbar', actions: [changeAction(item)] }, settings, history];
+      return [{ kind: 'toolbar', actions: [editAction(api, item)] }, settings, history];
     },
   },
 ];

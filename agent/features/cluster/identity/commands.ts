@@ -43,7 +43,7 @@ const identityVerb: VerbSpec = {
       ],
       exits: [agentSilent, refused, [EXIT.badInput, 'no such node or machine, or there is no conflict']],
       run: changeCommand(
-        async () => (await import('./changes.ts')).settleIdentity,
+        async () => (await import('./public/changes.ts')).settleIdentity,
         async (invocation) => ({
           node: invocation.argument(0) ?? '',
           copy: (await import('./identity-command.ts')).namedCopy(invocation),
@@ -162,7 +162,7 @@ export const commands: readonly CommandGroup[] = [
         ],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
         run: changeCommand(
-          async () => (await import('./changes.ts')).barNode,
+          async () => (await import('./public/changes.ts')).barNode,
           (invocation) => ({
             node: invocation.argument(0) ?? '',
             reason: invocation.text('reason') ?? 'banned by the owner',
@@ -180,7 +180,7 @@ export const commands: readonly CommandGroup[] = [
         examples: [['robonet node unbar attic-pi', 'it is a member again, at trust 0']],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node is banned']],
         run: changeCommand(
-          async () => (await import('./changes.ts')).unbarNode,
+          async () => (await import('./public/changes.ts')).unbarNode,
           (invocation) => ({ node: invocation.argument(0) ?? '' }),
           { document: 'unbarred' },
         ),

@@ -7,7 +7,7 @@ export const identity: Feature = {
   requires: ['approvals', 'changes', 'discovery', 'members', 'status', 'voters'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  changes: () => import('./changes.ts'),
+  changes: () => import('./public/changes.ts'),
   vocabulary: () => import('./vocabulary.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),

@@ -1,6 +1,6 @@
 /** `robonet identity`: shows, rotates and recovers this node's identity, and manages its next key. */
 import { runChange, runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
-import { forgetKey, rotateKey } from './changes.ts';
+import { forgetKey, rotateKey } from './public/changes.ts';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';

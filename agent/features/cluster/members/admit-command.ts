@@ -1,7 +1,7 @@
 /** `invite`, `approve` and `deny`: admission of new nodes. */
 import { runChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
-import * as changes from './admission-changes.ts';
+import * as changes from './public/admission-changes.ts';
 import { answerRequest } from './answer-command.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

@@ -1,5 +1,5 @@
 import { allowAbsence } from './absence-change.ts';
-import { admitMachine, admitSuccessor, denyMachine, invite, revokeInvitation } from './admission-changes.ts';
+import { admitMachine, admitSuccessor, denyMachine, invite, revokeInvitation } from './public/admission-changes.ts';
 import { leaveMesh } from './leave-change.ts';
 import { closeNode, forgetNode } from './public/removal-changes.ts';
 

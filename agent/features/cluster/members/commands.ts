@@ -321,7 +321,7 @@ export const commands: readonly CommandGroup[] = [
             examples: [['robonet invite revoke 3fa9c2', 'it can no longer be used']],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such invitation']],
             run: changeCommand(
-              async () => (await import('./admission-changes.ts')).revokeInvitation,
+              async () => (await import('./public/admission-changes.ts')).revokeInvitation,
               (invocation) => ({ tokenId: invocation.argument(0) ?? '' }),
               { document: 'revoked' },
             ),

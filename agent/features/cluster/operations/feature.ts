@@ -11,7 +11,6 @@ export const operations: Feature = {
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),
-  panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   operationKinds: () => import('./revocation.ts'),
   background: ({ store, state }, wake) => {

@@ -6,7 +6,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { printable } from '#core/terminal/table.ts';
-import { detailText, stateText } from './describe.ts';
+import { detailText, stateText } from './public/describe.ts';
 import { findOperation } from './public/client.ts';
 import { awaitOutcome } from './public/command.ts';
 

@@ -1,7 +1,7 @@
 /** Sentences about long operations. */
 import { frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { isOpen } from '#agent/platform/operations/view.ts';
-import { detailText, stateText } from './describe.ts';
+import { detailText, stateText } from './public/describe.ts';
 
 export const vocabulary: Vocabulary = {
   topic: 'nodes',

@@ -14,7 +14,7 @@ const dismiss: VerbSpec = {
   examples: [['robonet state dismiss --on attic-pi', 'after restoring what `robonet status` lists as lost']],
   exits: [agentSilent],
   run: changeCommand(
-    async () => (await import('./changes.ts')).dismissLostFiles,
+    async () => (await import('./public/changes.ts')).dismissLostFiles,
     (invocation) => ({ node: invocation.text('on') }),
     { document: 'state-dismiss' },
   ),

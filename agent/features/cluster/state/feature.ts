@@ -7,7 +7,7 @@ export const state: Feature = {
   requires: ['changes'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  changes: () => import('./changes.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   backup: 'its state belongs to the machines',

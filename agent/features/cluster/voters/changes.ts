@@ -3,7 +3,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { followLog, letOthersFollow, repairQuorum } from './repair-changes.ts';
+import { followLog, letOthersFollow, repairQuorum } from './public/repair-changes.ts';
 
 const TWO_VOTERS = 'With two voters, both must be online. Add a third so that one may fail.';
 

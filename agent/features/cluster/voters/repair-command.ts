@@ -9,7 +9,7 @@ import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderPairs } from '#core/terminal/table.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
-import * as changes from './repair-changes.ts';
+import * as changes from './public/repair-changes.ts';
 
 export function repairQuorum(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   return runChange(changes.repairQuorum, { reason: invocation.text('reason') ?? '' }, invocation, context, {

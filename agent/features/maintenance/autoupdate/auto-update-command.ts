@@ -5,7 +5,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { printable } from '#core/terminal/table.ts';
-import { scheduleApp as appChange, scheduleNodes as nodesChange, timeOf } from './changes.ts';
+import { scheduleApp as appChange, scheduleNodes as nodesChange, timeOf } from './public/changes.ts';
 
 type Exit = Promise<number | undefined>;
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
-import { errors } from './errors.ts';
+import { errors } from './public/errors.ts';
 
 export const cron = z.string().min(1).max(100).describe('minute, hour, day, month and weekday');
 export const timezone = z.string().min(1).max(64);

@@ -22,7 +22,7 @@ export const autoupdate: Feature = {
   contract: () => import('./contract.ts'),
   requestText: () => import('./request-text.ts'),
   vocabulary: () => import('./vocabulary.ts'),
-  changes: () => import('./changes.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   operationKinds: () => import('./operations.ts'),
   undoable: [{ prefix: 'trusted/apps/', what: 'update schedules' }],

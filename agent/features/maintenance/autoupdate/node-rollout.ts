@@ -11,7 +11,7 @@ import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
 import { type Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { systemStateOf } from './public/system-state.ts';
 import { isCovered, isUnderWay, recordsOf, type Run, type RunStep, UPDATE_OF_PACKAGES } from './records.ts';

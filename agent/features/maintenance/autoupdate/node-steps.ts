@@ -7,7 +7,7 @@ import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Baseline, takeBaseline, takePodmanBaseline } from './baseline.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { hasEnded, type State } from './node-state.ts';
 import type { SystemTrial } from './system-trial.ts';

@@ -11,7 +11,7 @@ import { SYSTEM_UNDO } from '#agent/platform/system/undo.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type NodeProgress, nodeProgress, type TurnReport } from './contract.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { hasEnded, problemOf, problemOfCheck, savedState, type State } from './node-state.ts';
 import { NodeSteps } from './node-steps.ts';

@@ -5,7 +5,7 @@ import { nodeLock, type OperationKind } from '#agent/platform/contract/operation
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import type { OwnUpdate } from './contract.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { nodeRollout } from './node-rollout.ts';
 
 const input = z.object({ node: z.string(), name: z.string(), run: z.string() });

@@ -6,7 +6,7 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { type Fault, ignoreFault } from '#core/errors/fault.ts';
 import type { RunResult } from './contract.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { nodeRollout, resultsOf } from './node-rollout.ts';
 import {
   isCovered,

@@ -9,7 +9,7 @@ import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { nodeProgress, type NodeSchedule, type Overview, type Scheduled } from './contract.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import {
   isCovered,

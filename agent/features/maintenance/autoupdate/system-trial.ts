@@ -8,7 +8,7 @@ import { POWER, type Power } from '#agent/platform/system/power.ts';
 import { type Protection, SYSTEM_UNDO, type SystemUndo } from '#agent/platform/system/undo.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Baseline, baseline, Checks, peersAndApps } from './baseline.ts';
-import { stopped } from './errors.ts';
+import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 
 const savedTrial = z.object({

@@ -1,4 +1,5 @@
 /** `robonet update start`, `status`, `cancel`, `follow`, `--everywhere` and `--finalize`. */
+import type { Outcome } from '#agent/platform/changes/change.ts';
 import { createReadStream, statSync } from 'node:fs';
 import { RELEASES_PREFIX } from '#agent/features/storage/objects/public/releases.ts';
 import type { AgentClient } from '#agent/api/client.ts';
@@ -10,17 +11,22 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { printable } from '#core/terminal/table.ts';
-import { cancelUpdate, finalizeMesh, followChannel, startAndFollow } from './changes.ts';
+import { finalizeMesh, startAndFollow } from './changes.ts';
+import { cancelUpdate, followChannel } from './public/schedule-changes.ts';
 import { pushEverywhere } from './everywhere-change.ts';
 import { RELEASE_BYTES_MAX } from './public/limits.ts';
 import { ARCHIVE_NAME } from './public/manifest.ts';
-import type { Source } from './public/schemas.ts';
+import type { Source, UpdateStatus } from './public/schemas.ts';
 import { checkArchive } from './rollout/archive.ts';
 import { statusLines } from './status-lines.ts';
 
 const UPLOADED = RELEASES_PREFIX + ARCHIVE_NAME;
 const UPLOADED_BESIDE = UPLOADED.replace('.tar', '-2.tar');
 const SHOWING_STATUS = { asks: 'always', document: 'update-status' } as const;
+
+function printStatus({ result }: Outcome<UpdateStatus>, { output }: VerbContext): void {
+  if (result !== undefined) output.line(...statusLines(result).map(printable));
+}
 
 export async function showStatus(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const status = await clientFor(invocation).call('update.status', {}, { signal });
@@ -45,7 +51,10 @@ export async function startRollout(invocation: Invocation, context: VerbContext)
 }
 
 export function cancelRollout(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
-  return runChange(cancelUpdate, { reason: invocation.text('reason') }, invocation, context, SHOWING_STATUS);
+  return runChange(cancelUpdate, { reason: invocation.text('reason') }, invocation, context, {
+    ...SHOWING_STATUS,
+    print: printStatus,
+  });
 }
 
 export function followReleases(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -56,7 +65,7 @@ export function followReleases(invocation: Invocation, context: VerbContext): Pr
     timezone: systemTimeZone(),
     reason: invocation.text('reason'),
   };
-  return runChange(followChannel, input, invocation, context, SHOWING_STATUS);
+  return runChange(followChannel, input, invocation, context, { ...SHOWING_STATUS, print: printStatus });
 }
 
 export function updateEverywhere(invocation: Invocation, context: VerbContext): Promise<ExitCode> {

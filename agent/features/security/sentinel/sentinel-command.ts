@@ -14,6 +14,7 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { PeerView } from './contract.ts';
 import { ACTIVITIES, describeFinding, PER_NODE } from './wording.ts';
+import { releaseNode, releaseNodeHere } from './public/release-changes.ts';
 
 export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const view = await clientFor(invocation).call('sentinel.status', {}, { signal });
@@ -72,7 +73,7 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
 }
 
 export function release(invocation: Invocation, context: VerbContext): Promise<number> {
-  const change = invocation.flag('local') ? changes.releaseNodeHere : changes.releaseNode;
+  const change = invocation.flag('local') ? releaseNodeHere : releaseNode;
   const options = { connect: clientOfOtherMember, document: 'sentinel-released' };
   return runChange(change, { node: invocation.argument(0) ?? '' }, invocation, context, options);
 }

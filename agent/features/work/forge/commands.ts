@@ -102,7 +102,7 @@ const verbs: readonly VerbSpec[] = [
     examples: [['robonet forge remove localhost-11434 --on nas', 'Ollama itself keeps running']],
     exits: [[EXIT.badInput, 'no such striker'], agentSilent],
     run: changeCommand(
-      async () => (await import('./changes.ts')).removeStriker,
+      async () => (await import('./public/changes.ts')).removeStriker,
       (invocation) => ({ name: invocation.argument(0) ?? '', on: invocation.text('on') }),
       { document: 'striker' },
     ),

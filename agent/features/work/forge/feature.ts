@@ -9,7 +9,7 @@ export const forge: Feature = {
   requires: ['changes', 'objects', 'pools', 'services', 'status'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
-  changes: () => import('./changes.ts'),
+  changes: () => import('./public/changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   panels: () => import('./panels.ts'),

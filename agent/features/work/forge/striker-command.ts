@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { addStriker } from './changes.ts';
+import { addStriker } from './public/changes.ts';
 import { nameFrom, readText } from './command-input.ts';
 import type { StrikerView } from './contract.ts';
 import { STRIKER_COLUMNS, strikerRows, USAGE_COLUMNS, usageRow } from './tables.ts';

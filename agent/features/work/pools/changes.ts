@@ -4,6 +4,7 @@ import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import { countOf } from './job-text.ts';
+import { stopWorkers } from './public/stop-change.ts';
 
 type Selection = Omit<InputOf<Api['pools.retry']>, 'dryRun'>;
 
@@ -17,13 +18,6 @@ interface JobChange {
 }
 
 export const workerNames = (workers: readonly string[]): string => workers.join(', ') || 'no workers';
-
-export const stopWorkers = methodChange({
-  method: 'pools.undeploy',
-  summary: 'Drain and remove the workers that the agents run for a pool.',
-  steps: (_, { pool }) => [`drain and remove the workers that the agents run for pool ${pool}`],
-  outcome: (_, { pool }) => ({ message: `the workers of pool ${pool} finish their jobs and leave`, result: { pool } }),
-});
 
 export const drainWorkers = methodChange({
   method: 'pools.drain',

@@ -145,7 +145,7 @@ const worker: VerbSpec = {
       examples: [['robonet worker stop primes', 'running jobs finish; waiting jobs stay']],
       exits: [unknown, agentSilent, noQuorum],
       run: changeCommand(
-        async () => (await import('./changes.ts')).stopWorkers,
+        async () => (await import('./public/stop-change.ts')).stopWorkers,
         (invocation) => ({ pool: invocation.argument(0) ?? '' }),
         { document: 'workers-stopped' },
       ),

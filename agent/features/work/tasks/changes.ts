@@ -10,6 +10,7 @@ import { idsOf, namesOf, onlineNodes } from './online-nodes.ts';
 import { drainNode, markRemote, retireNode } from './public/changes.ts';
 import { privileges } from './public/order.ts';
 import type { Party } from './public/task.ts';
+import { cancelTask } from './public/cancel-change.ts';
 
 const skillOnNodes = z.strictObject({
   skill: z.string(),
@@ -17,27 +18,6 @@ const skillOnNodes = z.strictObject({
   reason: approvalReason.optional(),
 });
 const skillGrant = skillOnNodes.extend(privileges.shape);
-
-export const cancelTask = defineChange({
-  name: 'tasks.cancel',
-  summary: 'Stop a task on any node. Its output so far is kept.',
-  method: 'task-cancel',
-  input: z.strictObject({ task: z.string().describe('its ID, or the beginning of it') }),
-  async plan(input, { api }) {
-    const { task } = await api.call('task-read', { task: input.task, offset: 0, waitMs: 0 });
-    const what = `${task.command.join(' ')} on ${task.node.name}`;
-    return { steps: [`stop ${what} and its child processes`], resolved: { id: task.id, what } };
-  },
-  async run({ id, what }, { api }) {
-    const { task, unreached } = await api.call('task-cancel', { task: id });
-    const pending = `unreachable: ${namesOf(unreached)}; a task still running there is stopped on reconnect, and its result is discarded`;
-    return {
-      message: task.state === 'cancelled' ? `cancelled: ${what}` : `already ended (${task.state}): ${what}`,
-      skipped: unreached.length === 0 ? [] : [pending],
-      result: { ...task, unreached },
-    };
-  },
-});
 
 export const grantSkill = defineChange({
   name: 'tasks.grant',

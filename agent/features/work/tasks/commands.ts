@@ -232,7 +232,7 @@ export const commands: readonly CommandGroup[] = [
               agentSilent,
             ],
             run: changeCommand(
-              async () => (await import('./changes.ts')).cancelTask,
+              async () => (await import('./public/cancel-change.ts')).cancelTask,
               (invocation) => ({ task: invocation.argument(0) ?? '' }),
               { document: 'task', exitCode: tryAgainIfSkipped },
             ),

@@ -1,12 +1,13 @@
-/** The changes to runs, saved workflows and schedules. */
+/** The changes to runs and schedules. */
 import * as z from 'zod';
 import { defineChange, methodChange, type Outcome, type Plan } from '#agent/platform/changes/change.ts';
 import type { Api, ApiCaller, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { ApprovalView, RunView, WorkflowView } from './contract.ts';
+import type { ApprovalView, RunView } from './contract.ts';
 import { isScheduledSentence } from './next-runs.ts';
-import { planWords, zonedTime } from './public/schedule-words.ts';
+import { planWords } from './public/schedule-words.ts';
 import type { ScheduleView } from './schedule.ts';
+import { adoptWorkflow, removeWorkflow, restoreWorkflow, saveWorkflow } from './public/saved-changes.ts';
 
 const scheduleInput = z.strictObject({ schedule: z.string().describe('its ID, or the beginning of it') });
 
@@ -41,34 +42,6 @@ export const decideStep = methodChange({
     message: `${approved ? 'approved' : 'rejected'} ${questionWords(question)}`,
     result: { ...question, approved },
   }),
-});
-
-export const saveWorkflow = methodChange({
-  method: 'workflows.apply',
-  summary: 'Save a workflow, and enable its triggers.',
-  steps: (saved) => [`save ${saved.name}; ${triggerWords(saved)}`],
-  outcome: (saved) => ({ message: `saved ${saved.name}, version ${saved.version}; ${triggerWords(saved)}` }),
-});
-
-export const adoptWorkflow = methodChange({
-  method: 'workflows.adopt',
-  summary: 'Become the author of a saved workflow.',
-  steps: (saved) => [`adopt ${authorWords(saved)}`],
-  outcome: (saved) => ({ message: `adopted ${authorWords(saved)}` }),
-});
-
-export const restoreWorkflow = methodChange({
-  method: 'workflows.restore',
-  summary: 'Bring back a removed workflow, or the version before the saved one.',
-  steps: (saved) => [`restore ${authorWords(saved)}`],
-  outcome: (saved) => ({ message: `restored ${authorWords(saved)}` }),
-});
-
-export const removeWorkflow = methodChange({
-  method: 'workflows.remove',
-  summary: 'Remove a saved workflow and its triggers.',
-  steps: ({ name }) => [`remove ${name} and its triggers`],
-  outcome: ({ name }) => ({ message: `removed ${name}; its unfinished runs continue` }),
 });
 
 export const runScheduleNow = defineChange({
@@ -154,13 +127,4 @@ function stepNames({ steps }: RunView): string {
 
 function questionWords({ step, run, message }: ApprovalView): string {
   return `step ${step} of run ${run}: ${message}`;
-}
-
-function authorWords({ name, version, author }: WorkflowView): string {
-  return `${name}, version ${version}; its author is ${author ?? ''}`;
-}
-
-function triggerWords({ name, triggers, nextAt }: WorkflowView): string {
-  if (triggers.length === 0) return `it has no triggers, so start it with \`robonet workflow run ${name}\``;
-  return `triggers: ${triggers.join(', ')}${nextAt === null ? '' : `; next run ${zonedTime(nextAt)}`}`;
 }

@@ -138,7 +138,7 @@ const verbs: readonly VerbSpec[] = [
     examples: [['robonet workflow remove backup', 'unfinished runs continue']],
     exits: [[EXIT.badInput, 'no such workflow'], agentSilent],
     run: changeCommand(
-      async () => (await import('./changes.ts')).removeWorkflow,
+      async () => (await import('./public/saved-changes.ts')).removeWorkflow,
       (invocation) => ({ name: invocation.argument(0) ?? '' }),
       { document: 'workflow' },
     ),

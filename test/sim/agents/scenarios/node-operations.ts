@@ -122,7 +122,7 @@ async function rejoinsFromPage(world, machine) {
     const remedies = (await api.call('status.checked', {})).problems.flatMap(({ remedies = [] }) => remedies);
     return remedies.flatMap((remedy) => actionsFor(api, remedy)).find(({ label }) => label === 'Let a rejoin');
   };
-  assert.equal((await press(world, buttonOn, {}, machine)).message, 'a rejoined.');
+  assert.equal((await press(world, buttonOn, {}, machine)).message, 'The log of b is now also that of a.');
 }
 
 async function assertRejoined(world, a, b) {

@@ -107,7 +107,10 @@ export const scenarios: Record<string, Scenario> = {
     a.powerOn();
     assert(await world.until(async () => (await b.api('status')).mesh.repairs.length > 0, 60_000));
     await sleep(10_000);
-    assert.equal((await press(world, (api) => rejoinAction(api, 'b', 'a'), {}, b)).message, 'a rejoined.');
+    assert.equal(
+      (await press(world, (api) => rejoinAction(api, 'b', 'a'), {}, b)).message,
+      'The log of b is now also that of a.',
+    );
     await sleep(10_000);
     assert.deepEqual(
       (await a.api('ui.status')).devices.map(({ name }) => name),

@@ -19,6 +19,8 @@ import { cautionsOf, outcomeText, shortfallsOf, stepSentences } from './wording.
 const STILL_PENDING = 'RN-ACT-004';
 
 interface Button<Result> extends ActionLook, Pick<ActionSteps, 'form'> {
+  /** Warnings that follow those of the plan, from what only the page knows. */
+  readonly warnings?: readonly string[];
   /** Adds to the message of a finished change, for example a link. */
   readonly after?: (outcome: Outcome<Result>) => Partial<ActionResult>;
 }
@@ -30,6 +32,7 @@ export function changeAction<Given, Input, Resolved, Result>(
   input: NoInfer<Given> | ((values: Values) => NoInfer<Given>),
   {
     after,
+    warnings = [],
     subject,
     ...look
   }: Button<Result> & {
@@ -42,7 +45,7 @@ export function changeAction<Given, Input, Resolved, Result>(
   const steps: ActionSteps = {
     async preview(values) {
       const plan = await planChange(api, change, inputOf(values));
-      return { id: idOf(plan), steps: stepSentences(plan), warnings: cautionsOf(plan) };
+      return { id: idOf(plan), steps: stepSentences(plan), warnings: [...cautionsOf(plan), ...warnings] };
     },
     async run(context) {
       const given = inputOf(context.values);

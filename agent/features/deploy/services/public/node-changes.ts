@@ -18,11 +18,17 @@ export const confirmNode = defineChange({
   async plan({ node, invitation = '' }, { api }) {
     const status = await api.call('status', {});
     const waiting = status.requests.find(({ fingerprint }) => fingerprint === parseFingerprint(node ?? ''));
-    const who =
-      node === undefined ? `the machine that joins with ${invitation}` : (waiting ?? findNode(status, node)).name;
+    const machine = node === undefined ? undefined : (waiting ?? findNode(status, node));
+    const who = machine?.name ?? `the machine that joins with ${invitation}`;
     const approval = await api.call('approvals.preview', { kind: 'act', operation: 'store-write', targets: [] });
     const steps = [`verify ${who}, and give it the apps' packages, data and passwords`];
-    return { steps, approval, resolved: { who, approval } };
+    const warnings = [
+      ...(machine === undefined
+        ? []
+        : [`Confirm ${who} only if it is your own machine, and shows the fingerprint ${machine.fingerprint}.`]),
+      'It gets your files, also the passwords of pinned apps, and may become a voter.',
+    ];
+    return { steps, warnings, approval, resolved: { who, approval } };
   },
   async run({ who }, { input, callApproved }) {
     const { request } = await callApproved('services.confirm-node', input);

@@ -36,7 +36,7 @@ export async function appPage(request: PanelRequest & Snapshot, name: string): P
     replicas === 0 ? { ...stopOrStartAction(api, app), primary: true } : restartAction(api, app),
     ...(containers === undefined ? [] : [updateAction(api, app), ...editActions(api, app, deployment)]),
     reserveAction(api, name, isReserved),
-    replicas === 0 ? removeAction(app) : stopOrStartAction(api, app),
+    replicas === 0 ? removeAction(api, app) : stopOrStartAction(api, app),
   ];
   return [
     { kind: 'notices', notices: noticesOf(request, app, deployment) },

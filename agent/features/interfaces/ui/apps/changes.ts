@@ -1,11 +1,13 @@
 /** The buttons that install or change an app. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { removeService, restartContainers } from '#agent/features/deploy/services/public/changes.ts';
 import type { Rendered } from '#agent/features/deploy/catalog/contract.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { PRIVATE_VALUES } from '#agent/features/deploy/services/public/containers.ts';
 import { deployAction } from '#agent/features/deploy/services/public/panel-parts.ts';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionLook, Field, Values } from '#agent/platform/contract/panel.ts';
+import type { Action, ActionLook, ActionResult, Field, Values } from '#agent/platform/contract/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { START_PANEL } from '../panels/protocol.ts';
 
@@ -87,34 +89,12 @@ export function restartAction(api: ApiCaller, { name, spec, replicas }: ServiceV
     const request = { name, target: { kind: 'restart' } } as const;
     return deployAction(api, { label: 'Restart', input: request }, () => ({ request, summary: `Restart ${name}.` }));
   }
-  return {
-    label: node === undefined ? 'Restart' : 'Restart here',
-    method: 'services.restart-container',
-    input: { name, ...(node !== undefined && { node }) },
-    preview: () =>
-      Promise.resolve({
-        steps: running.map((container) => `Restart the container ${container}.`),
-      }),
-    async run(context) {
-      const [container, ...more] = running;
-      context.progress(`Restarting ${running.join(', ')}…`);
-      const input = { name, container, node, ...(more.length > 0 && { more }) };
-      await context.api.call('services.restart-container', input, { timeoutMs: 0 });
-      return { message: `${name} was restarted.` };
-    },
-  };
+  const label = node === undefined ? 'Restart' : 'Restart here';
+  return changeAction(api, restartContainers, { name, containers: running, node }, { label });
 }
 
-export function removeAction({ name }: ServiceView): Action {
-  return {
-    label: 'Remove',
-    method: 'services.stop',
-    input: { name },
-    confirm: `Remove ${name} from the list? Its volumes are kept, and you can reinstall it under "Install an app".`,
-    danger: true,
-    async run({ api }) {
-      await api.call('services.stop', { name });
-      return { message: `${name} is removed.`, link: { panel: START_PANEL } };
-    },
-  };
+export function removeAction(api: ApiCaller, { name }: ServiceView): Action {
+  const warnings = ['Its volumes are kept, and you can reinstall it under "Install an app".'];
+  const after = (): Partial<ActionResult> => ({ link: { panel: START_PANEL } });
+  return changeAction(api, removeService, { name }, { label: 'Remove', danger: true, warnings, after });
 }

@@ -1,5 +1,6 @@
 /** An app's data, and the versions and snapshots that it can return to. */
-import { describeSetAside } from '#agent/features/deploy/volumes/public/describe-restore.ts';
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { restoreVolumes } from '#agent/features/deploy/volumes/public/data-changes.ts';
 import type { HistoryEntry, ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import type { DeployRequest } from '#agent/features/deploy/services/public/deployment.ts';
@@ -98,10 +99,7 @@ function describeChange(history: readonly HistoryEntry[], at: number | null): st
   return withoutLongValues.slice(0, CHANGES_SHOWN).join(' ') + more || 'Restart it.';
 }
 
-export async function snapshotsTable(
-  { api, formatDate }: PanelRequest,
-  { name: app, spec }: ServiceView,
-): Promise<Table> {
+export async function snapshotsTable({ api }: PanelRequest, { name: app, spec }: ServiceView): Promise<Table> {
   const volumes = spec.mode === 'global' ? await api.call('volumes.list', { volume: app }) : [{ service: app }];
   const lists = await Array.fromAsync(new Set(volumes.map(({ service }) => service)), async (name) =>
     (await api.call('volumes.snapshots', { volume: name })).map((snapshot) => ({ name, ...snapshot })),
@@ -109,22 +107,7 @@ export async function snapshotsTable(
   const snapshots = lists.length > 1 ? lists.flat().sort((a, b) => a.at - b.at) : lists.flat();
   const rows = snapshots.toReversed().map(({ name, ...snapshot }): Row => {
     const input = { volume: name, snapshot: snapshot.id };
-    const when = formatDate(snapshot.at);
-    const restore: Action = {
-      label: 'Restore',
-      method: 'volumes.restore',
-      input,
-      confirm: `Return ${name}'s data to ${when}?`,
-      done: `${name}'s data is back at ${when}.`,
-      async preview() {
-        const { isAbandoned } = await api.call('volumes.restore', { ...input, dryRun: true });
-        const aside = isAbandoned === true ? [`This sets aside ${describeSetAside(name, true)}.`] : [];
-        return {
-          steps: [`${name} is stopped meanwhile.`, 'Its present data is kept as a snapshot, so you can undo this.'],
-          warnings: [...aside, ...hostPathWarnings(spec)],
-        };
-      },
-    };
+    const restore = changeAction(api, restoreVolumes, input, { label: 'Restore', warnings: hostPathWarnings(spec) });
     const occasion = name === app ? occasionOf(snapshot) : `${occasionOf(snapshot) ?? ''} on ${snapshot.nodes.join()}`;
     return { cells: [{ value: snapshot.at, unit: 'date' }, occasion], actions: [restore] };
   });

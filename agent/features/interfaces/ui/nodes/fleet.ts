@@ -11,7 +11,7 @@ import { ignoreFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isOnline } from '../panels/chosen-nodes.ts';
 import { type Snapshot, stateOf, time } from '../panels/shared.ts';
-import { verifyActions } from '../panels/add-node.ts';
+import { isVerifiable } from '../panels/add-node.ts';
 
 const compare = new Intl.Collator('en', { numeric: true }).compare;
 
@@ -70,7 +70,7 @@ export function stateIn({ status, alerts = [], absences }: Fleet, node: NodeView
   if (!isOnline(node) && isExpected && firing === 0) return { text: 'away', tone: 'muted' };
   if (state.tone !== 'good') return state;
   if (firing > 0) return { text: `online, ${counted(firing, 'alert')}`, tone: 'warning' };
-  return verifyActions(node).length > 0 ? { text: 'online, unconfirmed', tone: 'active' } : state;
+  return isVerifiable(node) ? { text: 'online, unconfirmed', tone: 'active' } : state;
 }
 
 export function lastContactOf(node: NodeView): Cell {

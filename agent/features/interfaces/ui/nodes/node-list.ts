@@ -37,7 +37,7 @@ export function nodeList(api: ApiCaller, fleet: Fleet): Table {
           appsCell(fleet, node),
           pending,
         ],
-        actions: verifyActions(node),
+        actions: verifyActions(api, node),
       })),
     actions: [
       systemUpdateAction(api, 'selected', 'Update system'),

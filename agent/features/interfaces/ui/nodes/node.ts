@@ -183,6 +183,6 @@ function details(api: ApiCaller, node: NodeView, more: readonly Action[]): Detai
           [`${model || kind} (${path})`, { text, code: true }] as const,
       ),
     ],
-    actions: [...verifyActions(node), drain, ...more],
+    actions: [...verifyActions(api, node), drain, ...more],
   };
 }

@@ -39,7 +39,7 @@ export const overviewPanel: CorePanel = {
     return [
       { kind: 'toolbar', links: LINKS },
       ...(status.requests.length === 0 ? [] : [await waitingMachines(api, status.requests)]),
-      ...rolloutBlocks(fleet),
+      ...rolloutBlocks(fleet, api),
       nodeList(api, fleet),
       {
         kind: 'notices',

@@ -1,5 +1,6 @@
 /** The progress of whatever goes from node to node. It comes from the mesh's records, so every node and tab shows it. */
-import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { cancelAction, resumeAction } from '#agent/features/cluster/changes/public/operation-actions.ts';
 import { systemStateOf } from '#agent/features/maintenance/autoupdate/public/system-state.ts';
 import { cancelUpdateAction } from '#agent/features/maintenance/update/public/actions.ts';
 import { packageRollout } from '#agent/features/work/actions/public/rollouts.ts';
@@ -24,9 +25,9 @@ interface Rollout {
   readonly actions?: readonly Action[];
 }
 
-export function rolloutBlocks(fleet: Fleet): readonly Details[] {
+export function rolloutBlocks(fleet: Fleet, api: ApiCaller): readonly Details[] {
   return [ofRelease, ofOrderedUpdates, ofScheduledUpdate, ofPower, ofApps]
-    .flatMap((find) => [...find(fleet)])
+    .flatMap((find) => [...find(fleet, api)])
     .map(blockOf);
 }
 
@@ -44,7 +45,7 @@ function blockOf({ title, done, total, active, offline = [], obstacle, actions =
   };
 }
 
-function* ofRelease({ releases }: Fleet): Generator<Rollout> {
+function* ofRelease({ releases }: Fleet, api: ApiCaller): Generator<Rollout> {
   if (releases?.rollout == null || releases.rollout.state === 'done') return;
   const {
     current = [],
@@ -61,11 +62,11 @@ function* ofRelease({ releases }: Fleet): Generator<Rollout> {
     active: updating,
     offline,
     obstacle: stopper && `${stopper.name}: ${stopper.detail}`,
-    actions: [{ ...cancelUpdateAction, label: 'Cancel', submit: cancelUpdateAction.label }],
+    actions: [{ ...cancelUpdateAction(api), label: 'Cancel', submit: 'Cancel the update' }],
   };
 }
 
-function* ofOrderedUpdates({ operations = [], nodes }: Fleet): Generator<Rollout> {
+function* ofOrderedUpdates({ operations = [], nodes }: Fleet, api: ApiCaller): Generator<Rollout> {
   for (const operation of operations.filter((each) => each.kind === packageRollout.name && isOpen(each))) {
     const { id, input, state, startedAt, isStuck, activity, error } = operation;
     const targets = packageRollout.input.safeParse(input).data?.nodes ?? [];
@@ -75,7 +76,7 @@ function* ofOrderedUpdates({ operations = [], nodes }: Fleet): Generator<Rollout
         startedAt,
       ),
       obstacle: error?.message ?? (isStuck ? activity : null),
-      actions: [...(state === 'stopped' ? [resumeAction({ id })] : []), cancelAction({ id })],
+      actions: [...(state === 'stopped' ? [resumeAction(api, id)] : []), cancelAction(api, id)],
     };
   }
 }

@@ -1,4 +1,7 @@
 /** The buttons that turn automatic updates of roboNet and of the system on and off. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { scheduleNodes } from '#agent/features/maintenance/autoupdate/public/changes.ts';
+import { followChannel } from '#agent/features/maintenance/update/public/schedule-changes.ts';
 import type { NodeSchedule } from '#agent/features/maintenance/autoupdate/contract.ts';
 import { DEFAULT_CRON, type UpdateStatus } from '#agent/features/maintenance/update/public/schemas.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
@@ -39,28 +42,22 @@ function timingIn({ when = '' }: Values, present: Timing | null, timezone: strin
   return { cron, timezone: cron === present?.cron ? present.timezone : timezone };
 }
 
-export function releaseScheduleAction({ timeZone }: PanelRequest, { channel, defaultUrl }: UpdateStatus): Action {
+export function releaseScheduleAction({ api, timeZone }: PanelRequest, { channel, defaultUrl }: UpdateStatus): Action {
   const url = channel?.url ?? defaultUrl ?? '';
   const hint = 'One node will contact it regularly.';
-  return {
+  const inputOf = (values: Values): InputOf<Api['update.follow']> => {
+    const timing = timingIn(values, channel, timeZone);
+    return timing === undefined ? { isOff: true } : { url: values['url']?.trim(), ...timing };
+  };
+  return changeAction(api, followChannel, inputOf, {
     label: 'Schedule roboNet updates',
     submit: 'Save',
     confirm: 'The nodes can install new releases of roboNet by themselves. Apps keep running.',
-    method: 'update.follow',
-    input: {},
     fields: [
       whenField(RELEASE_CRONS, channel, [{ value: ON, label: 'Only tell me of new releases' }]),
       { name: 'url', label: 'Address of the releases', value: url, hint, shownFor: ON },
     ],
-    async run({ callApproved, values }) {
-      const timing = timingIn(values, channel, timeZone);
-      await callApproved('update.follow', timing ? { url: values['url']?.trim(), ...timing } : { isOff: true });
-      if (timing === undefined) return { message: 'roboNet no longer looks for new releases.' };
-      return {
-        message: `New releases are ${timing.cron === null ? 'reported' : `installed ${describeCron(timing.cron)}`}.`,
-      };
-    },
-  };
+  });
 }
 
 export function systemScheduleAction({ api, timeZone }: PanelRequest, present: NodeSchedule | null): Action {
@@ -72,12 +69,10 @@ export function systemScheduleAction({ api, timeZone }: PanelRequest, present: N
     { value: 'needed', label: 'When an update needs it' },
     { value: 'never', label: 'Leave that to me' },
   ];
-  return {
+  return changeAction(api, scheduleNodes, inputOf, {
     label: 'Schedule system updates',
     submit: 'Save',
     confirm: "The nodes can install their system's security fixes and other updates by themselves.",
-    method: 'autoupdate.schedule-nodes',
-    input: {},
     fields: [
       whenField(SYSTEM_CRONS, present),
       {
@@ -88,22 +83,5 @@ export function systemScheduleAction({ api, timeZone }: PanelRequest, present: N
         shownFor: ON,
       },
     ],
-    async preview(values) {
-      const input = inputOf(values);
-      const { warnings } = await api.call('autoupdate.schedule-nodes', { ...input, dryRun: true });
-      if (input.cron === undefined) return { steps: ['Stop updating the system automatically.'] };
-      const steps = [
-        `Update the system ${describeCron(input.cron)}, one node at a time.`,
-        `A node restarts ${input.mayReboot === true ? 'when its update needs that' : 'only to undo a failed update'}.`,
-      ];
-      return { steps, warnings };
-    },
-    async run({ callApproved, values }) {
-      const input = inputOf(values);
-      await callApproved('autoupdate.schedule-nodes', input);
-      return {
-        message: `The system is ${input.cron === undefined ? 'no longer updated automatically' : `updated ${describeCron(input.cron)}`}.`,
-      };
-    },
-  };
+  });
 }

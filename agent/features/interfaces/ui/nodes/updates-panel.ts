@@ -61,7 +61,7 @@ async function overview(request: PanelRequest & Snapshot): Promise<readonly Bloc
   }));
   return [
     notices(request, fleet),
-    ...rolloutBlocks(fleet),
+    ...rolloutBlocks(fleet, request.api),
     // The second call shows why the first has failed.
     releaseBlock(request, fleet.releases ?? (await request.api.call('update.status', {}))),
     systemBlock(request, fleet),

@@ -1,4 +1,7 @@
 /** The ways to add a machine to the mesh. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { confirmNode } from '#agent/features/deploy/services/public/node-changes.ts';
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/public/status-answer.ts';
 import type { Action, ActionResult, Details } from '#agent/platform/contract/panel.ts';
 import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
@@ -49,20 +52,15 @@ export function addNodeBlock({ self }: StatusAnswer): Details {
   };
 }
 
-/** For a waiting machine or a member. */
-export function confirmAction(name: string, fingerprint?: string): Action {
-  const condition = fingerprint === undefined ? 'it is your own machine' : `it shows the fingerprint ${fingerprint}`;
-  return {
-    label: 'Confirm',
-    method: 'services.confirm-node',
-    input: { node: fingerprint ?? name },
-    confirm: `Confirm ${name} only if ${condition}. It gets your files and the data and passwords of your apps, also the passwords of pinned ones, installs what they need, and may become a voter.`,
-    done: `${name} is confirmed, and gets ready by itself.`,
-  };
+/** `node` is a member, or the fingerprint of a waiting machine. */
+export function confirmAction(api: ApiCaller, node: string): Action {
+  return changeAction(api, confirmNode, { node }, { label: 'Confirm' });
 }
 
-export function verifyActions({ name, fingerprint, access }: NodeView): readonly Action[] {
-  const isVerifiable =
-    access != null && access.remote !== true && access.admission !== 'verified' && access.suspended == null;
-  return isVerifiable ? [confirmAction(name, fingerprint)] : [];
+export function isVerifiable({ access }: NodeView): boolean {
+  return access != null && access.remote !== true && access.admission !== 'verified' && access.suspended == null;
+}
+
+export function verifyActions(api: ApiCaller, node: NodeView): readonly Action[] {
+  return isVerifiable(node) ? [confirmAction(api, node.fingerprint)] : [];
 }

@@ -64,8 +64,8 @@ function machineRow(
   { aid, name, fingerprint, address, capabilities, since }: AdmissionRequest,
   former: string | undefined,
 ): Table['rows'][number] {
-  const add = confirmAction(name, fingerprint);
-  const confirm = `This board seems to be ${former}. As a new node, it gets neither that name nor its apps. ${add.confirm}`;
+  const add = confirmAction(api, fingerprint);
+  const confirm = `This board seems to be ${former}. As a new node, it gets neither that name nor its apps.`;
   return {
     cells: [
       name,

@@ -4,37 +4,13 @@ import { forgetNode } from '#agent/features/cluster/members/public/removal-chang
 import { takeOverNode } from '#agent/features/deploy/volumes/public/takeover-change.ts';
 import { replaceNode } from '#agent/features/maintenance/backups/public/replacement-change.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { createHash } from 'node:crypto';
-import { planRejoin, rejoin } from '#agent/features/cluster/voters/public/rejoin.ts';
+import { letOthersFollow } from '#agent/features/cluster/voters/public/repair-changes.ts';
 import { prepareNode } from '#agent/features/deploy/services/public/node-changes.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import type { Action, ActionContext, ActionResult, ActionSteps, Preview } from '#agent/platform/contract/panel.ts';
+import type { Action } from '#agent/platform/contract/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { markRemote } from '#agent/features/work/tasks/public/changes.ts';
-
-type Caller = ActionContext['api'];
-
-interface Plan extends Pick<Preview, 'steps' | 'warnings'> {
-  readonly apply: (context: ActionContext) => Promise<ActionResult>;
-}
-
-/** Applies only the plan that the person has read. */
-function planned(api: ApiCaller, planWith: (api: Caller) => Promise<Plan>): ActionSteps {
-  const previewOf = ({ steps, warnings = [] }: Plan): Preview => {
-    const text = JSON.stringify([steps, warnings]);
-    return { id: createHash('sha256').update(text).digest('hex'), steps, warnings };
-  };
-  return {
-    preview: async () => previewOf(await planWith(api)),
-    async run(context) {
-      const plan = await planWith(context.api);
-      if (previewOf(plan).id !== context.plan)
-        return { message: 'The plan has changed meanwhile. Nothing was done.', tone: 'warning' };
-      return plan.apply(context);
-    },
-  };
-}
 
 export function prepareAction(api: ApiCaller, node: string): Action {
   return changeAction(api, prepareNode, { node }, { label: `Prepare ${node}` });
@@ -46,26 +22,7 @@ export function takeOverAction(api: ApiCaller, node: string): Action {
 
 /** It also takes along every other online node that lacks the log of `leader`. */
 export function rejoinAction(api: ApiCaller, leader: string, follower: string): Action {
-  const steps = planned(api, async (caller) => {
-    const rejoining = await planRejoin(caller, leader);
-    const { followers, failures } = rejoining;
-    return {
-      steps: followers.map(
-        ({ name, plan }) => `${name} gives up its own view of the mesh, and follows ${plan.voters.join(', ')}.`,
-      ),
-      warnings: [
-        `Go on only if you told ${leader} to go on without other nodes. Otherwise ${leader} may be compromised.`,
-        ...followers.flatMap(({ name, plan }) => plan.differences.map((text) => `On ${name}: ${text}.`)),
-        'Settings that were changed there meanwhile are lost. What an app wrote there is kept as a snapshot.',
-        ...failures.map((text) => `Left out: ${text}.`),
-      ],
-      async apply(context) {
-        await rejoin(context.api, rejoining, await context.signer());
-        return { message: `${followers.map(({ name }) => name).join(' and ')} rejoined.` };
-      },
-    };
-  });
-  return { label: `Let ${follower} rejoin`, method: 'voters.rejoin', input: { leader }, primary: true, ...steps };
+  return changeAction(api, letOthersFollow, { node: leader }, { label: `Let ${follower} rejoin`, primary: true });
 }
 
 export function forgetAction(api: ApiCaller, node: string): Action {

@@ -1,17 +1,27 @@
 /** The buttons for remedies. Any member can report a remedy, so this file decides which methods get one, and words the question. */
+import { acceptRisk } from '#agent/features/cluster/changes/public/changes.ts';
+import { changeSettings } from '#agent/features/cluster/config/public/changes.ts';
+import { settleIdentity } from '#agent/features/cluster/identity/public/changes.ts';
+import { revokeInvitation } from '#agent/features/cluster/members/public/admission-changes.ts';
+import { dismissLostFiles } from '#agent/features/cluster/state/public/changes.ts';
+import { scheduleNodes } from '#agent/features/maintenance/autoupdate/public/changes.ts';
+import { followChannel } from '#agent/features/maintenance/update/public/schedule-changes.ts';
+import { releaseNode } from '#agent/features/security/sentinel/public/release-changes.ts';
+import { removeKey } from '#agent/features/storage/s3/public/changes.ts';
+import { removeStriker } from '#agent/features/work/forge/public/changes.ts';
+import { resumePlugin } from '#agent/features/work/plugins/public/changes.ts';
+import { stopWorkers } from '#agent/features/work/pools/public/stop-change.ts';
+import { drainNode } from '#agent/features/work/tasks/public/changes.ts';
+import { adoptWorkflow, removeWorkflow } from '#agent/features/work/workflows/public/saved-changes.ts';
 import { adoptRules } from '#agent/features/monitoring/alerts/public/changes.ts';
 import { endBackups } from '#agent/features/maintenance/backups/public/changes.ts';
 import { freeSpace } from '#agent/features/storage/objects/public/changes.ts';
 import { interfaceActionFor } from '#agent/features/maintenance/board/public/actions.ts';
-import {
-  cancelUpdateAction,
-  retryUpdateAction,
-  unfollowAction,
-} from '#agent/features/maintenance/update/public/actions.ts';
+import { cancelUpdateAction, retryUpdateAction } from '#agent/features/maintenance/update/public/actions.ts';
 import { diskActionFor } from '#agent/features/maintenance/disks/public/actions.ts';
 import { overrideHolds } from '#agent/features/cluster/holds/public/changes.ts';
 import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
-import { cancelAction, resumeAction } from '#agent/features/cluster/operations/public/actions.ts';
+import { cancelAction, resumeAction } from '#agent/features/cluster/changes/public/operation-actions.ts';
 import * as z from 'zod';
 import { pruneImages } from '#agent/features/deploy/images/public/changes.ts';
 import { removeName, renewCertificate } from '#agent/features/deploy/ingress/public/changes.ts';
@@ -40,16 +50,11 @@ const placement = z.object({ kind: z.literal('place'), node: z.string() });
 const preparation = z.object({ name: z.literal('services.prepare-node'), input: z.object({ name: z.string() }) });
 
 const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
-  'operations.resume': ({ id = '', node }) => resumeAction({ id, node }),
-  'operations.cancel': ({ id = '', node }) => cancelAction({ id, node }),
+  'operations.resume': ({ id = '' }, _, api) => resumeAction(api, id),
+  'operations.cancel': ({ id = '' }, _, api) => cancelAction(api, id),
   'alerts.acknowledge': ({ alert = '' }) => ({ label: 'Acknowledge', input: { alert } }),
   'alerts.unsilence': ({ id = '' }) => ({ label: 'End the silence', input: { id } }),
-  'status.accept': ({ code = '' }) => ({
-    label: 'Accept',
-    input: { code },
-    done: 'That risk is no longer reported.',
-    confirm: `Accept the risk "${code.toLowerCase().replaceAll('_', ' ')}", and stop reporting it?`,
-  }),
+  'status.accept': ({ code = '' }, _, api) => changeAction(api, acceptRisk, { code }, { label: 'Accept' }),
   'volumes.dismiss': ({ volume = '' }, input, api) => {
     const more = Array.isArray(input['more']) ? input['more'].map(String) : [];
     return changeAction(api, dismissLosses, { volume, more }, { label: more.length > 0 ? 'Dismiss all' : 'Dismiss' });
@@ -123,16 +128,9 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     changeAction(api, dismissData, { name, node }, { label: 'Dismiss' }),
   'holds.override': ({ node = '', app }, _, api) =>
     changeAction(api, overrideHolds, { node, app }, { label: 'Continue now', danger: true }),
-  'state.dismiss': ({ node = '' }) => ({
-    label: 'Dismiss',
-    input: { node },
-    confirm: `Stop reporting the lost state of ${node}?`,
-  }),
-  drain: ({ node = '' }) => ({
-    label: 'Return to service',
-    input: { node, isOver: true },
-    confirm: `Let ${node} take work again?`,
-  }),
+  'state.dismiss': ({ node = '' }, _, api) => changeAction(api, dismissLostFiles, { node }, { label: 'Dismiss' }),
+  drain: ({ node = '' }, _, api) =>
+    changeAction(api, drainNode, { node, isOver: true }, { label: 'Return to service' }),
   act: (_, input, api) => {
     const { data } = nodeAction.safeParse(input);
     if (data === undefined) return undefined;
@@ -146,81 +144,50 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     return diskActionFor(api, input) ?? interfaceActionFor(api, input);
   },
   forget: ({ node = '' }, _, api) => forgetAction(api, node),
-  'autoupdate.schedule-nodes': () => ({
-    label: 'Update now',
-    input: {},
-    confirm: "Update the nodes' packages now, one node at a time? They reboot if their schedule allows that.",
-    async run({ api, callApproved }) {
-      const { workflow } = await callApproved('autoupdate.schedule-nodes', {});
-      await api.call('workflows.run', { workflow });
-      return { message: 'The update has started.', tone: 'active' };
-    },
-  }),
-  'access.verify': ({ node = '' }) => confirmAction(node),
-  'workflows.adopt': ({ name = '' }) => ({
-    label: 'Take over',
-    input: { name },
-    confirm: `Run the workflow ${name} with your rights? Read it first.`,
-  }),
-  'workflows.remove': ({ name = '' }) => removal('workflows.remove', name, 'workflow'),
+  'autoupdate.schedule-nodes': (_names, _input, api) =>
+    changeAction(
+      api,
+      scheduleNodes,
+      { now: true, waits: false },
+      { label: 'Update now', after: () => ({ tone: 'active' }) },
+    ),
+  'access.verify': ({ node = '' }, _, api) => confirmAction(api, node),
+  'workflows.adopt': ({ name = '' }, _, api) => changeAction(api, adoptWorkflow, { name }, { label: 'Take over' }),
+  'workflows.remove': ({ name = '' }, _, api) =>
+    changeAction(api, removeWorkflow, { name }, { label: 'Remove', danger: true }),
   'ingress.remove': ({ name = '' }, _, api) =>
     changeAction(api, removeName, { name }, { label: 'Remove', danger: true }),
-  's3.remove-key': ({ name = '' }) => removal('s3.remove-key', name, 'S3 key'),
-  'forge.remove': ({ name = '', node = '' }) => ({
-    label: 'Remove',
-    input: { name, node },
-    confirm: `Remove the model server ${name} on ${node}?`,
-    danger: true,
-  }),
-  'pools.undeploy': ({ pool = '' }) => ({
-    label: 'Remove the workers',
-    input: { pool },
-    confirm: `Remove the workers of pool ${pool}? Its jobs stay.`,
-    danger: true,
-  }),
-  'sentinel.release': ({ node = '' }) => ({
-    label: 'Release',
-    input: { node },
-    confirm: `End Sentinel's warnings and restrictions for ${node}, on all nodes? Find their cause first.`,
-    danger: true,
-  }),
+  's3.remove-key': ({ name = '' }, _, api) => changeAction(api, removeKey, { name }, { label: 'Remove', danger: true }),
+  'forge.remove': ({ name = '', node = '' }, _, api) =>
+    changeAction(api, removeStriker, { name, on: node }, { label: 'Remove', danger: true }),
+  'pools.undeploy': ({ pool = '' }, _, api) =>
+    changeAction(api, stopWorkers, { pool }, { label: 'Remove the workers', danger: true }),
+  'sentinel.release': ({ node = '' }, _, api) =>
+    changeAction(api, releaseNode, { node }, { label: 'Release', danger: true }),
   'config.change': ({ restore }, { rollBackTo }, api) =>
-    restore !== undefined
-      ? restoreAction(api, restore)
-      : {
-          label: 'Roll back',
-          input: { rollBackTo: Number(rollBackTo) },
-          confirm: `Return all settings to version ${Number(rollBackTo)}?`,
-        },
+    restore === undefined
+      ? changeAction(api, changeSettings, { rollBackTo: Number(rollBackTo) }, { label: 'Roll back' })
+      : restoreAction(api, restore),
   'update.start': (_, input, api) => retryUpdateAction(api, input['source']),
-  'update.cancel': () => cancelUpdateAction,
-  'update.follow': () => unfollowAction,
+  'update.cancel': (_names, _input, api) => cancelUpdateAction(api),
+  'update.follow': (_names, _input, api) =>
+    changeAction(api, followChannel, { isOff: true }, { label: 'Stop looking' }),
   'alerts.adopt': (_, __, api) => changeAction(api, adoptRules, {}, { label: 'Take over' }),
-  'plugins.resume': ({ name = '' }) => ({
-    label: 'Resume',
-    input: { name },
-    confirm: `Start the plugin ${name} again, with your rights?`,
-  }),
+  'plugins.resume': ({ name = '' }, _, api) =>
+    changeAction(api, resumePlugin, { name }, { label: 'Resume', warnings: ['It then runs with your rights.'] }),
   'schedule-dismiss': ({ schedule = '' }) => ({ label: 'Dismiss', input: { schedule } }),
-  'revoke-invitation': ({ tokenId = '' }) => ({
-    label: 'Revoke',
-    input: { tokenId },
-    confirm: `Revoke the invitation ${tokenId}?`,
-  }),
+  'revoke-invitation': ({ tokenId = '' }, _, api) =>
+    changeAction(api, revokeInvitation, { tokenId }, { label: 'Revoke' }),
   'images.prune': (_names, _input, api) => changeAction(api, pruneImages, {}, { label: 'Remove unused images' }),
   'objects.free': ({ what }, _, api) =>
     what === 'old-versions' || what === 'purged' || what === 'uploads'
       ? changeAction(api, freeSpace, { kinds: [what] }, { label: 'Free the space', danger: true })
       : undefined,
-  settle: ({ node = '', copy }) =>
-    copy !== undefined
-      ? undefined
-      : {
-          label: 'I restored it',
-          input: { node, copy: null },
-          confirm: `Trust ${node} again? Do this only if you restored its card from a copy, and no second machine runs that copy.`,
-          danger: true,
-        },
+  settle: ({ node = '', copy }, _, api) => {
+    if (copy !== undefined) return undefined;
+    const warnings = ['Do this only if you restored its card from a copy, and no second machine runs that copy.'];
+    return changeAction(api, settleIdentity, { node, copy: null }, { label: 'I restored it', danger: true, warnings });
+  },
   'objects.scrub': () => ({
     label: 'Check the files',
     input: {},
@@ -237,10 +204,6 @@ const BUTTONS: { readonly [Method in keyof Api]?: Button<Method> } = {
     },
   }),
 };
-
-function removal(method: 'workflows.remove' | 's3.remove-key', name: string, kind: string): Action {
-  return { label: 'Remove', method, input: { name }, confirm: `Remove the ${kind} ${name}?`, danger: true };
-}
 
 function placeAction(api: ApiCaller, name: string, node: string): Action {
   const request = { name, target: { kind: 'place', node } } as const;

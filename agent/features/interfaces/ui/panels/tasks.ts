@@ -1,4 +1,6 @@
 /** Recent tasks, and the output of one. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { cancelTask } from '#agent/features/work/tasks/public/cancel-change.ts';
 import { isInterrupted, isOver, type TaskView } from '#agent/features/work/tasks/public/task.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Cell } from '#agent/platform/contract/panel.ts';
@@ -25,7 +27,7 @@ export const tasksPanel: CorePanel = {
           time(task.startedAt),
           { value: task.tookMs, unit: 'ms' } as const,
         ],
-        actions: actionsOf(task),
+        actions: actionsOf(api, task),
       };
     });
     const columns = ['Task', 'State', 'Command', 'Node', 'Started', 'Duration'];
@@ -55,7 +57,7 @@ async function taskPage(api: ApiCaller, id: string): Promise<Blocks> {
         ['Duration', { value: task.tookMs, unit: 'ms' }],
         ['Reason', task.reason],
       ],
-      actions: actionsOf(task),
+      actions: actionsOf(api, task),
     },
     { kind: 'text', title: 'Command', text: task.command.join(' ') },
     { kind: 'text', title: isCut ? 'End of the output' : 'Output', text },
@@ -72,9 +74,6 @@ function stateOf(task: TaskView): Cell {
   };
 }
 
-function actionsOf(task: TaskView): readonly Action[] {
-  const confirm = `Cancel task ${task.id.slice(0, 8)} on ${task.node.name}?`;
-  return isOver(task)
-    ? []
-    : [{ label: 'Cancel task', method: 'task-cancel', input: { task: task.id }, confirm, danger: true }];
+function actionsOf(api: ApiCaller, task: TaskView): readonly Action[] {
+  return isOver(task) ? [] : [changeAction(api, cancelTask, { task: task.id }, { label: 'Cancel task', danger: true })];
 }

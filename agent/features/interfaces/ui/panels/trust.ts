@@ -1,4 +1,6 @@
 /** Trust scores and Sentinel's findings, as the answering node sees them. */
+import { changeAction } from '#agent/features/cluster/changes/public/action.ts';
+import { releaseNode } from '#agent/features/security/sentinel/public/release-changes.ts';
 import { trustWords } from '#agent/cli/node-text.ts';
 import type { PeerView } from '#agent/features/security/sentinel/contract.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
@@ -23,7 +25,7 @@ export const trustPanel: CorePanel = {
           node.access?.admission ?? null,
           stageOf(byAid.get(node.aid)),
         ],
-        actions: actionsOf(byAid.get(node.aid)),
+        actions: actionsOf(api, byAid.get(node.aid)),
       }));
     const observing = {
       text: 'Sentinel only observes: it raises alerts but quarantines nobody.',
@@ -60,7 +62,7 @@ async function peerPage(api: ApiCaller, name: string, peers: readonly PeerView[]
         ['Sentinel', stageOf(peer)],
         ['Next step', node.access?.remedy ?? (peer === undefined || peer.stage === 'normal' ? null : peer.next)],
       ],
-      actions: actionsOf(peer),
+      actions: actionsOf(api, peer),
     },
     {
       kind: 'table',
@@ -100,14 +102,7 @@ function stageOf(peer: PeerView | undefined): Cell {
   return peer === undefined ? null : { text: peer.stage, tone: STAGE_TONES[peer.stage] };
 }
 
-function actionsOf(peer: PeerView | undefined): readonly Action[] {
+function actionsOf(api: ApiCaller, peer: PeerView | undefined): readonly Action[] {
   if (peer === undefined || peer.stage === 'normal') return [];
-  return [
-    {
-      label: 'Release',
-      method: 'sentinel.release',
-      input: { node: peer.aid },
-      confirm: `Lift Sentinel's restrictions on ${peer.name}, on all nodes?`,
-    },
-  ];
+  return [changeAction(api, releaseNode, { node: peer.aid }, { label: 'Release' })];
 }

@@ -4,6 +4,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, ActionContext, Field, Values } from '#agent/platform/contract/panel.ts';
 import { type Source, source as sourceSchema } from './schemas.ts';
 import { startUpdate } from './start-change.ts';
+import { cancelUpdate } from './schedule-changes.ts';
 
 /** Without a source, the dialog asks for an address. Nothing is fetched before the preview. */
 export function startUpdateAction(api: ActionContext['api'], source: Source | undefined, url?: string): Action {
@@ -28,16 +29,6 @@ export function retryUpdateAction(api: ApiCaller, input: unknown): Action | unde
   return 'url' in data ? startUpdateAction(api, undefined, data.url) : startUpdateAction(api, data);
 }
 
-export const cancelUpdateAction: Action = {
-  label: 'Cancel the update',
-  method: 'update.cancel',
-  input: {},
-  confirm: 'Stop installing this release? Nodes that have it keep it.',
-};
-
-export const unfollowAction: Action = {
-  label: 'Stop looking',
-  method: 'update.follow',
-  input: { isOff: true },
-  confirm: 'Stop looking for new releases of roboNet?',
-};
+export function cancelUpdateAction(api: ApiCaller): Action {
+  return changeAction(api, cancelUpdate, {}, { label: 'Cancel the update' });
+}

@@ -1,7 +1,7 @@
 import type { Change } from '#agent/platform/changes/change.ts';
-import { awaitChange, type Result, resultLines, UNCHANGED } from './public/await-change.ts';
-import { diffLines, plannedLines } from './public/diff-lines.ts';
-import type { ChangeInput } from './public/schemas.ts';
+import { awaitChange, type Result, resultLines, UNCHANGED } from './await-change.ts';
+import { diffLines, plannedLines } from './diff-lines.ts';
+import type { ChangeInput } from './schemas.ts';
 
 export const changeSettings: Change<ChangeInput, ChangeInput, null, Result> = {
   name: 'config.change',

@@ -9,7 +9,7 @@ import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
-import { contract } from './contract.ts';
+import { contract } from '../contract.ts';
 
 export const barNode = defineChange({
   name: 'identity.bar',

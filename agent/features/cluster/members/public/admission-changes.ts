@@ -10,10 +10,10 @@ import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
-import { contract } from './contract.ts';
-import { planDeparture } from './public/departure-plan.ts';
-import { errors } from './public/errors.ts';
-import { closeForGood, ifCopied } from './public/removal-changes.ts';
+import { contract } from '../contract.ts';
+import { planDeparture } from './departure-plan.ts';
+import { errors } from './errors.ts';
+import { closeForGood, ifCopied } from './removal-changes.ts';
 
 const fingerprint = z.string().max(64);
 

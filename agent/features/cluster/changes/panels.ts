@@ -1,8 +1,9 @@
-/** Operations on the web page. */
+/** Operations on the web page. Their own feature comes before this one, and cannot import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import its drivers. */
 import type { Panel, Row, Tone } from '#agent/platform/contract/panel.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
-import { detailText, stateText } from './describe.ts';
-import { cancelAction, resumeAction } from './public/actions.ts';
+import { detailText, stateText } from '#agent/features/cluster/operations/public/describe.ts';
+import { cancelAction, resumeAction } from './public/operation-actions.ts';
 
 const TONES: Readonly<Record<OperationView['state'], Tone>> = {
   running: 'active',
@@ -21,15 +22,15 @@ export const panels: readonly Panel[] = [
         kind: 'table',
         title: 'Operations',
         columns: ['Operation', 'State', 'Detail', 'Started', 'By', 'Node'],
-        rows: (await api.call('operations.list', {})).toReversed().map(rowOf),
+        rows: (await api.call('operations.list', {})).toReversed().map((each) => rowOf(api, each)),
         empty: 'Long work, such as a restore, shows here. It goes on when you close the page.',
       },
     ],
   },
 ];
 
-function rowOf(operation: OperationView): Row {
-  const { id, node, title, state, isStuck, startedAt, author, nodeName } = operation;
+function rowOf(api: ApiCaller, operation: OperationView): Row {
+  const { id, title, state, isStuck, startedAt, author, nodeName } = operation;
   return {
     cells: [
       title,
@@ -40,8 +41,8 @@ function rowOf(operation: OperationView): Row {
       nodeName,
     ],
     actions: [
-      ...(state === 'stopped' ? [resumeAction({ id, node })] : []),
-      ...(isOpen(operation) ? [cancelAction({ id, node })] : []),
+      ...(state === 'stopped' ? [resumeAction(api, id)] : []),
+      ...(isOpen(operation) ? [cancelAction(api, id)] : []),
     ],
   };
 }

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { defineChange, methodChange, type Plan } from '#agent/platform/changes/change.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { StrikerView } from './contract.ts';
-import { errors } from './public/errors.ts';
+import type { StrikerView } from '../contract.ts';
+import { errors } from './errors.ts';
 
 export const addStriker = methodChange({
   method: 'forge.add',

@@ -3,12 +3,15 @@ import * as z from 'zod';
 import { defineChange, type Outcome, type Plan, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { contract, type RunResult, runResult, type Scheduled } from './contract.ts';
+import { contract, type RunResult, runResult, type Scheduled } from '../contract.ts';
 import { stopped } from './errors.ts';
 
-const now = z.boolean().default(false).describe('also run it now, and wait for the result');
+const now = z.boolean().default(false).describe('also run it now');
+
+const waits = z.boolean().default(true).describe('with `now`, wait for the result');
 
 interface Choices {
+  readonly waits?: boolean;
   readonly isOff: boolean;
   readonly now: boolean;
 }
@@ -37,13 +40,13 @@ export const scheduleNodes = defineChange({
   name: 'autoupdate.schedule-nodes',
   summary: "Update the nodes' packages on a schedule.",
   method: 'autoupdate.schedule-nodes',
-  input: contract.api['autoupdate.schedule-nodes'].input.omit({ dryRun: true }).extend({ now }),
+  input: contract.api['autoupdate.schedule-nodes'].input.omit({ dryRun: true }).extend({ now, waits }),
   async plan(choices, { api }) {
-    const { now: _, ...input } = choices;
+    const { now: _, waits: _waits, ...input } = choices;
     return planOf(await api.call('autoupdate.schedule-nodes', { ...input, dryRun: true }), choices, api);
   },
   async run(_, context) {
-    const { now: _now, ...input } = context.input;
+    const { now: _now, waits: _waits, ...input } = context.input;
     return outcomeOf(await context.callApproved('autoupdate.schedule-nodes', input), context.input, context);
   },
 });
@@ -68,6 +71,10 @@ async function outcomeOf(
   const saved = { workflow, description, nextAt, warnings };
   const message = choices.isOff ? 'It has no schedule now.' : `The next scheduled run is at ${timeOf(saved.nextAt)}.`;
   if (!choices.now) return { message, result: { ...saved, result: null } };
+  if (choices.waits === false) {
+    await runner.api.call('workflows.run', { workflow });
+    return { message: 'The update has started.', result: { ...saved, result: null } };
+  }
   const { text, isIncomplete = false } = await runNow(saved.workflow, runner);
   const skipped = isIncomplete ? ['An offline server was not updated.'] : [];
   return { message, details: [`${text}.`], skipped, result: { ...saved, result: text } };

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { contract } from './contract.ts';
-import { planRejoin, rejoin } from './public/rejoin.ts';
+import { contract } from '../contract.ts';
+import { planRejoin, rejoin } from './rejoin.ts';
 
 export const repairQuorum = defineChange({
   name: 'voters.repair',
@@ -61,6 +61,12 @@ export const letOthersFollow = defineChange({
     const { followers, failures } = rejoining;
     return {
       steps: followers.map(({ name, plan }) => `replace the log of ${name} with that of ${plan.from}`),
+      warnings: [
+        `Go on only if you told ${node} to go on without other nodes. Otherwise ${node} may be compromised.`,
+        ...followers.map(({ name, plan }) => `These voters will control ${name}: ${plan.voters.join(', ')}.`),
+        ...followers.flatMap(({ name, plan }) => plan.differences.map((text) => `On ${name}: ${text}.`)),
+        'Settings that were changed there meanwhile are lost. What an app wrote there is kept as a snapshot.',
+      ],
       skipped: failures.map((text) => `Left out: ${text}.`),
       resolved: rejoining,
     };
