@@ -166,6 +166,14 @@ export interface AskedChange {
   readonly input: Readonly<Record<string, unknown>>;
 }
 
+/** Where the web page does what a command does. */
+export interface PageTarget {
+  readonly panel: string;
+  readonly item?: string | undefined;
+  /** A button of the app `item`, whose plan the sentence shows in place of a link. */
+  readonly button?: 'start' | 'update' | undefined;
+}
+
 interface FrameWords {
   /** The commands that this frame stands for, without `robonet`. A refusal names the first. */
   readonly commands: readonly string[];
@@ -225,6 +233,7 @@ export interface AnyFrame extends FrameWords {
   command?(slots: Readonly<Record<string, unknown>>): readonly string[];
   warning?(slots: Readonly<Record<string, unknown>>, api: ApiCaller): Promise<string | undefined>;
   change?(slots: Readonly<Record<string, unknown>>): AskedChange;
+  page?(slots: Readonly<Record<string, unknown>>): PageTarget;
   readonly acceptsLosses?: true;
   /** Takes the place of the command for a client without a terminal. */
   readonly call?: Pick<AnyFrame, 'method' | 'input' | 'warning'>;
@@ -254,6 +263,8 @@ interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extend
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
   /** As for a frame that calls a method. */
   change?(slots: FrameValues<Slots>): AskedChange;
+  /** For a command without a `change`. */
+  page?(slots: FrameValues<Slots>): PageTarget;
   /** The command line, without `robonet`. */
   command(slots: FrameValues<Slots>): readonly string[];
 }

@@ -261,6 +261,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'update, upgrade, refresh',
       also: 'latest, newest, new, newer, version, image, its, container, most recent, release, current, pull, images',
       slots: { app },
+      page: ({ app }) => ({ panel: 'apps', item: app, button: 'update' }),
       command: ({ app }) => ['app', 'update', app],
     }),
     commandFrame({
@@ -271,6 +272,7 @@ export const vocabulary: Vocabulary = {
       nouns: ['latest, newest, new, newer'],
       also: 'version, release, image, its, up',
       slots: { app },
+      page: ({ app }) => ({ panel: 'apps', item: app, button: 'update' }),
       command: ({ app }) => ['app', 'update', app],
     }),
     commandFrame({
@@ -322,6 +324,7 @@ export const vocabulary: Vocabulary = {
       verbs: START_VERBS,
       also: 'again, back, up, container, server',
       slots: { app },
+      page: ({ app }) => ({ panel: 'apps', item: app, button: 'start' }),
       command: ({ app }) => ['app', 'start', app],
     }),
     frame({

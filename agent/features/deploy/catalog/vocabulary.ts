@@ -179,6 +179,7 @@ export const vocabulary: Vocabulary = {
       verbs: INSTALL,
       also: `${CATALOGUE}, from, new, mesh, cluster, somewhere, here, server`,
       slots: { app, node: { type: 'node', after: 'on, onto, to' } },
+      page: ({ app }) => ({ panel: 'catalog', item: app }),
       command: ({ app, node }) => ['app', 'install', app, ...optionWords('--on', node)],
     }),
     restatedFrame({

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Graph } from '#agent/features/work/workflows/public/plans/graph.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nothing } from '#agent/platform/contract/inputs.ts';
-import type { AskedChange, Cell } from '#agent/platform/contract/vocabulary.ts';
+import type { AskedChange, PageTarget, Cell } from '#agent/platform/contract/vocabulary.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
 export interface SentencePlan {
@@ -40,6 +40,8 @@ export type Interpretation =
       readonly command?: readonly string[];
       /** The input of `changes.plan`, if that command is a change. `message` then includes its plan. */
       readonly change?: AskedChange;
+      /** Where the web page does the same. */
+      readonly page?: PageTarget;
     };
 
 export interface SentenceResult {

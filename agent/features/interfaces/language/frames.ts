@@ -309,6 +309,7 @@ export function planOfMatches(matches: readonly Match[], said: Said): PlanReadin
       isStream: frame.isStream === true,
       command: frame.command?.(slots),
       change: frame.change?.(slots),
+      page: frame.page?.(slots),
       call: frame.call && {
         graph: [{ ...call, method: frame.call.method, input: frame.call.input(slots, said.now) }],
         warning: frame.call.warning?.bind(frame.call, slots),

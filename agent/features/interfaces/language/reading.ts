@@ -5,7 +5,7 @@ import type {
   AnswerContext,
   AnyFrame,
   AnyProgress,
-  AskedChange,
+  AskedChange, PageTarget,
   Restatement,
 } from '#agent/platform/contract/vocabulary.ts';
 
@@ -34,6 +34,7 @@ export interface PlanReading {
     /** The command line that carries it out, without `robonet`. */
     readonly command?: readonly string[] | undefined;
     readonly change?: AskedChange | undefined;
+    readonly page?: PageTarget | undefined;
     /** The same change for a client without a terminal. */
     readonly call?: { readonly graph: Graph; readonly warning: Warning | undefined } | undefined;
     /** `interpret` replaces such a plan, so it is never run. */

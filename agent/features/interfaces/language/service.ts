@@ -67,7 +67,9 @@ export function start(platform: Platform): Service<'language'> {
           const rejection = rejectionOf(reading);
           const message =
             sentences.length === 0 ? rejection.message : [`${rejection.message}.`, ...sentences].join(' ');
-          return { ...rejection, ...asked, message };
+          const isOneOrder = understood.kind === 'graph' && understood.graph.length === 1;
+          const page = isOneOrder ? understood.intent?.page : undefined;
+          return { ...rejection, ...asked, ...(page && { page }), message };
         }
         const plan = planOf(reading, mesh);
         const warnings = (await warningsOf(reading, apiOf(context))).map((warning) => `(${warning})`);

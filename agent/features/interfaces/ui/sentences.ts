@@ -14,6 +14,8 @@ import type { Interpretation } from '#agent/features/interfaces/language/contrac
 import type { Action } from '#agent/platform/contract/panel.ts';
 import { updateAction } from './apps/changes.ts';
 
+const APP_BUTTONS = { start: startAction, update: updateAction } as const;
+
 /** Each page's last sentence, as it was typed and after a correction was applied. */
 const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
 
@@ -27,10 +29,8 @@ async function buttonFor(
     const change = await findChange(features, plan.change.name);
     return changeAction(api, change, plan.change.input, { label: change.summary.replace(/\.$/, '') });
   }
-  const [group, verb, name, ...options] = (plan.kind === 'refusal' ? plan.command : undefined) ?? [];
-  if (group !== 'app' || name === undefined || options.length > 0) return undefined;
-  if (verb === 'start') return startAction(api, { name });
-  return verb === 'update' ? updateAction(api, { name }) : undefined;
+  const { item: name, button } = (plan.kind === 'refusal' ? plan.page : undefined) ?? {};
+  return name === undefined || button === undefined ? undefined : APP_BUTTONS[button](api, { name });
 }
 
 export async function planSentence({ client }: Session, sentence: string, features: readonly Feature[]): Promise<Plan> {
@@ -43,13 +43,10 @@ export async function planSentence({ client }: Session, sentence: string, featur
     if (steps.length === 0) return { kind: 'unclear', message: wrong[0]?.text ?? 'Nothing would change.', choices: [] };
     return { kind: 'plan', id, summary: [...steps, ...warnings].join(' '), changes: true };
   }
-  if (plan.kind === 'refusal' && plan.command?.[0] === 'app' && plan.command[1] === 'install') {
-    const link = { panel: 'catalog', item: plan.command[2] };
-    return { kind: 'unclear', message: 'Check its settings, then install it.', choices: [], link };
+  if (plan.kind === 'refusal' && plan.page !== undefined) {
+    const { panel, item } = plan.page;
+    return { kind: 'unclear', message: 'This page has the button for that.', choices: [], link: { panel, item } };
   }
-  const [group, panel = ''] = (plan.kind === 'refusal' ? plan.command : undefined) ?? [];
-  if (group === 'node' && ['network', 'time'].includes(panel))
-    return { kind: 'unclear', message: 'This page has the button for that.', choices: [], link: { panel } };
   if (plan.kind !== 'plan')
     return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
   const steps = plan.steps.map((step, index) => {

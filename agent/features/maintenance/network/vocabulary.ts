@@ -87,6 +87,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'add, connect',
       isUnspoken: true,
       slots: wifiSlots,
+      page: () => ({ panel: 'network' }),
       command: (said) => ['node', 'network', 'add-wifi', said.name, '--on', said.node],
     }),
     commandOrCallFrame({

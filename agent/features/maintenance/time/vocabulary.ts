@@ -29,6 +29,7 @@ export const vocabulary: Vocabulary = {
       verbs: 'set, correct, sync, synchronise, synchronize',
       nouns: ['clock, time'],
       isUnspoken: true,
+      page: () => ({ panel: 'time' }),
       command: () => ['node', 'time', 'set'],
     }),
   ],
