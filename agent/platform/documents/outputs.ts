@@ -1,4 +1,4 @@
-/** Output schemas of API methods whose contract has only a type. They are kept in `documents.ts`, which the agent never loads. */
+/** Output schemas of API methods whose contract has only a type. They are kept in `documents.ts`, which the agent never loads. A small output has its schema in the contract. */
 import * as z from 'zod';
 import type { Api, ApiMethod, Immutable, OutputOf } from '../contract/contract.ts';
 import { aid, fingerprint, name, text } from './shared.ts';

@@ -1,5 +1,6 @@
 /** What the approvals feature offers to clients and other features. */
 import * as z from 'zod';
+import { text } from '#agent/platform/documents/shared.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { approvalReason, nodeReference, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
@@ -83,7 +84,7 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'run the operation {name}',
       input: operation,
-      output: z.custom<{ readonly request: string }>(),
+      output: z.strictObject({ request: text }),
     },
     'approvals.entry': {
       summary: "A request's log entry in base64url, for an operator to sign.",
@@ -101,7 +102,7 @@ export const contract = {
       safeguard: 'approval',
       timeline: 'confirm or cancel a request',
       input: z.strictObject({ endorsement: z.string().max(400) }),
-      output: z.custom<null>(),
+      output: z.null(),
     },
     'approvals.cancel': {
       summary: 'Cancel a request that this node issued.',
@@ -111,7 +112,7 @@ export const contract = {
       safeguard: 'own-node',
       timeline: 'cancel the request {request}',
       input: z.strictObject({ request: requestNumber }),
-      output: z.custom<null>(),
+      output: z.null(),
     },
     'approvals.operators': {
       summary: 'The operators of the mesh.',
@@ -206,7 +207,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: nothing,
-      output: z.custom<readonly string[]>(),
+      output: z.array(text),
     },
   },
   events: { COMMAND_PENDING: 'a high-risk command is running, or waits for approval, a node or another command' },

@@ -72,13 +72,10 @@ export const outputs = defineOutputs({
     admins: count.optional().describe('how many admins must sign, if more than one'),
     waitingFor: text.nullable().describe('what it would wait for after approval'),
   }),
-  'approvals.request': z.strictObject({ request: text }),
   'approvals.entry': z.strictObject({
     entry: text,
     transaction: z.string().optional().describe('the store transaction that it names'),
   }),
-  'approvals.endorse': z.null(),
-  'approvals.cancel': z.null(),
   'approvals.operators': z.array(operator),
   'approvals.add-operator': requested(z.unknown()),
   'approvals.revoke-operator': requested(z.unknown()),
@@ -88,5 +85,4 @@ export const outputs = defineOutputs({
   answer: command,
   policy: fieldsOf(documents.policy),
   request: command,
-  log: z.array(text),
 });

@@ -82,7 +82,10 @@ export const outputs = defineOutputs({
       reason: text,
       message: text,
       command: z.array(text).optional(),
-      page: z.strictObject({ panel: text, item: text.optional(), button: text.optional() }).optional().describe('where the web page does the same'),
+      page: z
+        .strictObject({ panel: text, item: text.optional(), button: text.optional() })
+        .optional()
+        .describe('where the web page does the same'),
       change,
     }),
   ]),

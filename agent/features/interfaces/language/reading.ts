@@ -5,7 +5,8 @@ import type {
   AnswerContext,
   AnyFrame,
   AnyProgress,
-  AskedChange, PageTarget,
+  AskedChange,
+  PageTarget,
   Restatement,
 } from '#agent/platform/contract/vocabulary.ts';
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { requestId } from '#agent/platform/documents/outputs.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
@@ -42,7 +43,7 @@ const running = z.object({
   isRunning: z.boolean(),
   operation: z.object({ id: z.string(), node: z.string() }).optional().describe('of that run, for `operations.follow`'),
 });
-const requested = z.custom<{ readonly request: string | null }>();
+const requested = z.strictObject({ request: requestId });
 
 export const contract = {
   errors,

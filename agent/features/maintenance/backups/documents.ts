@@ -1,6 +1,5 @@
-/** What the backup commands print with `--json`, and what the API returns. `backup run` itself prints `store-transfer`. */
+/** What the backup commands print with `--json`. `backup run` itself prints `store-transfer`. */
 import * as z from 'zod';
-import { defineOutputs, requestId } from '#agent/platform/documents/outputs.ts';
 import { documentOf, wall } from '#agent/platform/documents/shared.ts';
 import { destination, fileListing, generationView as generation } from './model/schemas.ts';
 
@@ -28,12 +27,3 @@ export const documents = {
     apps: z.array(z.strictObject({ name: z.string(), ok: z.boolean(), text: z.string() })),
   }).describe('`backup drill`'),
 } as const;
-
-const requested = z.strictObject({ request: requestId });
-
-export const outputs = defineOutputs({
-  'backups.schedule': requested,
-  'backups.inherit': requested,
-  'backups.forget': requested,
-  'backups.set-recovery-key': requested,
-});

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { text } from '#agent/platform/documents/shared.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/public/limits.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { address, nothing, requestNumber } from '#agent/platform/contract/inputs.ts';
@@ -86,7 +87,7 @@ export const contract = {
         job: z.string().regex(JOB_NAME),
         command: z.array(z.string()).max(TASK_LIMITS.wordsMax).default([]),
       }),
-      output: z.custom<{ readonly id: string }>(),
+      output: z.strictObject({ id: text.describe('for `federation-result`') }),
     },
     'federation-result': {
       summary: 'The result of a job sent to another mesh.',

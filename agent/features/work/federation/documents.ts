@@ -100,6 +100,5 @@ export const outputs = defineOutputs({
   }),
   'federation-add': requested(z.null()),
   'federation-remove': requested(z.null()),
-  'federation-run': z.strictObject({ id: text.describe('for `federation-result`') }),
   'federation-result': askedSite,
 });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { count, text } from '#agent/platform/documents/shared.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { StagingArea } from './staging-area.ts';
@@ -24,6 +25,8 @@ export interface FilesInterface {
   readonly staging: StagingArea;
   readonly transfers: Transfers;
 }
+
+const fileVersion = text.describe('changes when the file does');
 
 export const contract = {
   streams: {
@@ -70,7 +73,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, path: filePath }),
-      output: z.custom<{ readonly size: number; readonly version: string }>(),
+      output: z.strictObject({ size: count, version: fileVersion }),
     },
     'files.download': {
       summary: 'Stream one version of a file from a node.',
@@ -91,7 +94,7 @@ export const contract = {
       isFrequent: true,
       upload: true,
       input: z.strictObject({ node: nodeReference, ...upload }),
-      output: z.custom<{ readonly length: number }>(),
+      output: z.strictObject({ length: count }),
     },
     'file-read': {
       summary: 'Read part of a file on a node, as base64.',
@@ -99,7 +102,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, path: filePath, offset }),
-      output: z.custom<{ readonly size: number; readonly version: string; readonly data: string }>(),
+      output: z.strictObject({ size: count, version: fileVersion, data: text.describe('base64') }),
     },
     'file-digest': {
       summary: 'The SHA-256 of a file on a node.',
@@ -107,7 +110,7 @@ export const contract = {
       risk: 'read',
       touches: 'unprotected',
       input: z.strictObject({ node: nodeReference, path: filePath }),
-      output: z.custom<{ readonly digest: string; readonly version: string }>(),
+      output: z.strictObject({ digest: text, version: fileVersion }),
     },
     'file-bring': {
       summary: 'Upload part of a file that awaits approval.',
@@ -124,7 +127,7 @@ export const contract = {
         offset: z.int().min(0),
         data: z.base64(),
       }),
-      output: z.custom<{ readonly there: number }>(),
+      output: z.strictObject({ there: count.describe('bytes that the node has so far') }),
     },
   },
 } as const satisfies Contract;
