@@ -9,6 +9,7 @@ import { startAgents } from '#test/kit/agents.ts';
 import { changeAction } from './public/action.ts';
 import { applyChange } from './public/apply.ts';
 import { changeCommand } from './public/command.ts';
+import { unsignedRunner } from './unsigned-runner.ts';
 
 const plan = vi.fn();
 const run = vi.fn();
@@ -150,4 +151,13 @@ test.each([
 ])('the empty dry run of %s lists the step that release 0.5 listed', async (words, step) => {
   const { out } = await agent.robonet([...words.split(' '), '--dry-run', '--json']);
   expect(JSON.parse(out).would).toEqual([step]);
+});
+
+test('the API waits for a request that is open, and fails if it expires', async () => {
+  const phases = ['open', 'certified', 'done', 'open', 'expired'];
+  const call = async () => ({ id: 'r', what: 'open the valve', phase: phases.shift(), outcomes: [], decisions: [] });
+  const { approved } = unsignedRunner({ call }, { sleep: async () => undefined }, new AbortController().signal);
+  await approved('r');
+  expect(phases).toEqual(['open', 'expired']);
+  await expect(approved('r')).rejects.toMatchObject({ code: 'RN-MESH-072' });
 });

@@ -1,5 +1,5 @@
-/** Operations on the web page. Their own feature comes before this one, and cannot import type { ApiCaller } from '#agent/platform/contract/contract.ts';
-import its drivers. */
+/** Operations on the web page. Their own feature comes before this one, and cannot import its drivers. */
+import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Panel, Row, Tone } from '#agent/platform/contract/panel.ts';
 import { isOpen, type OperationView } from '#agent/platform/operations/view.ts';
 import { detailText, stateText } from '#agent/features/cluster/operations/public/describe.ts';

@@ -174,10 +174,11 @@ test("an admin's restart of one node with a hold is a rollout, which can wait fo
 
 test('a schedule from a terminal is saved again as it is', async () => {
   const present = { cron: '30 3 * * 6', timezone: 'Asia/Tokyo', mayReboot: false };
-  const { fields, run } = systemScheduleAction({ timeZone: 'UTC' }, present);
-  const callApproved = vi.fn();
-  await run({ values: Object.fromEntries(fields.map(({ name, value }) => [name, value])), callApproved });
-  expect(callApproved).toHaveBeenCalledWith('autoupdate.schedule-nodes', present);
+  const api = { call: vi.fn(async () => ({ steps: ['update'], nextAt: null })) };
+  const { fields, preview, run } = systemScheduleAction({ api, timeZone: 'UTC' }, present);
+  const values = Object.fromEntries(fields.map(({ name, value }) => [name, value]));
+  await run({ api, values, plan: (await preview(values)).id });
+  expect(api.call.mock.lastCall.slice(0, 2)).toEqual(['autoupdate.schedule-nodes', { ...present, isOff: false }]);
   expect([present.cron, '0 2 1 * *'].map(describeCron)).toEqual([
     'every Saturday at 03:30',
     'on the schedule "0 2 1 * *"',

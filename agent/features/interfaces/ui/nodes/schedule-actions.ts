@@ -61,7 +61,7 @@ export function releaseScheduleAction({ api, timeZone }: PanelRequest, { channel
 }
 
 export function systemScheduleAction({ api, timeZone }: PanelRequest, present: NodeSchedule | null): Action {
-  const inputOf = (values: Values): InputOf<Api['autoupdate.schedule-nodes']> => {
+  const inputOf = (values: Values): Omit<InputOf<Api['autoupdate.schedule-nodes']>, 'dryRun' | 'on'> => {
     const { cron, timezone } = timingIn(values, present, timeZone) ?? {};
     return cron == null ? { isOff: true } : { cron, timezone, mayReboot: values['restart'] !== 'never' };
   };
