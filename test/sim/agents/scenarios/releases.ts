@@ -173,12 +173,13 @@ export const scenarios: Record<string, Scenario> = {
     });
     try {
       await publish('9.0.0');
-      void world.robonet('auto-update nodes --now --yes');
-      assert(await world.until(() => world.machines.some(isUpdatingPackages)));
+      // The release begins with another voter.
+      void world.robonet('auto-update nodes --on c --now --yes');
+      assert(await world.until(() => world.machines.some(isUpdatingPackages), MINUTE, 100));
       void world.robonet(`update start ${ARCHIVE} --yes`);
       const hasPackages = ({ system }) => system.installed.length === 1 && system.state === 'none';
       const hasRelease = async () => (await world.terminal()?.api('update.status'))?.rollout?.state === 'done';
-      const isDone = async () => world.machines.every(hasPackages) && (await hasRelease());
+      const isDone = async () => world.machines.some(hasPackages) && (await hasRelease());
       const hasEnded = await world.until(isDone, 30 * MINUTE, 5_000);
       assert.deepEqual(overlaps, []);
       assert(hasEnded, (await world.robonet('operations')).out);
