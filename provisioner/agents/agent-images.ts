@@ -18,12 +18,15 @@ import { packageFolder } from '#core/node/npm-package.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 
 export interface AgentImages {
-  /** For messages: `inside this program`, `/opt/agents`. */
+  /** Where the agents were found, as shown in messages: `inside this program` or `/opt/agents`. */
   readonly where: string;
   readonly available: readonly AgentArch[];
-  /** Size and digest; measured once per run. `zstd`: the target can unpack it. */
+  /**
+   * Returns the size and digest of the agent for `arch`, measured once per run. Pass `zstd` if the target can unpack
+   * zstd.
+   */
   describe(arch: AgentArch, zstd?: boolean): Promise<AgentImage>;
-  /** The compressed bytes, from the beginning. */
+  /** Opens a new stream of the agent's compressed file. */
   open(image: AgentImage): Readable;
 }
 
@@ -77,7 +80,7 @@ function fromAssets(): AgentImages {
 
 interface Source {
   readonly index: string | null;
-  /** Undefined for a missing file. */
+  /** Returns a file's size in bytes, or undefined if the file is missing. */
   readonly size: (name: string) => number | undefined;
   readonly open: (name: string) => Readable;
 }
@@ -101,7 +104,10 @@ function imagesOf(where: string, source: Source): AgentImages {
   };
 }
 
-/** From the index of the build when it fits the file at hand; measured otherwise. */
+/**
+ * Returns an agent's sizes and digest from the build's index if the index matches the file's size. Otherwise unpacks
+ * the file to measure them.
+ */
 async function describe(arch: AgentArch, where: string, source: Source): Promise<AgentImage> {
   const gzipBytes = source.size(fileName(arch)) ?? 0;
   const entry = indexEntry(arch, source);
@@ -124,7 +130,10 @@ async function describe(arch: AgentArch, where: string, source: Source): Promise
   return { arch, bytes, gzipBytes, sha256: hash.digest('hex') };
 }
 
-/** The zstd file is used only when the index says that it holds the same agent. */
+/**
+ * Returns the image with its zstd file selected, if the index shows that this file holds the same agent. Otherwise
+ * returns it unchanged.
+ */
 function withZstd(image: AgentImage, source: Source): AgentImage {
   const entry = indexEntry(image.arch, source);
   if (entry?.zstdBytes === undefined || entry.sha256 !== image.sha256) return image;

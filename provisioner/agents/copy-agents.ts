@@ -1,4 +1,4 @@
-/** Copies the bundled agents to where the colonize role finds them. */
+/** Copies the bundled agents to the folder in which a provisioning node looks for them. */
 import { createWriteStream, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -10,7 +10,7 @@ import type { Session } from '#provisioner/ssh/session.ts';
 import { agentsFolderName, stateDir } from '#provisioner/target/paths.ts';
 import type { AgentImages } from './agent-images.ts';
 
-/** Prints the processor if the disk has a gigabyte to spare. */
+/** A shell command that prints the processor architecture if the disk of the folder `$1` has a gigabyte free. */
 const PROBE = `[ "$(df -Pk "$1" | awk 'NR == 2 { print $4 }')" -gt 1048576 ] && uname -m`;
 const RECEIVE = `umask 077; mkdir -p "$1" && cd "$1" || exit 1
 cat > "$2.part" && [ "$(wc -c < "$2.part")" -eq "$3" ] && sync "$2.part" && mv "$2.part" "$2"
@@ -24,7 +24,10 @@ export async function exportAgents(images: AgentImages, folder: string): Promise
   }
 }
 
-/** Gives a founder the agent of the other architecture. If that fails, `robonet colonize on` says that it is missing. */
+/**
+ * Copies the agent of the other processor architecture to the node that created the mesh. A failure is ignored, because
+ * `robonet colonize on` reports the missing agent later.
+ */
 export async function leaveOtherAgents(images: AgentImages, root: Session, signal: AbortSignal): Promise<void> {
   try {
     const own = archOf((await root.run({ argv: ['sh', '-c', PROBE, 'sh', stateDir], signal })).stdout.trim());

@@ -1,4 +1,4 @@
-/** What personalising an image and a mounted card share: the invitation and the agent. */
+/** The steps shared by personalising a system image and a mounted SD card: adding the invitation and the agent. */
 import type { Readable } from 'node:stream';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -13,9 +13,9 @@ import type { Seed } from '#provisioner/seed/seed.ts';
 import { cardLabel } from '#provisioner/seed/silent-cards.ts';
 import type { Sponsor } from '#provisioner/sponsor/sponsor.ts';
 
-/** A card may be stored for days before its first boot. */
+/** How long an SD card's invitation is valid by default. A card may be stored for days before its first boot. */
 export const INVITATION_MS_DEFAULT = 7 * DAY;
-/** The PCs that one stick's invitation admits. */
+/** How many PCs can join with the invitation on one installer USB stick. */
 export const INSTALLER_USES = 20;
 
 function effectOfConfirming({ install }: Seed, invocation: Invocation): string {
@@ -26,7 +26,10 @@ function effectOfConfirming({ install }: Seed, invocation: Invocation): string {
   return `${who} gets ${apps} apps' data and passwords`;
 }
 
-/** The mark is part of the invitation, so any other way to join would make an ordinary member. */
+/**
+ * Throws if `--remote` is given but no invitation will be created. Only the invitation marks a node as a remote device,
+ * so any other way to join would make an ordinary node.
+ */
 function refuseUnmarked(seed: Seed, invocation: Invocation): void {
   if (invocation.flag('remote') && !needsInvitation(seed))
     throw new Fault('RN-CLI-001', '--remote needs a new invitation, but the card is given another way to join', {
@@ -44,7 +47,7 @@ export function needsInvitation({ mesh, invitation, setup_code: code }: Seed): b
   return mesh === undefined && invitation === undefined && code === undefined;
 }
 
-/** For a dry run. */
+/** Describes, for a dry run, the invitation and the confirmation that an SD card would get. */
 export function admissionSteps(seed: Seed, name: string, invocation: Invocation): readonly string[] {
   refuseUnmarked(seed, invocation);
   if (!needsInvitation(seed)) return [];
@@ -54,7 +57,10 @@ export function admissionSteps(seed: Seed, name: string, invocation: Invocation)
   ];
 }
 
-/** Adds an invitation to the plan if it needs one, and revokes it if `write` fails. */
+/**
+ * Calls `write` with the plan, after adding an invitation if the plan needs one. Revokes that invitation if `write`
+ * fails.
+ */
 export async function withInvitation(
   plan: CardPlan,
   { invocation, context, sponsor }: Inviter,
@@ -109,14 +115,17 @@ export async function withInvitation(
   return { mesh, tokenId };
 }
 
-/** The ID of an invitation that `after` overwrites. One for several boards may be on other cards too, so it stays. */
+/**
+ * Returns the ID of the single-use invitation that `after` overwrites, or null. An invitation with several uses may be
+ * on other SD cards too, so it must not be revoked.
+ */
 export function replacedInvitation(before: Seed, after: Seed): string | null {
   if (before.invitation === undefined || before.invitation === after.invitation) return null;
   const reading = parseToken(before.invitation);
   return reading.kind === 'token' && reading.token.uses === 1 ? hex(reading.token.tokenId) : null;
 }
 
-/** The card is ready either way, so a failure is only a warning. */
+/** Revokes an SD card's earlier invitation. A failure is only a warning, because the card is ready either way. */
 export async function revokeReplaced(tokenId: string, { context, sponsor }: Inviter): Promise<void> {
   const isRevoked = await sponsor()
     .then((member) => member.revoke(tokenId))
@@ -131,7 +140,10 @@ export async function revokeReplaced(tokenId: string, { context, sponsor }: Invi
   );
 }
 
-/** The gzipped agent, for a system that has none; all boards with such systems are 64-bit ARM. */
+/**
+ * Opens the gzipped arm64 agent, to add to a system that has no agent. All supported systems of that kind are 64-bit
+ * ARM.
+ */
 export async function packedAgent(invocation: Invocation): Promise<Readable> {
   const agents = findAgentImages(invocation.text('agents') ?? null);
   return agents.open(await agents.describe('arm64'));

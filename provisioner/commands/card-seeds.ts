@@ -1,4 +1,7 @@
-/** Builds the seeds from a command line: a seed file, overridden by options, once per name. */
+/**
+ * Builds the settings for each SD card's seed file from `--seed` and the command-line options, which override that
+ * file.
+ */
 import { randomInt } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -37,7 +40,10 @@ export const seedOptions: readonly OptionSpec[] = [
   { flags: '--seed <file>', text: `read the other settings from this ${SEED_NAME}` },
 ];
 
-/** One seed per name, or one unnamed seed. Each is validated with the reader that the board uses. */
+/**
+ * Returns the seed file settings for each `--name`, or one unnamed set. Each is validated with the parser that the
+ * agent uses at boot.
+ */
 export async function seedsOf(
   invocation: Invocation,
   asker: Asker,
@@ -90,7 +96,7 @@ async function wifiOf(invocation: Invocation, asker: Asker): Promise<Pick<Seed, 
   return { wifi: { country, network, ...(password === null || password === '' ? {} : { password }) } };
 }
 
-/** An empty file means an open network. */
+/** Reads the Wi-Fi password from a file. An empty file gives an empty password, which means an open network. */
 function wifiPassword(file: string): string {
   const text = textOf(file, 'the Wi-Fi password');
   if (splitLines(text).join('') === '') return '';
@@ -117,7 +123,7 @@ function readSeedFile(file: string, output: VerbContext['output']): Seed {
   return reading.seed;
 }
 
-/** Validates options by the same rules as a seed file. */
+/** Validates settings that came from options by the same rules as a seed file, and returns them. */
 function judged(seed: Seed): Seed {
   const reading = readSeed(seedText(seed));
   if (reading.kind === 'seed') return reading.seed;

@@ -15,10 +15,13 @@ export const writeOptions: readonly OptionSpec[] = [
   { flags: '--confirm <device>', text: 'name the disk of --write again, to confirm it without a prompt' },
 ];
 
-/** The progress interval without a terminal. */
+/** Without a terminal, a progress line is printed each time this many percent more are done. */
 const STEP_PERCENT = 10;
 
-/** Marks the only refusal that is caused by the card and not by the user. */
+/**
+ * The `cause` of the error for an SD card that is too small. It is the only refusal to write that the card causes and
+ * not the user.
+ */
 export const TOO_SMALL = 'the card is too small';
 
 /** Checks the device and asks for confirmation. Returns a function that writes a disk image to it. */

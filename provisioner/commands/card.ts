@@ -1,4 +1,4 @@
-/** `provision image --personalise`: one disk file or one written card per board, each with an invitation of its own. */
+/** `provision image --personalise`: makes one disk file or one SD card per machine, each with its own invitation. */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
@@ -23,7 +23,7 @@ import { findSponsor } from './colonize.ts';
 import { viaOption } from './options.ts';
 import { makeRunContext, type RunContext } from './run-context.ts';
 
-/** Faults of the image or the card, which are reported to the mesh. */
+/** The error codes for a bad system image or SD card. These errors are also reported to the mesh. */
 const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
 
 /** The options of `--personalise`. */
@@ -57,7 +57,7 @@ interface CardContext extends RunContext {
   readonly sponsor: () => Promise<Sponsor>;
 }
 
-/** Makes one card per seed. With a device there must be exactly one. */
+/** Makes one SD card or disk file for each `--name`. With `--write`, at most one name is allowed. */
 export async function makeCards(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const image = invocation.text('personalise') ?? '';
@@ -123,7 +123,10 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   }
 }
 
-/** Tells the mesh why these boards will not join. If no member is reachable, that is noted, and the original fault is still the result. */
+/**
+ * Reports to the mesh why no SD card was made for these machines. If no node is reachable, prints a note and does not
+ * throw, so that the caller's original error stays the result.
+ */
 async function tellMesh(
   seeds: readonly Seed[],
   { message, code }: Fault,

@@ -29,7 +29,7 @@ import type { RunContext } from './run-context.ts';
 
 const parallelDefault = 10;
 
-/** Colonize, print the recap, return the exit code. */
+/** Provisions the hosts, prints the table of results, and returns the exit code. */
 export async function colonize(
   hosts: readonly NamedHost[],
   invocation: Invocation,
@@ -143,7 +143,7 @@ async function prepareForApps(
   }
 }
 
-/** Take the colonization of hosts back, in parallel as well. */
+/** Removes the hosts from their mesh and uninstalls their agents, several hosts at a time. */
 export async function undo(
   hosts: readonly NamedHost[],
   invocation: Invocation,
@@ -181,7 +181,10 @@ export async function undo(
   return finish(outcomes, { dryRun, mesh: null }, context);
 }
 
-/** The member that makes the invitations: named by `--via`, or the one that `robonet` reaches from this machine. */
+/**
+ * Connects to the node that creates the invitations: the host of `--via`, or else the node that `robonet` reaches from
+ * this machine. Adds an SSH session to `kept`, for the caller to close.
+ */
 export async function findSponsor(
   invocation: Invocation,
   context: VerbContext,
@@ -200,7 +203,7 @@ export async function findSponsor(
   return await Sponsor.at(root, { address: session.address });
 }
 
-/** Hosts at a time. */
+/** Returns how many hosts are handled at the same time (`--parallel`). */
 export function parallelOf(invocation: Invocation): number {
   const value = invocation.value('parallel');
   return typeof value === 'number' ? value : parallelDefault;

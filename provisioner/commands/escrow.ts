@@ -1,4 +1,4 @@
-/** `provision escrow …`: the next keys that this machine keeps for others. */
+/** `provision escrow …`: manages the next keys that this machine keeps for provisioned nodes. */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -19,7 +19,10 @@ import { makeRunContext } from './run-context.ts';
 
 const pullParallel = 10;
 
-/** Takes the present names from the local agent or the current context. Without either, the stored names apply. */
+/**
+ * Opens the escrow folder with the nodes' current names, taken from the local agent or the current context. If neither
+ * responds, the names in the escrow files apply.
+ */
 async function openStore({ env, output, signal }: VerbContext): Promise<EscrowStore> {
   const result = await sessionHere()
     .run({ argv: ['robonet', 'nodes', '--json'], timeoutMs: 10_000, signal })

@@ -1,4 +1,7 @@
-/** `provision image`: builds an image from a recipe, or makes cards of one: a seed with an invitation of its own for each board. */
+/**
+ * `provision image`: builds a system image from a recipe, or makes SD cards from an image, each with its own seed file
+ * and invitation.
+ */
 import { createWriteStream } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -132,7 +135,10 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   return EXIT.ok;
 }
 
-/** The recipe of the other kind of machine, which this image boots only to show a warning. */
+/**
+ * Returns the Raspberry Pi recipe whose boot files are added to a PC image, so that a Pi can show a wrong-card message.
+ * Undefined for other images and with `--only-pc`.
+ */
 function warnedRecipe({ boot }: Recipe, invocation: Invocation): Recipe | undefined {
   if (boot !== 'grub' || invocation.flag('onlyPc')) return undefined;
   return findRecipes(invocation.text('recipes') ?? null).find((other) => other.boot === 'raspberry-pi');

@@ -1,4 +1,4 @@
-/** The options of `provision`, by topic; one table for parser, help and completion. */
+/** The options of `provision`, grouped by topic. The parser, the help and the shell completion all use these tables. */
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { dryRunOption } from '#core/node/command-line/verb.ts';
@@ -10,7 +10,10 @@ import { userProblem } from '#provisioner/ssh/host-name.ts';
 import { TRANSPORTS } from '#provisioner/ssh/resolve.ts';
 import { WATCH_POLICIES } from '#provisioner/watch/policy.ts';
 
-/** More hosts at a time than this do not make a run faster; they make its links and the sponsor slower. */
+/**
+ * The largest value of `--parallel`. More hosts at a time do not make a run faster, and slow down the network and the
+ * inviting node.
+ */
 export const parallelMax = 64;
 
 export const scanOptions: readonly OptionSpec[] = [
@@ -164,7 +167,7 @@ function parseParallel(text: string): Parsed<number> {
     : problem(`'${text}' is not a number from 1 to ${parallelMax}`);
 }
 
-/** The range of a scan's duration. */
+/** The shortest and, below, the longest duration that `--timeout` and `--every` accept. */
 const scanMsMin = 1_000;
 const scanMsMax = 600_000;
 

@@ -21,7 +21,7 @@ export interface NamedHost extends HostTarget {
   readonly label: string;
   readonly passwordFile: string | null;
   readonly sudoPasswordFile: string | null;
-  /** Its name in known_hosts. */
+  /** The name under which the host's key is recorded in known_hosts, if it is not the host's own name. */
   readonly hostKeyAlias?: string;
 }
 
@@ -74,12 +74,15 @@ export class Reach {
     this.#routes = new RouteResolver(environment, options.transport, options);
   }
 
-  /** Where a host's connection would go. */
+  /** Resolves the address, port, user and keys for a connection to the host, without connecting. */
   async route({ hostKeyAlias, ...host }: HostTarget & Pick<NamedHost, 'hostKeyAlias'>): Promise<Route> {
     return { ...(await this.#routes.resolve(host)), ...(hostKeyAlias !== undefined && { hostKeyAlias }) };
   }
 
-  /** The host with its secrets and its host-key policy bound. */
+  /**
+   * Returns the host with functions that connect to it and supply its sudo password, using this run's secrets and
+   * host-key policy.
+   */
   bind(host: NamedHost): FleetHost {
     let loginPassword: string | null = null;
     const password = async (route: Pick<Route, 'name' | 'user'>, attempt: number): Promise<string | null> => {
@@ -125,7 +128,7 @@ export class Reach {
     return this.#asker.secret(`${attempt === 1 ? '' : 'that was refused; '}password of ${route.user}@${route.name}`);
   }
 
-  /** From --sudo-password-file or --ask-sudo-password. */
+  /** Returns the sudo password from --sudo-password-file or --ask-sudo-password, or null if neither is given. */
   async sharedSudoPassword(file = this.#options.sudoPasswordFile): Promise<string | null> {
     if (file !== null) return readSecret(file, () => this.#standardInput());
     if (!this.#options.askSudoPassword) return null;
@@ -142,13 +145,13 @@ export class Reach {
     return this.#asker.secret(`sudo password on ${host.label}`);
   }
 
-  /** Standard input can be read only once, so later hosts get the same text. */
+  /** Returns the text of standard input. It can be read only once, so later hosts get the same text. */
   #standardInput(): string {
     this.#inputText ??= readSecretText('-');
     return this.#inputText;
   }
 
-  /** Asks a question once for all hosts. */
+  /** Calls `ask` only the first time for each key, so that all hosts share one prompt. */
   #once(key: string, ask: () => Promise<string | null>): Promise<string | null> {
     const asked = this.#shared.get(key) ?? ask();
     this.#shared.set(key, asked);

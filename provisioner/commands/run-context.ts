@@ -12,7 +12,7 @@ export interface RunContext {
   readonly reach: Reach;
 }
 
-/** `--json`, `--yes` and a missing terminal mean that nobody is asked. */
+/** Builds the context of a run. Prompts are disabled with `--json`, with `--yes`, and without a terminal. */
 export function makeRunContext(invocation: Invocation, context: VerbContext): RunContext {
   const { output } = context;
   const live = new LiveLines(

@@ -93,7 +93,7 @@ async function choose(candidates: readonly HostRow[], runContext: RunContext): P
   return candidates.filter((row) => chosen?.includes(row.address) === true);
 }
 
-/** Asks once for the login name, unless it is already configured. */
+/** Prompts once for the login name of all chosen hosts. Returns null if `--user` is given or there is no terminal. */
 async function loginName(
   chosen: readonly HostRow[],
   invocation: Invocation,
@@ -110,7 +110,9 @@ async function loginName(
   return await runContext.asker.text('Log in as which user?', offersPi ? 'pi' : usual);
 }
 
-/** Connect by address. A name from the network is only a label. */
+/**
+ * Turns a scan result into a host to provision. It connects by IP address, and uses the announced name only as a label.
+ */
 export function hostOfRow(row: HostRow, user: string | null): NamedHost {
   return {
     label: row.name ?? row.address,
@@ -122,7 +124,10 @@ export function hostOfRow(row: HostRow, user: string | null): NamedHost {
   };
 }
 
-/** From the local agent: the mesh's tag, which identifies members, and their architectures. */
+/**
+ * Gets from the local agent the mesh's tag (the start of its ID), by which a scan recognises its nodes, and their
+ * architectures by fingerprint.
+ */
 async function ownMesh(): Promise<{ readonly tag: string | null; readonly arch: ReadonlyMap<string, string> }> {
   const here = sessionHere();
   const [status, nodes] = await Promise.all(

@@ -5,14 +5,14 @@ import { loadInventory } from '#provisioner/inventory/load-inventory.ts';
 import { parseHostTarget } from '#provisioner/ssh/host-name.ts';
 import type { NamedHost } from './reach.ts';
 
-/** One host as typed. */
+/** Parses one host argument, such as `user@host:port`. Throws if it is invalid. */
 export function hostOf(text: string): NamedHost {
   const parsed = parseHostTarget(text);
   if (parsed.kind === 'problem') throw new Fault('RN-PROV-028', parsed.why);
   return { label: text, ...parsed.target, passwordFile: null, sudoPasswordFile: null };
 }
 
-/** All hosts of the command line; the same host twice is one. */
+/** Returns the hosts of the arguments and the inventory. A host that is named twice is returned once. */
 export function hostsOf(invocation: Invocation): readonly NamedHost[] {
   const file = invocation.text('inventory');
   const limit = invocation.text('limit');

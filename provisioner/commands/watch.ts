@@ -29,14 +29,14 @@ import { chosenClass } from './options.ts';
 
 const LOOK_MS = 10 * SECOND;
 
-/** Watch until the signal. */
+/** Scans and provisions repeatedly until the command is interrupted, or once with `--once`. */
 export async function watchLan(
   invocation: Invocation,
   context: VerbContext,
   runContext: RunContext,
 ): Promise<ExitCode> {
   const watch = new Watch(invocation, context, runContext);
-  // Nobody may be there when the first machine appears.
+  // Ask for the sudo password now, because nobody may be at the terminal when the first machine appears.
   if (!invocation.flag('dryRun')) await runContext.reach.sharedSudoPassword();
   const every = invocation.value('every');
   while (!context.signal.aborted) {
@@ -49,7 +49,10 @@ export async function watchLan(
   return EXIT.interrupted;
 }
 
-/** A login password would go to every machine that is tried, the sudo password only to those that let the key in. */
+/**
+ * With `--accept-new`, refuses a login password, which would be sent to every machine that is tried. Only warns about a
+ * sudo password, which goes only to machines that accepted the SSH key.
+ */
 function checkPasswords(
   invocation: Invocation,
   { policy, makers, invited }: Welcome<NamedHost>,
@@ -68,7 +71,7 @@ function checkPasswords(
     output.note(printable(`The sudo password goes to ${passwordRecipients(policy, makers)}.`));
 }
 
-/** The state of the appliance. It reports each event once. */
+/** The state of a running `provision --watch`. It does not repeat an unchanged message about a machine. */
 class Watch {
   readonly #invocation: Invocation;
   readonly #context: VerbContext;
@@ -128,7 +131,7 @@ class Watch {
     }
   }
 
-  /** The login for a machine that should be provisioned now; null for others. */
+  /** Returns the host to log in to if this machine should be provisioned now, and null otherwise. */
   async #judge(row: HostRow, isKnownBoard: boolean): Promise<NamedHost | null> {
     const key = keyOf(row);
     if (row.standing === 'pending') this.#say(key, row, 'pending', `${row.because}; \`robonet requests\` shows it`);
@@ -186,7 +189,7 @@ class Watch {
     });
     if (outcome.kind === 'failed') {
       const { message, next, code } = outcome.fault;
-      // The owner may soon give the sudo password.
+      // Retry after a missing or wrong sudo password, because the owner may soon supply the right one.
       const retry = code === 'RN-PROV-011' ? 'later' : outcome.fault.retry;
       if (!this.#context.signal.aborted)
         this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
@@ -194,7 +197,7 @@ class Watch {
       return;
     }
     this.#memory = adopted(this.#memory, key);
-    // The approval of the mesh's role covers its machines.
+    // On a provisioning node, the approval of `colonize on` already covers the machines that it provisions.
     const needsConfirmation =
       this.#invocation.flag('verify') && this.#context.env['ROBONET_COLONIZE_ROLE'] === undefined;
     if (outcome.kind === 'joined' && needsConfirmation) {
@@ -212,7 +215,10 @@ class Watch {
     );
   }
 
-  /** Otherwise the node that provisions would stay root on every machine. Returns false if the key remains. */
+  /**
+   * Removes the SSH key of `--remove-key` from the host, so that the provisioning node does not keep root access to
+   * every machine. Returns false if the key remains.
+   */
   async #removeKey(host: NamedHost): Promise<boolean> {
     const key = this.#invocation.text('removeKey');
     if (key === undefined) return true;

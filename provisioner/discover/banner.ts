@@ -8,7 +8,7 @@ const debianNames = new Map([
   ['9', 'stretch'],
 ]);
 
-/** The operating system behind a banner; null when it does not say. */
+/** Returns the operating system that an SSH banner names, or null if it names none. */
 export function osOfBanner(banner: string): string | null {
   const release = /deb(\d+)u/.exec(banner)?.[1];
   const named = (system: string): string =>
@@ -25,7 +25,9 @@ export function osOfBanner(banner: string): string | null {
   return null;
 }
 
-/** A banner is one line of printable ASCII; anything else is not SSH. */
+/**
+ * Returns the SSH banner line in the received text, or null if there is none. A banner is one line of printable ASCII.
+ */
 export function bannerIn(text: string): string | null {
   return /^(SSH-(?:2\.0|1\.99)-[\x20-\x7e]{1,240})\r?\n/m.exec(text)?.[1]?.trimEnd() ?? null;
 }

@@ -10,7 +10,7 @@ import type { HostRow, Sighting, Standing } from './sighting.ts';
 
 export const NO_SSH_SERVER = 'no SSH server on port 22';
 
-/** A scan never holds more machines than this; later ones are counted and dropped. */
+/** The most addresses that a scan records. Further addresses are counted and dropped. */
 export const hostCountMax = 4_096;
 
 interface Known {
@@ -72,7 +72,7 @@ export class SightingMerge {
     return [...this.#known.keys()];
   }
 
-  /** The SSH port of an address that still needs probing; otherwise null. */
+  /** Returns the SSH port to probe at an address, or null if the address is unknown or has been probed. */
   sshPortToLook(address: string): number | null {
     const host = this.#known.get(address);
     return host !== undefined && host.banner === null && host.noSsh === null ? host.sshPort : null;

@@ -4,7 +4,9 @@ import { localSystem } from '#provisioner/os/local-system.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 import type { Sighting } from './sighting.ts';
 
-/** Neighbours on all interfaces. Empty when the table cannot be read, since a scan has other sources. */
+/**
+ * Reads the ARP table of all interfaces. Returns nothing if the table cannot be read, since a scan has other sources.
+ */
 export async function readNeighbours(here: Session): Promise<readonly Sighting[]> {
   for (const argv of localSystem.neighbourCommands) {
     try {

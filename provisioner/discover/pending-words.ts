@@ -2,7 +2,10 @@
 import { formatBytes } from '#core/terminal/size.ts';
 import type { AgentProperties, PendingProperties } from './mdns/txt.ts';
 
-/** "seed error, line 7: …; Raspberry Pi 4 Model B, 3.7 GiB, dc:a6:32:…, its screen shows ABCD-…". */
+/**
+ * Describes a waiting machine in one line, such as "seed error, line 7: …; Raspberry Pi 4 Model B, 3.7 GiB, dc:a6:32:…,
+ * its screen shows ABCD-…".
+ */
 export function pendingWords({ state, fingerprint, pending }: AgentProperties): string {
   const lobby = state === 'lobby' ? [`waits for approval: robonet approve ${fingerprint}`] : [];
   const why = pending?.reason === null || pending === null ? [] : [pending.reason];
@@ -13,7 +16,7 @@ export function pendingWords({ state, fingerprint, pending }: AgentProperties): 
   return [...lobby, ...why, ...(machine.length === 0 ? [] : [machine.join(', ')])].join('; ');
 }
 
-/** Model, memory and hardware address, if advertised. */
+/** Returns a waiting machine's model, memory size and MAC address, as far as it announces them. */
 export function machineWords(pending: PendingProperties | null): readonly string[] {
   if (pending === null) return [];
   const { model, memoryMebibytes, mac } = pending;

@@ -15,13 +15,16 @@ import { addressOfReverse, reverseName, subnetsOf, type Subnet } from './subnets
 
 export interface ScanOptions {
   readonly timeoutMs: number;
-  /** Stay for the whole time, for machines that are still booting. */
+  /** Whether to scan for the whole timeout even if nothing new appears, to find machines that are still booting. */
   readonly stay: boolean;
   readonly sweep: boolean;
   readonly ownMeshTag: string | null;
-  /** Meshes that the user operates remotely; they are not foreign either. */
+  /**
+   * The tags of meshes that the user operates through a saved context. Their nodes are shown as members, not as
+   * foreign.
+   */
   readonly operatedMeshTags?: readonly string[];
-  /** Architectures of our members by fingerprint, as the local agent knows them. */
+  /** The processor architectures of this mesh's nodes by fingerprint, as the local agent reports them. */
   readonly memberArch: ReadonlyMap<string, string>;
   /** Called with all rows whenever something changed. */
   readonly onRows: (rows: readonly HostRow[]) => void;
@@ -37,10 +40,10 @@ export interface ScanResult {
   readonly milliseconds: number;
 }
 
-/** An intrusion detector may notice a sweep, so it runs only on request. */
+/** The rate of a sweep's port probes. An intrusion detector may notice a sweep, so it runs only on request. */
 const sweepPerSecond = 150;
 const sweepOpenMax = 256;
-/** Known hosts are probed at a lower rate. */
+/** The rate at which hosts that are already known are probed, which is lower than a sweep's. */
 const knownPerSecond = 50;
 const knownOpenMax = 32;
 const tickMs = 250;
@@ -141,14 +144,17 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   };
 }
 
-/** A board without a DHCP lease uses a link-local address. It is unreachable from here, but its announcement still shows the problem. */
+/**
+ * Whether an agent announced itself from a link-local address, as it does without a DHCP lease. It is unreachable from
+ * here, but its announcement still shows the problem.
+ */
 function isStrandedAgent(sighting: Sighting): boolean {
   return sighting.kind === 'service' && sighting.agent !== null && sighting.address.startsWith('169.254.');
 }
 
 /**
- * Stock Debian and Raspberry Pi OS announce no service, but answer reverse lookups for their own address. So this queries every address of the subnet, in a few
- * multicast packets, without connecting to any.
+ * Sends mDNS reverse lookups for every address of the subnets, in a few packets, without connecting to any host. Stock
+ * Debian and Raspberry Pi OS announce no service, but answer these lookups.
  */
 async function askNames(browser: MdnsBrowser, subnets: readonly Subnet[], signal: AbortSignal): Promise<void> {
   for (let round = 0; round < 2; round += 1) {
@@ -158,7 +164,7 @@ async function askNames(browser: MdnsBrowser, subnets: readonly Subnet[], signal
       browser.query(names.slice(at, at + questionsPerPacket).map((name) => ({ name, type: 'PTR' })));
       await wait(packetGapMs);
     }
-    // Multicast gets lost, above all on Wi-Fi; once more is enough for most.
+    // Multicast packets get lost, above all on Wi-Fi. A second round is enough for most hosts.
     await wait(1_000);
   }
 }

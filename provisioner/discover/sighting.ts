@@ -2,7 +2,7 @@
 import type { AgentProperties } from './mdns/txt.ts';
 
 export type Sighting =
-  /** Any packet from this address. */
+  /** Some packet arrived from this address. */
   | { readonly kind: 'heard'; readonly address: string }
   | {
       readonly kind: 'service';
@@ -22,11 +22,11 @@ export type Standing = 'member' | 'foreign' | 'pending' | 'candidate' | 'unreach
 
 /** One machine, put together from all its sightings. */
 export interface HostRow {
-  /** The one to connect to. */
+  /** The IP address to connect to, chosen from `addresses`. */
   readonly address: string;
   readonly addresses: readonly string[];
   readonly standing: Standing;
-  /** The reason for its classification, as a sentence fragment. */
+  /** The reason for the machine's `standing`, as a sentence fragment. */
   readonly because: string;
   readonly name: string | null;
   readonly mac: string | null;

@@ -56,7 +56,7 @@ export class BannerProber {
     this.#openMax = options.openMax;
   }
 
-  /** Probes this port, once per run. */
+  /** Queues a probe of this port, unless it has been probed or queued before. */
   look(address: string, port: number): void {
     const key = `${address} ${port}`;
     if (this.#asked.has(key) || this.#stopped) return;

@@ -1,12 +1,15 @@
 /** The subnets that a scan may sweep: directly attached private networks of limited size. Pure. */
 import { ipv4Number, type InterfaceVerdict } from '#provisioner/network/interfaces.ts';
 
-/** A /22 has 1 022 hosts; larger networks are looked at by mDNS and the neighbour table only. */
+/**
+ * The shortest network prefix that is swept. A /22 has 1,022 hosts; larger networks are scanned only by mDNS and the
+ * neighbour table.
+ */
 export const prefixMin = 22;
 
 export interface Subnet {
   readonly interface: string;
-  /** `192.168.1.0/24`. */
+  /** The subnet in CIDR notation, such as `192.168.1.0/24`. */
   readonly text: string;
   readonly hosts: readonly string[];
 }
@@ -39,7 +42,7 @@ export function subnetsOf(verdicts: readonly InterfaceVerdict[]): {
   return { subnets, skipped };
 }
 
-/** RFC 1918 and link-local. */
+/** Whether an IPv4 address, given as a number, is private (RFC 1918) or link-local. */
 export function isPrivate(address: number): boolean {
   const inside = (base: string, prefix: number): boolean =>
     Math.floor(address / 2 ** (32 - prefix)) === Math.floor((ipv4Number(base) ?? 0) / 2 ** (32 - prefix));

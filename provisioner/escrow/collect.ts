@@ -1,4 +1,7 @@
-/** Moves a device's next key into escrow. It is stored here before the device deletes it, so an interruption always leaves at least one copy. */
+/**
+ * Moves a node's next key into escrow. The key is stored here before the node deletes it, so an interruption always
+ * leaves at least one copy.
+ */
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { agentCommand } from '#provisioner/target/paths.ts';
@@ -12,13 +15,16 @@ export interface Collected {
   readonly path: string;
   readonly name: string;
   readonly fingerprint: string;
-  /** The rotation that the key is for. */
+  /** The number of the key rotation that will use this next key. */
   readonly rotation: number;
 }
 
 const documentSchema = z.looseObject({ type: z.literal('robonet-identity'), aid: z.string() });
 
-/** Collects the key. `root` must be allowed to use the agent's socket. */
+/**
+ * Fetches the host's next key, stores it in escrow, and has the host delete its copy. `root` must be allowed to use the
+ * agent's socket.
+ */
 export async function collectNextKey(
   root: Session,
   store: EscrowStore,

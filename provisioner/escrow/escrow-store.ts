@@ -1,8 +1,7 @@
 /**
- * Next keys in escrow on this machine: one file per identity below the user's data folder,
- * readable by the user alone. The file is the identity document of `robonet identity export-next` with the host it came
- * from; it is all that is needed to take the identity back when the device is lost, so it is only ever replaced as a whole,
- * by a later one.
+ * Stores next keys in escrow on this machine: one file per identity in the user's data folder, readable only by the
+ * user. A file holds the output of `robonet identity export-next` and the host that it came from. It is all that is
+ * needed to recover the identity of a lost node, so it is only ever replaced as a whole, and never by an older key.
  */
 import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -21,35 +20,37 @@ import { homeFolder } from '#provisioner/os/account.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { jsonOf } from '#core/bytes/json.ts';
 
-/** The contents of a file: the identity document, its source host and the time. */
+/**
+ * The contents of an escrow file: the identity document with its next key, and where and when the key was collected.
+ */
 export interface EscrowFile extends IdentityDocument {
   readonly nextKey: string;
-  /** As the host was named on the command line. */
+  /** The host that the key came from, as it was named on the command line. */
   readonly host: string;
-  /** The SSH destination that reached it. Files of release 0.1.0 have none. */
+  /** The SSH destination at which the host was reached. Files of release 0.1.0 have none. */
   readonly destination?: string | undefined;
-  /** Wall clock of this machine. */
+  /** When the key was stored, in milliseconds since 1970 on this machine's clock. */
   readonly escrowedAt: number;
 }
 
-/** One file, or what is wrong with it. */
+/** One escrow file: its contents, or why it is damaged. */
 export type EscrowEntry =
   | { readonly kind: 'escrow'; readonly path: string; readonly file: EscrowFile }
   | { readonly kind: 'damaged'; readonly path: string; readonly why: string };
 
-/** The location that the device records for its escrowed key. */
+/** Returns the text that a node records as the location of its escrowed key. */
 export function escrowPlace(): string {
   return `provision on ${hostname()}`;
 }
 
-/** `$XDG_DATA_HOME/robonet/escrow`, by default below `~/.local/share`. */
+/** Returns the escrow folder: `$XDG_DATA_HOME/robonet/escrow`, by default below `~/.local/share`. */
 export function escrowFolder(env: Readonly<Record<string, string | undefined>>): string {
   const data = env['XDG_DATA_HOME'];
   const base = data !== undefined && isAbsolute(data) ? data : join(homeFolder(env), '.local', 'share');
   return join(base, 'robonet', 'escrow');
 }
 
-/** The names that members have now, by identity. */
+/** The current names of the mesh's nodes, by identity. */
 export type PresentNames = ReadonlyMap<string, string>;
 
 export class EscrowStore {
@@ -63,7 +64,7 @@ export class EscrowStore {
     this.#present = present;
   }
 
-  /** All files, by name of the machine. */
+  /** Returns all escrow files, sorted by node name. */
   list(): readonly EscrowEntry[] {
     return this.#entries()
       .map((entry) => (entry.kind === 'escrow' ? { ...entry, file: this.#renamed(entry.file) } : entry))
@@ -90,7 +91,10 @@ export class EscrowStore {
     );
   }
 
-  /** Where the one identity with this name was last reached over SSH. */
+  /**
+   * Returns the SSH destination at which the named node was last reached. Undefined unless exactly one escrow file
+   * matches.
+   */
   lastReached(typed: string): { readonly destination: string; readonly fingerprint: string } | undefined {
     const [file, second] = this.#matching(typed).map((entry) => entry.file);
     if (file === undefined || second !== undefined) return undefined;
@@ -104,7 +108,10 @@ export class EscrowStore {
     return { destination, fingerprint: file.fingerprint };
   }
 
-  /** Validates a device's document without storing it, and returns it with the digest by which the device knows the key. */
+  /**
+   * Validates a host's identity document without storing it. Returns it with the digest by which the host identifies
+   * the next key.
+   */
   judge(document: unknown): {
     readonly document: IdentityDocument & { readonly nextKey: string };
     readonly digest: string;
@@ -138,7 +145,7 @@ export class EscrowStore {
     const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
     ensureDirectory(this.folder);
     replaceFile(path, utf8(`${JSON.stringify(file, undefined, 1)}\n`));
-    // The device deletes its only copy once this succeeds.
+    // Read the file back, because the host deletes its only copy once this method succeeds.
     const kept = this.#read(path);
     if (kept.kind !== 'escrow' || kept.file.nextKey !== document.nextKey)
       throw new Fault(
@@ -151,7 +158,10 @@ export class EscrowStore {
     return path;
   }
 
-  /** A member's present name takes precedence, so a name that has moved to another node never yields the old node's key. */
+  /**
+   * Returns the files that match a name, host, fingerprint or identity. A node's current name takes precedence, so a
+   * name that has moved to another node never yields the old node's key.
+   */
   #matching(typed: string): readonly { readonly path: string; readonly file: EscrowFile }[] {
     const wanted = typed.toLowerCase();
     const members = [...this.#present].flatMap(([aid, name]) => (name.toLowerCase() === wanted ? [aid] : []));

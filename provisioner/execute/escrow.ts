@@ -3,7 +3,7 @@ import { isFault } from '#core/errors/fault.ts';
 import { type HostRun, warn } from '#provisioner/execute/run.ts';
 import { collectNextKey } from '#provisioner/escrow/collect.ts';
 
-/** Collects the key, or adds a warning that it is still on the device. */
+/** Moves the host's next key into escrow, or warns that the key is still on the host. */
 export async function escrowNextKey(run: HostRun): Promise<void> {
   if (run.escrow === null || run.joined === null) return;
   try {

@@ -43,7 +43,7 @@ export async function execute(steps: readonly Step[], run: HostRun): Promise<voi
   }
 }
 
-/** The compiler checks that every kind of step has its executor. */
+/** Runs one step. The compiler checks that every kind of step has a case. */
 function perform(step: Step, run: HostRun): Promise<void> {
   switch (step.kind) {
     case 'clear-leftovers':
@@ -83,7 +83,10 @@ function perform(step: Step, run: HostRun): Promise<void> {
   }
 }
 
-/** A failed renewal is ignored here, because the running step fails too. */
+/**
+ * Renews the lease on the staging folder until `ended` is aborted. A failed renewal is ignored, because the running
+ * step fails too.
+ */
 async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
   for (let count = 1; !ended.aborted; count += 1) {
     try {

@@ -1,12 +1,15 @@
-/** Tells a blocked port from a refusal after a failed join. */
+/** After a failed join, distinguishes a blocked port from a refusal by the mesh. */
 import { Fault } from '#core/errors/fault.ts';
 import { portProbeSeconds } from '#provisioner/execute/limits.ts';
 import { runScript, type HostRun } from '#provisioner/execute/run.ts';
 
-/** `$1` address, `$2` port. Exits 1 when the connection fails, 124 when it times out, and 127 without bash. */
+/**
+ * A script that tests a TCP connection to address `$1`, port `$2`. It exits 1 when the connection fails, 124 when it
+ * times out, and 127 without bash.
+ */
 const probeScript = `LC_ALL=C exec timeout ${portProbeSeconds} bash -c ': 3<>"/dev/tcp/$0/$1"' "$1" "$2"`;
 
-/** Throws when the host cannot connect to the sponsor. */
+/** Throws if the host cannot connect to the agent port of the inviting node. */
 export async function checkSponsorPort(run: HostRun): Promise<void> {
   const [peer, address, port] = /^\[?(.+?)\]?:(\d+)$/.exec(run.peers[0] ?? '') ?? [];
   if (run.sponsor === null || peer === undefined || address === undefined || port === undefined) return;

@@ -10,7 +10,7 @@ import { executablePath, manifestPath, stateDir } from '#provisioner/target/path
 import type { StepOf } from '#provisioner/plan/step.ts';
 import { classScript, HOST_SETTINGS } from '#provisioner/plan/host-settings.ts';
 
-/** For root, on a machine that has no agent yet. */
+/** A script that installs Podman with apt. It runs as root, and needs no agent on the host. */
 const INSTALL_PODMAN = `${APT_FUNCTIONS}set -eu
 command -v apt-get >/dev/null || { echo 'this system has no apt; install Podman 4.3 or later with its own tools' >&2; exit 1; }
 in_turn install_packages --no-install-recommends ${PODMAN_PACKAGES.join(' ')} >/dev/null`;
@@ -35,12 +35,12 @@ export async function writeManifest(step: StepOf<'write-manifest'>, run: HostRun
   });
 }
 
-/** An atomic rename. */
+/** Moves the staged agent to its final path with an atomic rename. */
 export async function installExecutable(run: HostRun): Promise<void> {
   await mustRun(run, 'installing the executable', installScript, [stagingOf(run), executablePath]);
 }
 
-/** The agent installs and starts its own service. */
+/** Runs `robonet agent install` on the host, which installs and starts the agent's service. */
 export async function installService(step: StepOf<'install-service'>, run: HostRun): Promise<void> {
   const words = [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created];
   await mustRun(run, 'installing the service', serviceScript, words, { timeoutMs: serviceTimeoutMs });

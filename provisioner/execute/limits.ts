@@ -4,15 +4,15 @@
 export const leaseIntervalMs = 4_000;
 /** Seconds without a renewal after which the host rolls back by itself. */
 export const guardPatienceSeconds = 25;
-/** How long a run waits for an interrupted run to be rolled back. */
+/** The longest time that a run waits for an earlier, interrupted run to be rolled back. */
 export const leftoverWaitMs = 60_000;
-/** Longest first pause after two runs collide on a host; it doubles each time. */
+/** The longest first pause after two runs collide on a host. It doubles with each further collision. */
 export const collisionPauseMs = 2_000;
-/** A colliding run fails once its pause would pass this. */
+/** The longest pause between the retries of a run that collides with another run; then the run fails. */
 export const collisionPauseMsMax = 16_000;
 /** Timeout for uploading the agent: 4 s at 100 Mbit/s, minutes on poor Wi-Fi. */
 export const pushTimeoutMs = 600_000;
-/** Timeout for verifying the upload on a slow card. */
+/** Timeout for verifying the uploaded agent, which allows for a slow SD card. */
 export const verifyTimeoutMs = 180_000;
 /** Timeout for `robonet agent install`, including the start of the agent. */
 export const serviceTimeoutMs = 90_000;
@@ -26,5 +26,5 @@ export const confirmTimeoutMs = 40_000;
 export const confirmIntervalMs = 700;
 /** Timeout for a rollback while the host is still reachable. */
 export const rollbackTimeoutMs = 60_000;
-/** After a failed join, the host probes the inviting member's port for this long; no reply counts as a firewall. */
+/** How long the host probes the inviting node's port after a failed join. No reply counts as a firewall. */
 export const portProbeSeconds = 4;

@@ -1,4 +1,7 @@
-/** Invitation, join (or founding), and the confirmation from both ends. */
+/**
+ * The steps that invite a host, join it to the mesh (or create a mesh on it), and confirm its membership from both
+ * sides.
+ */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { ensureOperatorKey, formatPublicKey } from '#mesh/driver/operator-key.ts';
@@ -11,13 +14,13 @@ import type { StepOf } from '#provisioner/plan/step.ts';
 import { readReply, statusSchema } from '#provisioner/sponsor/agent-replies.ts';
 import { checkSponsorPort } from './firewall.ts';
 
-/** One single-use invitation, made for this host only. */
+/** Creates a single-use invitation for this host. */
 export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostRun): Promise<void> {
   if (run.sponsor === null) throw new Fault('RN-PROV-022', `no member is available to invite ${run.label}`);
   run.invitation = await run.sponsor.invite(step.label, run.signal);
 }
 
-/** The token goes in on standard input and is forgotten here at once. */
+/** Joins the host to the mesh. The invitation is passed on standard input, and dropped from `run` once it is used. */
 export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise<void> {
   const { invitation } = run;
   if (invitation === null) throw new Fault('RN-PROV-022', `there is no invitation for ${run.label}`);
@@ -62,7 +65,10 @@ async function enter(run: HostRun, argv: readonly string[], manifest: Manifest |
   }
 }
 
-/** Checks that the host and the sponsor report the same fingerprint and mesh, and that the sponsor sees the host online. */
+/**
+ * Waits until the host and the inviting node report the same fingerprint and mesh, and the inviting node sees the host
+ * online. Throws on a timeout.
+ */
 export async function confirmMembership(run: HostRun): Promise<void> {
   const deadline = performance.now() + confirmTimeoutMs;
   let last = 'no response from the host or the inviting member';
@@ -100,7 +106,7 @@ export async function confirmMembership(run: HostRun): Promise<void> {
           );
         return;
       }
-      // A new member is busy with the mesh's data, and need not answer again.
+      // Reuse the host's reply in the next round: a new node is busy copying the mesh's data.
       run.reported = reply;
       last =
         seen === null

@@ -1,4 +1,4 @@
-/** Send the compressed agent and unpack it on the way in; SSH's flow control is the only buffer. */
+/** Uploads the compressed agent, which the host unpacks as it arrives. SSH's flow control is the only buffer. */
 import { Transform } from 'node:stream';
 import { pushTimeoutMs } from '#provisioner/execute/limits.ts';
 import { mustRun, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
@@ -7,7 +7,7 @@ import { archiveOf, type StepOf } from '#provisioner/plan/step.ts';
 
 const reportIntervalMs = 200;
 
-/** Reports the bytes handed to the connection and their rate since the beginning. */
+/** Uploads the agent to the staging folder, and reports the bytes sent and the average rate. */
 export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promise<void> {
   const archive = archiveOf(step.image);
   const began = performance.now();

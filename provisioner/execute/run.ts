@@ -1,6 +1,6 @@
 /**
- * What the steps of one host share while they run: the target, the sponsor, and what earlier steps learnt. Owned by
- * `execute.ts`; a step may fill in the fields marked as its own and must not touch the others.
+ * The state that the steps for one host share: the host's session, the inviting node, and the results of earlier steps.
+ * `execute.ts` owns it; a step may set only the fields whose comments name that step.
  */
 import type { Readable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
@@ -23,11 +23,11 @@ export interface HostRun {
   readonly label: string;
   /** The SSH destination, as `user@host:port`. */
   readonly destination?: string | undefined;
-  /** As root. */
+  /** The session on the host, which runs commands as root. */
   readonly target: Session;
-  /** Null while the host itself founds the mesh. */
+  /** The node that invites the host; null if the host itself creates the mesh. */
   readonly sponsor: Sponsor | null;
-  /** `host:port` of the sponsor as the target can reach it. */
+  /** The inviting node's addresses, as `host:port`, at which the host can reach it. */
   readonly peers: readonly string[];
   readonly openImage: (image: AgentImage) => Readable;
   /** Inspects the host again, and returns whether the plan still applies. */
@@ -35,22 +35,22 @@ export interface HostRun {
   readonly report: (progress: Progress) => void;
   readonly signal: AbortSignal;
 
-  /** Where next keys are kept on this machine; null to leave them on the devices. */
+  /** The store for next keys on this machine; null to leave the key on the host. */
   readonly escrow: EscrowStore | null;
-  /** For the JSON result. Add to it only through `warn`, which also tells the user. */
+  /** The warnings for the JSON result. Add to them only through `warn`, which also shows them to the user. */
   readonly warnings: string[];
 
-  /** Set by open-staging, cleared by close-staging. */
+  /** The path of the staging folder on the host. Set by open-staging, cleared by close-staging. */
   staging: string | null;
-  /** Set by make-invitation, cleared by join-mesh: a token that was used needs no revoking. */
+  /** The unused invitation, which a rollback revokes. Set by make-invitation, cleared by join-mesh. */
   invitation: AgentInvitation | null;
-  /** What join-mesh or found-mesh printed, which saves confirm-membership a command. */
+  /** The agent status that join-mesh or found-mesh printed, so that confirm-membership need not request it again. */
   reported: Reply<AgentStatus> | null;
-  /** Set by confirm-membership. */
+  /** The new node's fingerprint and mesh, as the host reports them. Set by confirm-membership. */
   joined: { readonly fingerprint: string; readonly meshId: string; readonly meshName: string } | null;
-  /** Set by confirm-membership. */
+  /** The new node's name in the mesh. Set by confirm-membership. */
   confirmedName: string | null;
-  /** Set by escrow-next-key. */
+  /** The next key that was moved into escrow. Set by escrow-next-key. */
   escrowed: Collected | null;
 }
 
@@ -60,7 +60,7 @@ export function stagingOf(run: HostRun): string {
   return run.staging;
 }
 
-/** Run one of the fixed scripts with its parameters. */
+/** Runs a fixed shell script on the host, with `parameters` as `$1`, `$2`, …. */
 export function runScript(
   run: Pick<HostRun, 'target' | 'signal'>,
   script: string,

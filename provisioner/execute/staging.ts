@@ -1,4 +1,4 @@
-/** Opening, leaving and clearing the staging folder. */
+/** Creates and removes a host's staging folder, and clears the folders of interrupted runs. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { guardPatienceSeconds, leftoverWaitMs } from '#provisioner/execute/limits.ts';
@@ -12,7 +12,10 @@ import {
 } from '#provisioner/execute/target-scripts.ts';
 import { stagingPrefix } from '#provisioner/target/paths.ts';
 
-/** Creates the folder and starts its guard. The run has exclusive use of the host only from then on, so it checks the inspection again. */
+/**
+ * Creates the staging folder and starts the guard process that rolls back a lost run. The run has exclusive use of the
+ * host only from then on, so it inspects the host again.
+ */
 export async function openStaging(run: HostRun): Promise<void> {
   const result = await runScript(run, openStagingScript, [
     stagingPrefix,
@@ -35,7 +38,10 @@ export async function openStaging(run: HostRun): Promise<void> {
     throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
 }
 
-/** Waits for the guards of earlier runs, which exit once their run is silent, and rolls back folders whose guard died in a reboot. */
+/**
+ * Removes the staging folders of earlier runs. It waits for a live guard process, which rolls back once its lease is no
+ * longer renewed, and rolls back a folder whose guard died in a reboot.
+ */
 export async function clearLeftovers(
   paths: readonly string[],
   run: Pick<HostRun, 'label' | 'signal' | 'report' | 'target'>,
@@ -56,7 +62,7 @@ export async function clearLeftovers(
   }
 }
 
-/** Remove the folder; its guard sees that and ends. */
+/** Removes the staging folder, which makes its guard process exit. */
 export async function closeStaging(run: HostRun): Promise<void> {
   await mustRun(run, 'removing the staging folder', 'rm -rf "$1"', [stagingOf(run)]);
   run.staging = null;

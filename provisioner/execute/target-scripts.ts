@@ -6,8 +6,9 @@
  */
 
 /**
- * `$1` the folder. Runs the undo scripts in reverse, unless the join has committed, and removes the folder. If the
- * service's removal times out, the executable stays: without it, a running agent would look healthy until its restart.
+ * Rolls back the run with the staging folder `$1`: runs the undo scripts in reverse, unless the join has committed, and
+ * removes the folder. If removing the service times out, the executable stays: without it, a running agent would look
+ * healthy until its restart.
  */
 export const rollbackScript = `
 dir=$1; cd /
@@ -26,7 +27,10 @@ rm -rf "$dir"
 exit 0
 `;
 
-/** `$1` the folder, `$2` seconds of patience. Counts its own seconds, so a clock that jumps does not matter. */
+/**
+ * The guard process, which rolls back the staging folder `$1` once its lease has not been renewed for `$2` seconds. It
+ * counts its own seconds, so a clock jump does not matter.
+ */
 export const guardScript = `
 dir=$1; patience=$2; cd /
 trap '' HUP INT TERM
@@ -44,8 +48,9 @@ done
 export const OCCUPIED_EXIT = 17;
 
 /**
- * `$1` prefix, `$2` patience, `$3` guard script, `$4` rollback script. Prints the new folder. Each run starts its guard before it looks for another's, so of
- * two concurrent runs at least one sees the other and backs off.
+ * Creates a staging folder with the prefix `$1`, starts its guard process, and prints the folder. `$2` is the lease
+ * timeout in seconds, `$3` the guard script, `$4` the rollback script. Each run starts its guard before it looks for
+ * another's, so of two concurrent runs at least one sees the other and backs off.
  */
 export const openStagingScript = `
 set -eu; umask 022
@@ -71,8 +76,9 @@ printf '%s\\n' "$dir"
 `;
 
 /**
- * `$1` another run's folder. Rolls it back, or exits as occupied while its guard is alive. A folder without a guard may be half created or half removed, so it
- * gets the time that `openStagingScript` allows a guard to start.
+ * Rolls back another run's staging folder `$1`, or exits with `OCCUPIED_EXIT` while its guard process is alive. A
+ * folder without a guard may be half created or half removed, so it gets the time that `openStagingScript` allows a
+ * guard to start.
  */
 export const clearLeftoverScript = `
 tries=0
@@ -83,23 +89,32 @@ kill -0 "$guard" 2>/dev/null && exit ${String(OCCUPIED_EXIT)}
 rm -rf "$1"
 `;
 
-/** `$1` the folder, `$2` a new number. Fails if the target has rolled back. */
+/** Renews the lease of the staging folder `$1` by writing the new number `$2`. Fails if the host has rolled back. */
 export const leaseScript = `[ -d "$1" ] && [ ! -e "$1/verdict/rollback" ] && echo "$2" > "$1/lease"`;
 
-/** `$1` the folder, `$2` gzip or zstd; the compressed agent on stdin. The pid is noted so that a stuck writer can be ended by the guard. */
+/**
+ * Unpacks the agent from stdin into the staging folder `$1` with the program `$2` (gzip or zstd). Records its pid, so
+ * that the guard process can kill a stuck upload.
+ */
 export const pushScript = `set -eu; umask 077; echo $$ > "$1/pid.push"; exec "$2" -dc > "$1/agent"`;
 
-/** `$1` the folder. Reads the copy with a program and a process of its own; openssl uses the processor's SHA instructions. */
+/**
+ * Prints the SHA-256 of the agent in the staging folder `$1`, read by a process separate from the upload. Prefers
+ * openssl, which uses the processor's SHA instructions.
+ */
 export const verifyScript = `rm -f "$1/pid.push"; sync "$1/agent" 2>/dev/null || sync; openssl dgst -sha256 -r < "$1/agent" 2>/dev/null || sha256sum < "$1/agent"`;
 
-/** `$1` the folder, `$2` state folder, `$3` manifest path; the manifest on stdin. */
+/**
+ * Writes the manifest from stdin to the path `$3` in the state folder `$2`, and its undo script to the staging folder
+ * `$1`.
+ */
 export const manifestScript = `
 set -eu; umask 077
 printf 'rm -f %s; rmdir %s\\n' "$3" "$2" > "$1/undo/20-manifest"
 mkdir -p "$2"; cat > "$3.new"; mv -f "$3.new" "$3"
 `;
 
-/** `$1` the folder, `$2` the executable's path. */
+/** Moves the agent from the staging folder `$1` to the path `$2`, and keeps any previous executable for a rollback. */
 export const installScript = `
 set -eu
 if [ -e "$2" ]; then ln "$2" "$1/previous" 2>/dev/null || cp -p "$2" "$1/previous"; printf 'mv -f "$1/previous" %s\\n' "$2" > "$1/undo/30-executable"
@@ -107,7 +122,10 @@ else printf 'rm -f %s\\n' "$2" > "$1/undo/30-executable"; fi
 chmod 0755 "$1/agent"; chown 0:0 "$1/agent"; mv -f "$1/agent" "$2"
 `;
 
-/** `$1` the folder, `$2` the executable, `$3` purge or keep, then the paths created by us. */
+/**
+ * Installs the service with the executable `$2`, after writing its undo script to the staging folder `$1`. `$3` is
+ * `purge` or `keep`, for the agent's data in a rollback. The other arguments are the paths that provisioning created.
+ */
 export const serviceScript = `
 set -eu
 dir=$1; program=$2; purge=$3; shift 3
@@ -118,8 +136,9 @@ exec "$program" agent install --json
 `;
 
 /**
- * `$1` the folder, `$2` the executable, `$3` manifest path, then the arguments of the agent's verb; a token on stdin.
- * The agent's answer goes to files first, so that a lost connection cannot end it half-way through.
+ * Runs the agent `$2` to join or create a mesh, and commits the run on success. `$1` is the staging folder, `$3` the
+ * manifest's path, the rest the agent's arguments, and stdin the invitation. The agent's output goes to files first, so
+ * that a lost connection cannot end it halfway.
  */
 export const joinScript = `
 dir=$1; program=$2; manifest=$3; shift 3
@@ -136,8 +155,11 @@ cat "$dir/join.out"; cat "$dir/join.err" >&2
 exit $code
 `;
 
-/** `$1` the folder, `$2` the file; content on stdin. */
+/** Writes stdin to the file `$2` in the staging folder `$1`. */
 export const depositScript = `umask 077; cat > "$1/$2"`;
 
-/** `$1` the folder. Rolls back even a completed join, when the host and the sponsor disagree. */
+/**
+ * Rolls back the staging folder `$1` even after a completed join. Used when the host and the inviting node disagree
+ * about the membership.
+ */
 export const revertScript = `rm -f "$1/done"; rm -rf "$1/verdict"; exec sh "$1/rollback.sh" "$1"`;

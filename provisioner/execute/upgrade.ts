@@ -6,7 +6,10 @@ import { readReply } from '#provisioner/sponsor/agent-replies.ts';
 
 const upgradeScript = 'chmod 0755 "$1/agent" && exec "$1/agent" update --self --json';
 
-/** The staged agent replaces the installed one. The host itself rolls back if the new agent does not rejoin its mesh. */
+/**
+ * Replaces the installed agent with the staged one. The host itself rolls back if the new agent does not rejoin its
+ * mesh.
+ */
 export async function upgradeAgent(run: HostRun): Promise<void> {
   const result = await runScript(run, upgradeScript, [stagingOf(run)], { timeoutMs: 15 * MINUTE });
   const reply = readReply(result, z.object({ changed: z.boolean() }));

@@ -22,7 +22,7 @@ import { isOutdated, type Upgrader, type UpgradeState } from './upgrade.ts';
 import { HOST_SETTINGS, type HostSettingName, missingSettings } from '#provisioner/plan/host-settings.ts';
 import type { NodeClass } from '#mesh/node/state/views.ts';
 
-/** A host of a run, with the ways to reach it already bound. */
+/** A host to provision, with the functions that connect to it and supply its sudo password. */
 export interface FleetHost {
   readonly label: string;
   /** The SSH destination, as `user@host:port`. */
@@ -37,28 +37,34 @@ export type HostEvent = Progress | { readonly kind: 'phase'; readonly text: stri
 export interface ColonizeOptions {
   readonly images: AgentImages;
   readonly sponsor: Sponsor | null;
-  /** Name of the mesh this host shall found; null to join the sponsor's. */
+  /** The name of the mesh to create on this host; null to join the inviting node's mesh. */
   readonly found: string | null;
-  /** Where next keys are kept on this machine; null to leave them on the devices. */
+  /** The store for next keys on this machine; null to leave each key on its host. */
   readonly escrow: EscrowStore | null;
-  /** Install Podman, also on members. */
+  /** Whether to install Podman, also on hosts that are already members. */
   readonly podman?: boolean;
-  /** Set on hosts whose agent this run starts. */
+  /** The node class to configure. It is not applied to a host whose agent is already running. */
   readonly nodeClass?: NodeClass | undefined;
   /** Asks whether a setting of the host may be changed. Default: no. */
   readonly mayConfigure?: (question: string) => Promise<boolean>;
-  /** Without it, members keep their agent. */
+  /** Decides whether an outdated agent is updated. If absent, hosts that are already members keep their agent. */
   readonly upgrader?: Upgrader;
-  /** Without it, a host never takes the name of another member. */
+  /** Lets a host replace an offline node. If absent, a host never takes another node's name. */
   readonly replacer?: Replacer;
   readonly dryRun: boolean;
   readonly report: (host: FleetHost, news: HostEvent) => void;
   readonly signal: AbortSignal;
-  /** Keeps the session of a founder open: it becomes the sponsor of the others. */
+  /**
+   * Receives the session of the host that created the mesh. The session stays open, so that this host can invite the
+   * other hosts.
+   */
   readonly onFounder?: (root: Session, address: string) => void;
 }
 
-/** Faults become the outcome. If two runs collide on a host, each backs off for a random time; one proceeds, and the other then finds a member. */
+/**
+ * Provisions one host, and returns a failure as its outcome instead of throwing. If two runs collide on the host, each
+ * backs off for a random time; one proceeds, and the other then finds that the host has joined.
+ */
 export async function colonizeHost(host: FleetHost, options: ColonizeOptions): Promise<HostOutcome> {
   for (let pauseMs = collisionPauseMs; ; pauseMs = nextBackoffMs(pauseMs)) {
     const outcome = await attempt(host, options);
@@ -240,7 +246,10 @@ async function offerUpgrade(
   return await upgrader(run.label, facts.agent, () => execute(planUpgrade(facts, image), run));
 }
 
-/** The sponsor's address for a target without multicast: its own, or this machine's if it runs here. */
+/**
+ * Returns the inviting node's `host:port`, for a host that cannot find it by multicast. If that node runs on this
+ * machine, the address is this end of the SSH connection.
+ */
 function peersFor(sponsor: Sponsor | null, session: SshSession): readonly string[] {
   if (sponsor === null) return [];
   const address = sponsor.address ?? session.ownAddress;

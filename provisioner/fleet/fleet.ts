@@ -1,7 +1,10 @@
-/** Many hosts side by side, a bounded number at a time. Order of the results is the order of the hosts. */
+/** Runs work for many hosts in parallel, a limited number at a time. Results keep the order of the hosts. */
 import { isFault } from '#core/errors/fault.ts';
 
-/** Map with at most `parallel` running; an exception that is not a fault is our bug and ends the run. */
+/**
+ * Maps the items with at most `parallel` calls running at once. An exception that is not a `Fault` is a bug, and stops
+ * further calls from starting.
+ */
 export async function inParallel<Item, Result>(
   items: readonly Item[],
   parallel: number,
@@ -29,7 +32,7 @@ export async function inParallel<Item, Result>(
 
 export type SerialQueue = <Result>(work: () => Promise<Result>) => Promise<Result>;
 
-/** Runs the given functions one after another, whether or not earlier ones fail. */
+/** Creates a queue that runs functions one after another, whether or not earlier ones fail. */
 export function serialQueue(): SerialQueue {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {

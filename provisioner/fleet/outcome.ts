@@ -1,4 +1,7 @@
-/** How a run ended for one host; what the recap table, the JSON document and the exit code are made of. */
+/**
+ * How a run ended for one host. The table of results, the JSON output and the exit code are derived from these
+ * outcomes.
+ */
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
@@ -10,7 +13,7 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
       readonly name: string;
       readonly fingerprint: string;
       readonly meshName: string;
-      /** File with its next key on this machine; null where the device has kept it. */
+      /** The path of the node's escrowed next key on this machine; null if the key is still on the host. */
       readonly escrow: string | null;
       readonly warnings: readonly string[];
     }
@@ -19,7 +22,7 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
       readonly fingerprint: string | null;
       readonly meshName: string | null;
       readonly upgrade: UpgradeState | null;
-      /** The member whose name it took over in this run. */
+      /** The name of the node that this host replaced in this run. */
       readonly replaced?: string | undefined;
       readonly warnings: readonly string[];
     }
@@ -34,7 +37,10 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
   | { readonly kind: 'failed'; readonly fault: Fault }
 );
 
-/** A single host's failure keeps its exit code. For several hosts: 0 if all succeeded, 1 if none, 2 if some. */
+/**
+ * Returns a run's exit code. A single host's failure keeps its own code. Several hosts give 0 if all succeeded, 1 if
+ * none did, and 2 if some did, unless the run was interrupted.
+ */
 export function exitOf(outcomes: readonly HostOutcome[]): ExitCode {
   const failed = outcomes.filter((outcome) => outcome.kind === 'failed');
   if (failed.length === 0) return EXIT.ok;
@@ -44,7 +50,7 @@ export function exitOf(outcomes: readonly HostOutcome[]): ExitCode {
   return failed.length === outcomes.length ? EXIT.failed : EXIT.partlyFailed;
 }
 
-/** The same as plain data for `--json`. */
+/** Converts a host's outcome to plain data for `--json`. */
 export function outcomeDocument(outcome: HostOutcome): object {
   const { label, address, seconds } = outcome;
   const common = { host: label, address, result: outcome.kind, seconds: Math.round(seconds * 10) / 10 };

@@ -9,16 +9,19 @@ import { serialQueue } from './fleet.ts';
 export interface Newcomer {
   readonly label: string;
   readonly hostname: string;
-  /** Null if it has not joined, as in a dry run. */
+  /** The host's fingerprint; null if it has not joined, as in a dry run. */
   readonly fingerprint: string | null;
   readonly note: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
 export interface Replacer {
-  /** The user asked for it, so hosts that are members already are checked too. */
+  /** Whether `--replace` was given. Hosts that are already members are then checked too. */
   readonly isRequested: boolean;
-  /** Resolves with the host's new name if it replaced a member. */
+  /**
+   * Lets the host replace the offline node with its host name or MAC address, if the user agrees. Resolves with the
+   * host's new name, or undefined if it replaced no node.
+   */
   replace(
     sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close' | 'onlyCopiesOn' | 'planRestore' | 'restore'>,
     host: Newcomer,

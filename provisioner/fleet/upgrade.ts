@@ -10,7 +10,9 @@ export type UpgradeState = 'available' | 'planned' | 'done';
 /** Decides whether a host is upgraded, and when `upgrade` runs. */
 export type Upgrader = (label: string, agent: AgentFacts, upgrade: () => Promise<void>) => Promise<UpgradeState>;
 
-/** True for an older version, and for another build of the same version. */
+/**
+ * Whether a host's running agent should be updated: it has an older version, or is another build of the same version.
+ */
 export function isOutdated(agent: AgentFacts, image: AgentImage, version: string = buildIdentity.version): boolean {
   return (
     agent.running &&
@@ -20,7 +22,10 @@ export function isOutdated(agent: AgentFacts, image: AgentImage, version: string
   );
 }
 
-/** One host at a time, so that the mesh keeps its quorum. The first failure stops the rest. */
+/**
+ * Creates an upgrader that updates one host at a time, so that the mesh keeps its quorum. The first failure stops the
+ * remaining updates.
+ */
 export function rollingUpgrader(confirm: (question: string) => Promise<boolean>, dryRun: boolean): Upgrader {
   const inTurn = serialQueue();
   let failed: string | null = null;

@@ -17,18 +17,18 @@ import { speakFromBios, UEFI_PATH, uefiProgram } from './wrong-machine.ts';
 
 export interface AssembleOptions {
   readonly recipe: Recipe;
-  /** The base's disk. */
+  /** The path of the base disk image, which holds the Debian system without the agent. */
   readonly base: string;
   /** The agent's executable for the image's processor. */
   readonly agent: string;
-  /** The default seed in the image. */
+  /** The text of the default seed file in the image. */
   readonly seed: string;
   readonly output: string;
 }
 
-/** Where the agent's own unit goes. */
+/** The path of the agent's systemd unit in the image. */
 const UNIT_PATH = '/etc/systemd/system/robonet.service';
-/** Replaces the identifiers below at the first boot. */
+/** The script that gives a disk its own identifiers at the first boot, in place of those in `NEW_DISK`. */
 const OWN_DISK = 'usr/lib/robonet/own-disk';
 const NEW_DISK = { id: '0x726f626e', uuid: '726f626e-0000-4000-8000-000000000002', label: 'robonet-new' };
 
@@ -59,7 +59,7 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
     const fat = join(work, 'fat');
     await useTool(['mkdir', fat]);
     await writeFile(join(fat, 'robonet.yaml'), seed);
-    // A copy of an earlier release's recipes names the identifiers of the base.
+    // Recipes copied from an earlier release lack the script, and refer to the base image's identifiers.
     if (recipe.files.has(OWN_DISK)) await markAsNew(output, fat, recipe.date);
     if (recipe.boot === 'raspberry-pi') {
       await speakFromBios(output);
@@ -72,7 +72,10 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
   }
 }
 
-/** Cards up to release 0.4 keep the identifiers of the base, and may be attached beside a new one. Adds to the folder `fat`. */
+/**
+ * Gives the disk the identifiers of `NEW_DISK`, and writes a matching cmdline.txt to the folder `fat`. SD cards up to
+ * release 0.4 keep the base image's identifiers, and may be attached beside a new card.
+ */
 async function markAsNew(disk: string, fat: string, date: string): Promise<void> {
   const { id, uuid, label } = NEW_DISK;
   const { fatAt, rootAt } = await partitionsOf(disk);
@@ -86,7 +89,10 @@ async function markAsNew(disk: string, fat: string, date: string): Promise<void>
   await writeFile(join(fat, 'cmdline.txt'), commandLine.replace('robonet-root', label));
 }
 
-/** Every file of ours but the agent itself, by its path on the board: those of the recipe, the agent's unit, and what starts them. */
+/**
+ * Returns the files that roboNet adds to the image, by absolute path, except the agent: the recipe's files, the agent's
+ * unit, and the links that enable the units.
+ */
 export function filesOf({ files }: Pick<Recipe, 'files'>): ReadonlyMap<string, RecipeFile> {
   const all = new Map([...files].map(([path, file]): [string, RecipeFile] => [`/${path}`, file]));
   all.set(UNIT_PATH, { text: unitText([executablePath]), executable: false });
@@ -94,7 +100,7 @@ export function filesOf({ files }: Pick<Recipe, 'files'>): ReadonlyMap<string, R
   return all;
 }
 
-/** What `systemctl enable` would do: a link for each `WantedBy=` of the units that are put in. */
+/** Returns the symlinks that `systemctl enable` would create: one for each `WantedBy=` of the units in `files`. */
 function startLinks(files: ReadonlyMap<string, RecipeFile>): readonly (readonly [path: string, target: string])[] {
   return [...files].flatMap(([path, file]) => {
     const unit = /^\/etc\/systemd\/system\/([^/]+)$/.exec(path)?.[1];

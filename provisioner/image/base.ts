@@ -18,7 +18,10 @@ import { useTool } from './tools.ts';
 /** Bump when the code below changes what ends up in the system. */
 const REVISION = 4;
 const BUILD_MS_MAX = 3 * 3_600_000;
-/** The unpacked system is traversed twice, and tmpfs lists files in the same order on every machine. */
+/**
+ * The tmpfs in which the system is unpacked. The files are traversed twice, and tmpfs lists them in the same order on
+ * every machine.
+ */
 const MEMORY = '/dev/shm';
 const COMPONENTS = 'main non-free-firmware';
 const UNPACKED_BYTES_MAX = 2.5 * 1024 ** 3;
@@ -31,18 +34,18 @@ export interface BaseOptions {
 }
 
 export interface Base {
-  /** The disk: boot partition and root file system without anything of ours. */
+  /** The path of the disk image, with the boot partition and the root file system but without the agent. */
   readonly disk: string;
-  /** `package version` per line. */
+  /** The path of a file that lists the installed packages, one `package version` per line. */
   readonly packages: string;
 }
 
-/** Where the parts of images are kept. */
+/** Returns the folder in which base images and their build logs are cached. */
 export function imageCache(): string {
   return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'robonet', 'images');
 }
 
-/** The cache key of a base. */
+/** Returns the cache key of a base image: a hash of everything that goes into it. */
 export function baseKey(recipe: Recipe, mirror: string | null): string {
   const { architecture, debian, backports, date, packages, boot, boards } = recipe;
   const inputs = {
@@ -60,7 +63,7 @@ export function baseKey(recipe: Recipe, mirror: string | null): string {
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 16);
 }
 
-/** The base of a recipe, made now where it is not there yet. */
+/** Returns the base image of a recipe, and builds it first if it is not cached. */
 export async function baseOf(recipe: Recipe, options: BaseOptions): Promise<Base> {
   const cache = imageCache();
   const finished = join(cache, `${recipe.id}-${baseKey(recipe, options.mirror)}`);
@@ -90,7 +93,7 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
   const before = join(work, 'before');
   await writeTree(recipe.base, before);
   const helpers = await standIns(recipe, work, mirror, signal);
-  // Backports are another part of the same archive: the line is made from the one that apt already has.
+  // Backports are in the same archive, so their source line is derived from apt's existing line.
   const withBackports = `sed -n 's/ ${recipe.debian} / ${recipe.debian}-backports /p' "$1/etc/apt/sources.list" >> "$1/etc/apt/sources.list.d/backports.list"`;
   const argv = [
     'mmdebstrap',
@@ -141,8 +144,9 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
 }
 
 /**
- * With a mirror, `mmdebstrap` names no other source, and the system would never get a security update. This one is added after
- * the installation, so that the build needs only the mirror, and a dated snapshot gives the same bytes.
+ * Returns a script that adds Debian's security source to apt. With a mirror, `mmdebstrap` names no other source, and
+ * the system would never get a security update. The script runs after the installation, so that the build needs only
+ * the mirror, and a dated snapshot gives the same bytes.
  */
 function securitySourceScript({ debian }: Recipe): string {
   const source = `deb http://security.debian.org/debian-security ${debian}-security ${COMPONENTS}`;
@@ -165,7 +169,10 @@ printf '%s\\n' 'search --no-floppy --label --set=root robonet-root' 'linux /vmli
 /** Removes per-machine files, which each board regenerates. SSH stays off until a seed enables it. */
 const finishScript = `rm -f "$1"/etc/ssh/ssh_host_* "$1"/etc/systemd/system/*.wants/ssh.service "$1/var/lib/systemd/random-seed" "$1/etc/hostname" "$1/etc/resolv.conf"; : > "$1/etc/machine-id"; ln -s ../run/systemd/resolve/stub-resolv.conf "$1/etc/resolv.conf"`;
 
-/** The system as files with their owners; the boot partition's files apart. */
+/**
+ * Extracts the system with its file owners, and moves the boot partition's files to a separate folder. Returns both
+ * folders.
+ */
 async function unpack(tar: string, place: string): Promise<{ readonly root: string; readonly fat: string }> {
   const root = join(place, 'root');
   await mkdir(root);

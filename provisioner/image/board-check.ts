@@ -6,7 +6,10 @@ import type { Recipe } from './recipes.ts';
 
 const LINKS_MAX = 8;
 
-/** `root` and `fat` are the unpacked root and boot file systems. */
+/**
+ * Throws if a board's device tree or Wi-Fi firmware is missing. `root` and `fat` are the folders of the unpacked root
+ * and boot file systems.
+ */
 export function checkBoards(
   { id, boards }: Pick<Recipe, 'id' | 'boards'>,
   { root, fat }: { readonly root: string; readonly fat: string },
@@ -24,7 +27,10 @@ export function checkBoards(
     });
 }
 
-/** Firmware files are often links. An absolute one points into the image, not into this machine. */
+/**
+ * Whether the unpacked system at `root` has a non-empty file at `path`. Firmware files are often symlinks, and an
+ * absolute link is resolved inside the image.
+ */
 function hasFile(root: string, path: string, links: number = 0): boolean {
   const stats = lstatSync(join(root, path), { throwIfNoEntry: false });
   if (stats === undefined || links > LINKS_MAX) return false;

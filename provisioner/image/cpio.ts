@@ -6,7 +6,7 @@ export interface Packed {
   readonly executable: boolean;
 }
 
-/** These files, by relative paths, each behind its folders. */
+/** Returns a cpio archive of these files, given by relative path. Each folder's entry precedes its files. */
 export function cpioOf(files: ReadonlyMap<string, Packed>): Buffer {
   const paths = new Set<string>();
   for (const file of files.keys()) for (let path = file; path !== '.'; path = dirname(path)) paths.add(path);
@@ -19,7 +19,7 @@ export function cpioOf(files: ReadonlyMap<string, Packed>): Buffer {
   return Buffer.concat([...entries, entry('TRAILER!!!', 0, 0)]);
 }
 
-/** Filled up to a multiple of four bytes, where the next part begins. */
+/** Pads the bytes with zeros to a multiple of four, as cpio requires before the next part. */
 export function aligned(bytes: Uint8Array): Buffer {
   return Buffer.concat([bytes, Buffer.alloc(-bytes.length & 3)]);
 }

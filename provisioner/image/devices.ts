@@ -36,7 +36,7 @@ const deviceSchema: z.ZodType<BlockDevice> = z.lazy(() =>
 );
 const answerSchema = z.object({ blockdevices: z.array(deviceSchema) });
 
-/** What to ask `lsblk` for. */
+/** The `lsblk` command whose output `readDevices` parses. */
 export const lsblkWords = [
   'lsblk',
   '--json',
@@ -45,12 +45,15 @@ export const lsblkWords = [
   'NAME,PATH,TYPE,SIZE,MODEL,SERIAL,TRAN,RM,HOTPLUG,RO,MOUNTPOINTS',
 ];
 
-/** The devices in an answer of `lsblk`. */
+/** Parses the JSON output of `lsblk`. */
 export function readDevices(json: string): readonly BlockDevice[] {
   return answerSchema.parse(JSON.parse(json)).blockdevices;
 }
 
-/** Why the device must not be written; null if it may be. `isAllowedFixed`: the user confirmed a device that looks built in. */
+/**
+ * Returns why the block device must not be overwritten, or null if it may be. `isAllowedFixed` allows a disk that is
+ * not removable.
+ */
 export function whyNotDevice(device: BlockDevice, bytesNeeded: number, isAllowedFixed: boolean): string | null {
   const { path, type, size, ro, rm, hotplug, tran } = device;
   if (type !== 'disk' && type !== 'loop')
@@ -69,7 +72,7 @@ export function whyNotDevice(device: BlockDevice, bytesNeeded: number, isAllowed
   return null;
 }
 
-/** "Generic SD/MMC, serial 123, 29.7 GiB". */
+/** Describes a disk for the user, such as "Generic SD/MMC, serial 123, 29.7 GiB". */
 export function describeDevice({ model, serial, size }: BlockDevice): string {
   return `${model?.trim() ?? 'unknown model'}, serial ${serial?.trim() ?? 'unknown'}, ${formatBytes(size)}`;
 }

@@ -12,15 +12,18 @@ import { useTool } from './tools.ts';
 
 const MEBIBYTE = 1024 ** 2;
 const SECTOR = 512;
-/** A system has some ten thousand files. */
+/** The output limit for a list of all paths in a system, which has some ten thousand files. */
 const PATHS_BYTES_MAX = 64 * MEBIBYTE;
-/** In the first sector; the partition table begins behind it. */
+/** The size of the boot code in the first sector. The disk ID and the partition table follow it. */
 export const BOOT_CODE_BYTES = 440;
 /** The start of the FAT partition in MiB. The space before it is for boot loaders. */
 export const FAT_AT_MEBIBYTES = 4;
-/** Enough for two kernels with their boot files, and the user's own files. */
+/** The size of the FAT partition: enough for two kernels with their boot files, and the user's own files. */
 const FAT_MEBIBYTES = 256;
-/** The agent, and room for the first minutes, until the root file system has the whole card. */
+/**
+ * The free space in the root file system, for the agent and the first minutes, until the file system has grown to fill
+ * the disk.
+ */
 const ROOM_MEBIBYTES = 256;
 
 const DISK_ID = '726f626f';
@@ -29,17 +32,19 @@ const HASH_SEED = '726f626f-0000-4000-8000-000000000003';
 
 export interface DiskParts {
   readonly disk: string;
-  /** Folder with the root file system, and one with the boot partition's files. */
+  /** The folder with the root file system's files. `fat` is the folder with the boot partition's files. */
   readonly root: string;
   readonly fat: string;
   /** The timestamp of every file and file system. */
   readonly date: string;
-  /** Sizes in MiB; those of a real system by default. */
+  /**
+   * The size of the FAT partition and, below, the free space of the root file system. Both default to a real system's.
+   */
   readonly fatMebibytes?: number;
   readonly roomMebibytes?: number;
 }
 
-/** Make the disk from two folders. */
+/** Creates a partitioned disk image from the folders of the root and boot file systems. */
 export async function layOutDisk({
   disk,
   root,
@@ -133,7 +138,10 @@ async function setTimes(folder: string, date: string): Promise<void> {
   ]);
 }
 
-/** mke2fs copies change and access times, which cannot be set beforehand, so reset them afterwards. */
+/**
+ * Sets every file's change and access time in the root file system to the image's date. mke2fs copies those times, and
+ * they cannot be set beforehand.
+ */
 async function settleTimes(partition: string, root: string, date: string): Promise<void> {
   const paths = await useTool(['find', root, '-mindepth', '1', '-printf', '/%P\\n'], {
     outputBytesMax: PATHS_BYTES_MAX,

@@ -3,7 +3,10 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
 
-/** Throws with what to install or enable, before the long build starts. */
+/**
+ * Throws, naming what to install or enable, if this machine cannot run programs of `architecture`. Called before the
+ * long build starts.
+ */
 export async function expectToRun(architecture: Recipe['architecture'], use: typeof useTool = useTool): Promise<void> {
   if (architecture === (process.arch === 'x64' ? 'amd64' : process.arch)) return;
   try {

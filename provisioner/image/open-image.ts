@@ -12,7 +12,7 @@ const UNPACKERS: readonly (readonly [ending: string, tool: string])[] = [
   ['.gz', 'gzip'],
 ];
 
-/** A fault where there is no such file. */
+/** Throws unless the image file exists. */
 export async function expectImage(image: string): Promise<void> {
   if (!existsSync(image) || !(await stat(image)).isFile())
     throw new Fault('RN-PROV-073', `there is no image ${image}`, {

@@ -7,18 +7,18 @@ import { secondsOf } from './recipes.ts';
 import { useTool } from './tools.ts';
 
 const SECTOR = 512;
-/** Partition types of FAT file systems, the one of UEFI among them. */
+/** The MBR partition types of FAT file systems, including the EFI system partition. */
 const FAT_TYPES = new Set([0x01, 0x04, 0x06, 0x0b, 0x0c, 0x0e, 0xef]);
 const LINUX_TYPE = 0x83;
 
 /** Where a card's partitions begin, in bytes. */
 export interface Partitions {
-  /** The one that every computer can read. */
+  /** The offset of the FAT boot partition. */
   readonly fatAt: number;
   readonly rootAt: number;
 }
 
-/** Read the table of a disk file; a fault where it is no card's, or was cut. */
+/** Reads the partition table of a disk image. Throws if it lacks a FAT or a Linux partition, or is truncated. */
 export async function partitionsOf(disk: string): Promise<Partitions> {
   const file = await open(disk);
   try {
@@ -45,12 +45,12 @@ export async function partitionsOf(disk: string): Promise<Partitions> {
   }
 }
 
-/** The start partition, as mtools name it. */
+/** Returns the name by which mtools address the boot partition of a disk image. */
 export function fatOf(disk: string, fatAt: number): string {
   return `${disk}@@${String(fatAt)}`;
 }
 
-/** The root file system, as the ext4 tools name it. */
+/** Returns the name by which the ext4 tools address the root file system of a disk image. */
 export function rootOf(disk: string, rootAt: number): string {
   return `${disk}?offset=${String(rootAt)}`;
 }

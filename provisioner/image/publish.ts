@@ -9,22 +9,22 @@ import type { Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
 
 export interface Published {
-  /** The packed image. */
+  /** The path of the compressed image, which `bytes` and `sha256` describe. */
   readonly image: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** Of the unpacked disk. */
+  /** The size of the uncompressed disk image. */
   readonly diskBytes: number;
   readonly diskSha256: string;
-  /** Everything else that was written. */
+  /** The paths of the other files written: block map, checksum, package list and Imager manifest. */
   readonly beside: readonly string[];
 }
 
-/** Blocks of one size, so that the packed bytes do not depend on the number of processors. */
+/** The compression command. The block size is fixed, so that the output does not depend on the number of processors. */
 const XZ = ['xz', '--keep', '--force', '--threads=0', '--block-size=24MiB', '-6'];
 const PACK_MS_MAX = 2 * 3_600_000;
 
-/** Pack the image and write what belongs beside it. */
+/** Compresses the image, and writes its block map, checksum, package list and Imager manifest beside it. */
 export async function publish(recipe: Recipe, disk: string, packages: string): Promise<Published> {
   const image = `${disk}.xz`;
   const beside = {

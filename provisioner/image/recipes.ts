@@ -1,6 +1,6 @@
 /**
- * The recipes of `images/` as data: which packages, which files, for which boards. Inside the executable they are one embedded
- * document; from source they are read from the folder, so that a changed file counts at once.
+ * Reads the recipes in `images/`, which list each system image's packages, files and boards. The executable embeds them
+ * as one document. From source they are read from the folder, so that an edit applies at once.
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -9,7 +9,10 @@ import { embeddedAsset } from '#core/node/embedded-asset.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 
-/** One file of the recipes. Texts only: nothing in an image comes from us as binary but the agent. */
+/**
+ * One file or symlink of a recipe. Files are text only: the agent is the only binary file that roboNet adds to an
+ * image.
+ */
 const entrySchema = z.union([
   z.strictObject({ text: z.string(), executable: z.boolean() }),
   z.strictObject({ link: z.string() }),
@@ -44,24 +47,24 @@ const recipeSchema = z.strictObject({
 
 /** One image that can be built. */
 export interface Recipe extends Omit<z.infer<typeof recipeSchema>, 'packages' | 'drivers'> {
-  /** The name of its folder, which users type. */
+  /** The name of the recipe's folder, which users give to `provision image`. */
   readonly id: string;
   readonly packages: readonly string[];
   readonly drivers: readonly string[];
-  /** Put there before the packages are installed; they decide how those configure themselves. */
+  /** Files written before the packages are installed, which affect how the packages configure themselves. */
   readonly base: RecipeTree;
-  /** Laid over the finished system. */
+  /** Files added to the root file system after the packages are installed. */
   readonly files: RecipeTree;
-  /** Laid over the start-up files, which run before the system. */
+  /** Files added to the initramfs, which runs before the system. */
   readonly start: RecipeTree;
-  /** Laid over the first partition. */
+  /** Files added to the boot partition. */
   readonly card: RecipeTree;
 }
 
-/** The name of the embedded document. */
+/** The name under which the recipes are embedded in the executable. */
 export const RECIPES_ASSET = 'images.json';
 
-/** All recipes by folder name. `folder` replaces the built-in ones. */
+/** Returns all recipes: those in `folder`, or the built-in ones if it is null. */
 export function findRecipes(folder: string | null): readonly Recipe[] {
   const embedded = folder === null ? embeddedAsset(RECIPES_ASSET) : undefined;
   const tree =

@@ -11,12 +11,18 @@ const PACKAGES =
   'bash coreutils cpio dash debianutils dpkg dracut-install findutils grep gzip kmod mawk perl-base sed tar udev zstd'.split(
     ' ',
   );
-/** These report the architecture or are copied into the initramfs, as are systemd's, so they are not replaced. */
+/**
+ * The programs that are not replaced by native builds, because they report the architecture or are copied into the
+ * initramfs. Neither are systemd's.
+ */
 const OWN = 'arch dpkg dpkg-query kmod mount uname'.split(' ');
-/** The folder name for both the downloaded stand-ins and the diverted originals. */
+/** The folder name for both the downloaded native programs and the diverted originals. */
 export const STAND_INS = 'stand-ins';
 
-/** Hooks for `mmdebstrap` that bring the stand-ins and take them away again; none where nothing is emulated. */
+/**
+ * Downloads the native programs, and returns the `mmdebstrap` hooks that swap them in and later restore the originals.
+ * Returns no hooks if the build is not emulated.
+ */
 export async function standIns(
   recipe: Recipe,
   work: string,
@@ -37,7 +43,10 @@ export async function standIns(
   return [`--extract-hook=from='${from}'; ${bringScript}`, `--customize-hook=${takeAwayScript}`];
 }
 
-/** `$1` is the system being built. Each architecture's loader and libraries have their own folders, so they do not conflict. */
+/**
+ * A script that puts the native programs into the system being built, `$1`. Each architecture's loader and libraries
+ * have their own folders, so they do not conflict.
+ */
 const bringScript = `set -e
 mkdir -p "$1/${STAND_INS}" "$1/usr/lib64"
 cp -a "$from/usr/lib/x86_64-linux-gnu" "$1/usr/lib/"

@@ -14,7 +14,7 @@ import type { Recipe } from './recipes.ts';
 import { driversOf, programsOf, sumsOf } from './start-parts.ts';
 import { useTool } from './tools.ts';
 
-/** The archive on the card of a PC, where `grub.cfg` names it. */
+/** The name of the first-boot check's initramfs archive on a PC's boot partition, as `grub.cfg` refers to it. */
 export const CHECK_NAME = 'robonet-check.img';
 const SECTOR = 512;
 const WRONG_MACHINE =
@@ -36,7 +36,10 @@ export async function addWarning(image: Built, raspberryPi: Built): Promise<void
   await addStart(image, raspberryPi, () => Promise.resolve(['robonet/wrong-machine', WRONG_MACHINE]));
 }
 
-/** Copies the boot files of `source` to `image`, with the file that selects their task. */
+/**
+ * Adds the first-boot check to `image`, built from the system in the second image. `task` returns the file that selects
+ * the check's job: verifying checksums or showing a wrong-card message.
+ */
 async function addStart(
   image: Built,
   { recipe, disk }: Built,
@@ -74,7 +77,10 @@ async function addStart(
   }
 }
 
-/** mtools would take the files of a subfolder in whatever order this machine lists them. */
+/**
+ * Copies a folder's files to a FAT partition in sorted order. mtools would take a subfolder's files in whatever order
+ * this machine lists them.
+ */
 async function copyOneByOne(partition: string, folder: string, date: string): Promise<void> {
   for (const path of (await readdir(folder, { recursive: true })).sort()) {
     if (!(await stat(join(folder, path))).isFile()) continue;
@@ -85,7 +91,10 @@ async function copyOneByOne(partition: string, folder: string, date: string): Pr
   }
 }
 
-/** debugfs always exits 0, and the checksum of a partial file would fail every card, so any message except about owners is an error. */
+/**
+ * Copies all files of a root file system to a folder. debugfs always exits 0, and the checksum of a partial file would
+ * fail every SD card, so any message except about owners is an error.
+ */
 export async function copyOut(partition: string, folder: string): Promise<void> {
   const script =
     '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';

@@ -9,10 +9,10 @@ import { useTool } from './tools.ts';
 
 const PROGRAMS = ['usr/bin/md5sum', 'usr/bin/perl'];
 const LIBRARIES = { amd64: 'usr/lib/x86_64-linux-gnu', arm64: 'usr/lib/aarch64-linux-gnu' } as const;
-/** A system has some ten thousand files. */
+/** The output limit for the checksum list of a system, which has some ten thousand files. */
 const SUMS_BYTES_MAX = 64 * 1024 ** 2;
 
-/** The programs, with every library that they name, and that those name. */
+/** Reads the programs from the unpacked system, with the shared libraries that they need directly or indirectly. */
 export async function programsOf(
   system: string,
   { architecture }: Recipe,
@@ -55,7 +55,10 @@ export async function driversOf(system: string, { id, drivers }: Recipe): Promis
   return files;
 }
 
-/** Checksums in `md5sum --check` format. They detect only accidents, so the fastest hash is enough. */
+/**
+ * Returns the checksums of all files in the system, in `md5sum --check` format. They need to detect only accidents, so
+ * the fastest hash is enough.
+ */
 export async function sumsOf(system: string): Promise<string> {
   const script = 'cd "$1" && find . -type f -printf "%P\\0" | sort -z | xargs -0 md5sum --';
   return useTool(['sh', '-c', script, 'sh', system], { outputBytesMax: SUMS_BYTES_MAX });

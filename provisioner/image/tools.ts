@@ -1,4 +1,7 @@
-/** The programs that make and change images, run without a shell; what is missing is named with the package that brings it. */
+/**
+ * Runs the programs that build and edit system images, without a shell. The error for a missing program names its
+ * Debian package.
+ */
 import { delimiter } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
@@ -27,7 +30,7 @@ const PACKAGES: ReadonlyMap<string, string> = new Map([
   ['blockdev', 'util-linux'],
 ]);
 
-/** Adds the sbin folders, which ordinary users lack on their path. */
+/** The search path for the tools, with the sbin folders that ordinary users lack. */
 const PATH = [process.env['PATH'] ?? '', '/usr/local/sbin', '/usr/sbin', '/sbin'].join(delimiter);
 
 /** Runs a tool and returns its output. A failure is a fault that quotes the tool. */

@@ -13,10 +13,10 @@ A card for it is made with: provision image mini-pc
 Take the card out and press a key.
 `.replaceAll('\n', '\r\n');
 
-/** Where UEFI looks on a card, on the first partition. */
+/** The path on the boot partition from which UEFI starts a removable disk. */
 export const UEFI_PATH = 'EFI/BOOT/BOOTX64.EFI';
 
-/** Loaded at 0x7c00, with the text behind it. */
+/** The boot sector code that prints the message. The BIOS loads it at 0x7c00, and the text follows it. */
 const BIOS_CODE = machineCode(`
   fa 31 c0 8e d8 8e d0  cli; xor ax,ax; mov ds,ax; mov ss,ax
   bc 00 7c fb fc        mov sp,0x7c00; sti; cld
@@ -28,7 +28,7 @@ const BIOS_CODE = machineCode(`
   cd 18                 int 0x18 (the next disk)
   f4 eb fd              end: hlt; jmp end`);
 
-/** Called with the system's table in rdx. */
+/** The UEFI code that prints the message. The firmware calls it with the EFI system table in rdx. */
 const UEFI_CODE = machineCode(`
   53 48 83 ec 30        push rbx; sub rsp,48
   48 89 d3              mov rbx,rdx
@@ -56,7 +56,7 @@ export async function speakFromBios(disk: string): Promise<void> {
   }
 }
 
-/** The program for UEFI: one block of headers, one with code and text. */
+/** Builds the UEFI program that shows the message: a PE file with one block of headers and one of code and text. */
 export function uefiProgram(): Uint8Array {
   const block = 512;
   const page = 4096;
@@ -73,9 +73,9 @@ export function uefiProgram(): Uint8Array {
   // One section for x86-64, with an optional header of 112 bytes; a program that can be loaded anywhere.
   put(headers + 4, 0x1_8664, 0, 0, 0, 0x22_0070);
   const optional = headers + 24;
-  // Kind; bytes of code, of other data; where it begins, and where its code does.
+  // PE32+ magic, sizes of code and data, entry point, and base of code.
   put(optional, 0x20b, block, 0, 0, page, page);
-  // Steps in memory and in the file; memory in all, headers; kind of program: for UEFI.
+  // Section and file alignment; then image size, header size, checksum and subsystem (EFI application).
   put(optional + 32, page, block);
   put(optional + 56, 2 * page, block, 0, 10);
   const section = optional + 112;

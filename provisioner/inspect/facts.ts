@@ -1,4 +1,4 @@
-/** What is known of a target after the inspection, parsed strictly from the script's answer. Pure. */
+/** The facts that the inspection finds about a host, parsed strictly from the script's output. Pure. */
 import * as z from 'zod';
 import { parseManifest, type Manifest } from '#provisioner/target/manifest.ts';
 import { jsonOf } from '#core/bytes/json.ts';
@@ -9,12 +9,12 @@ export interface AgentFacts {
   readonly running: boolean;
   readonly sha256: string | null;
   readonly version: string | null;
-  /** `member`, `unjoined`, `lobby`, …; null when it is not running. */
+  /** The agent's membership state, such as `member`, `unjoined` or `lobby`; null if the agent is not running. */
   readonly state: string | null;
   readonly fingerprint: string | null;
   readonly meshId: string | null;
   readonly meshName: string | null;
-  /** It has a mesh's ledger on disk, so it belongs to a mesh even when it is not running. */
+  /** Whether the host has a mesh log on disk. If so, it belongs to a mesh even while its agent is stopped. */
   readonly ledger: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface Facts {
   readonly missingTools: readonly string[];
   readonly hasZstd?: boolean;
   readonly isBlockedByUfw?: boolean;
-  /** It is off, and the host boots with a `cmdline.txt`. */
+  /** Whether the cgroup memory controller is off, and the host boots with a `cmdline.txt` that can enable it. */
   readonly canEnableMemoryController?: boolean;
   readonly init: string;
   readonly clockSkewSeconds: number;

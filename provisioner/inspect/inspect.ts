@@ -34,7 +34,7 @@ export async function findRootAccess(
   return access;
 }
 
-/** The facts of the host, asked over a session that is root's. */
+/** Runs the inspection script and returns the host's facts. `session` must run commands as root. */
 export async function inspect(session: Session, signal?: AbortSignal): Promise<Facts> {
   const before = Date.now();
   const result = await session.run({ argv: ['sh', '-s'], stdin: inspectScript, timeoutMs: 60_000, signal });

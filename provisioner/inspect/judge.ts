@@ -5,7 +5,7 @@ import type { Facts } from './facts.ts';
 export type AgentArch = 'x64' | 'arm64';
 
 export interface Requirements {
-  /** The mesh it shall belong to; null when the host shall found one. */
+  /** The ID of the mesh that the host should join; null if the host will create a mesh. */
   readonly meshId: string | null;
   /** Size of the executable on disk; null while it is not known. */
   readonly agentBytes: number | null;
@@ -13,17 +13,20 @@ export interface Requirements {
 
 export type Verdict =
   | { readonly kind: 'fit'; readonly arch: AgentArch; readonly warnings: readonly string[] }
-  /** Nothing to install: it is a member of the wanted mesh. */
+  /** The host is already a member of the wanted mesh, so there is nothing to install. */
   | { readonly kind: 'member'; readonly fingerprint: string | null; readonly meshName: string | null }
   | { readonly kind: 'refused'; readonly code: FaultCode; readonly message: string };
 
-/** Room beside the executable for its first days of state. */
+/** The free disk space that a host needs besides the executable, for the agent's first days of state. */
 export const stateBytesFree = 16 * 1024 * 1024;
-/** Beyond this the invitation's expiry may be misjudged by a person reading logs; it is only a warning. */
+/**
+ * The clock difference above which a warning is shown, because a person reading logs may misjudge the invitation's
+ * expiry.
+ */
 export const clockSkewSecondsNotable = 120;
 const glibcMinimum = [2, 28] as const;
 
-/** The processor and userland decide which agent fits; null for none. */
+/** Returns the agent architecture for the output of `uname -m`, or null if no agent fits. */
 export function archOf(machine: string): AgentArch | null {
   if (machine === 'x86_64' || machine === 'amd64') return 'x64';
   if (machine === 'aarch64' || machine === 'arm64') return 'arm64';

@@ -7,7 +7,7 @@ import { agentCommand, manifestPath, stagingPrefix, stateDir, touchedPaths } fro
 export const factsBegin = 'robonet-facts-1';
 export const factsEnd = 'robonet-facts-end';
 
-/** Runs as root (after `as-root.ts`) so that it may ask the agent there for its state. */
+/** The inspection script. It runs as root (see `as-root.ts`), so that it can query the state of an installed agent. */
 export const inspectScript = `
 LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; export PATH

@@ -1,23 +1,29 @@
-/** From a host's variables to how it is reached. Variables that would change the destination are honoured or refused, never ignored. */
+/**
+ * Derives a host's SSH connection from its inventory variables. Variables that would change the destination are
+ * honoured or refused, never ignored.
+ */
 import { ENCODING_ADVICE, UNDECODABLE } from '#core/node/text-encoding.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { parseHostTarget, userProblem } from '#provisioner/ssh/host-name.ts';
 import type { DeclaredHost, Inventory, Variables } from './model.ts';
 
 export interface InventoryHost {
-  /** Its name in the file; also the label of its invitation. */
+  /** The host's name in the inventory, which also labels its invitation. */
   readonly label: string;
   readonly host: string;
   readonly user: string | null;
   readonly port: number | null;
   readonly identityFiles: readonly string[];
   readonly sshOptions?: readonly string[];
-  /** Files whose first line is the secret. */
+  /** The file whose first line is the login password. `sudoPasswordFile` is the same for sudo. */
   readonly passwordFile: string | null;
   readonly sudoPasswordFile: string | null;
 }
 
-/** Our keys with Ansible's names for them, in the order of precedence of its SSH connection. */
+/**
+ * Ansible's variable names for each of roboNet's inventory keys, in the order of precedence of Ansible's SSH
+ * connection.
+ */
 const ANSIBLE_NAMES: Readonly<Record<string, readonly string[]>> = {
   host: ['ansible_ssh_host', 'ansible_host'],
   user: ['ansible_ssh_user', 'ansible_user'],
@@ -39,7 +45,10 @@ const JUMP_ARGUMENT = /(?:-J\s*|-o\s*["']?ProxyJump[= ])["']?(\w[\w.@:,-]*)["']?
 const REFERENCE_DEPTH_MAX = 4;
 const VALUE_LENGTH_MAX = 1_024;
 
-/** Names such as `port`, which playbooks use for their own purposes. They count only at a host of a YAML file. */
+/**
+ * Whether a key is a short name such as `port`. Playbooks use these names for their own purposes, so they count only
+ * directly on a host in a YAML file.
+ */
 export function isShortKey(key: string): boolean {
   return Object.hasOwn(ANSIBLE_NAMES, key);
 }
@@ -49,7 +58,10 @@ interface Setting {
   readonly at: Position;
 }
 
-/** Null after reporting a problem. `at` is the address's position in the file. */
+/**
+ * Returns a host's connection settings, and in `at` the position of its address in the file. Returns null after
+ * reporting a problem to `inventory`.
+ */
 export function connectionOf(
   inventory: Inventory,
   declared: DeclaredHost,
@@ -137,7 +149,7 @@ function checkVariables(inventory: Inventory, variables: Variables): void {
   for (const [key, { text, keyAt }] of variables) {
     const meant = BY_LETTERS.get(lettersOf(key)) ?? key;
     if (meant !== key) inventory.report(keyAt, `"${key}" is not known here (did you mean "${meant}"?)`);
-    // A password in a vault is no leak; it is asked for when it is needed.
+    // A password in a vault is no leak. The user is prompted for it when it is needed.
     if (SECRET.test(key) && text !== null && text !== '' && !text.includes('{{'))
       inventory.report(
         keyAt,
@@ -148,7 +160,10 @@ function checkVariables(inventory: Inventory, variables: Variables): void {
   }
 }
 
-/** Equal for names that differ in letter case, separators or swapped letters. */
+/**
+ * Returns a name's letters and digits sorted, so that names that differ only in case, separators or swapped letters
+ * compare equal.
+ */
 function lettersOf(name: string): string {
   return (name.toLowerCase().match(/[a-z0-9]/g) ?? []).toSorted().join('');
 }

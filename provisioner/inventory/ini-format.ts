@@ -77,7 +77,7 @@ function unquote(word: string): string {
   );
 }
 
-/** Ansible evaluates a value as a Python literal, which removes one more level of quotes. */
+/** Removes the quotes around a value, as Ansible does when it evaluates the value as a Python literal. */
 function literal(text: string): string {
   return /^(["'])(.*?)\1\s*(?:[#;].*)?$/.exec(text)?.[2] ?? text;
 }

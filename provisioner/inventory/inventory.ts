@@ -17,7 +17,10 @@ export interface VariableFile {
 }
 
 export interface InventoryOptions {
-  /** Hosts and groups, separated by commas; `*` is a wildcard, `!` excludes and `&` intersects. */
+  /**
+   * The pattern of `--limit`: hosts and groups, separated by commas. `*` is a wildcard, `!` excludes and `&`
+   * intersects.
+   */
   readonly limit?: string | undefined;
   /** The files for `group_vars/NAME` or `host_vars/NAME`, in the order in which they apply. */
   readonly variableFiles?: (name: string) => readonly VariableFile[];
@@ -25,7 +28,7 @@ export interface InventoryOptions {
 
 /** The most problems reported at once. */
 export const problemCountMax = 20;
-/** A larger file is not an inventory. */
+/** The largest inventory file that is read. */
 export const inventoryBytesMax = 1_048_576;
 
 const START = { line: 1, column: 1 };

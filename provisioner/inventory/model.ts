@@ -1,13 +1,13 @@
 /** Hosts, groups and variables as an inventory file declares them, whatever its format. */
 import type { FileProblem, Position } from '#core/node/user-files/problem.ts';
 
-/** More hosts than this in one run are refused: it is a typing mistake, or a job for several runs. */
+/** The most hosts in one run. More are refused as a typing mistake, or as a job for several runs. */
 export const hostCountMax = 500;
-/** A file may declare more, of which `--limit` selects some. */
+/** The most hosts that an inventory may declare, from which `--limit` can select. */
 export const DECLARED_MAX = 5_000;
 
 export interface Variable {
-  /** Null for a list, a map or an encrypted value. */
+  /** The variable's value; null for a list, a map or an encrypted value. */
   readonly text: string | null;
   readonly keyAt: Position;
   readonly at: Position;

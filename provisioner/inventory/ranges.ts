@@ -6,7 +6,9 @@ const RANGE = /\[(\d{0,9}|[a-z]):(\d{1,9}|[a-z])(?::(\d{1,9}))?\]/i;
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const PATTERN_LENGTH_MAX = 400;
 
-/** The names that a pattern stands for; none, with a reported problem, if it is wrong. */
+/**
+ * Expands the ranges in a host pattern to host names. For an invalid pattern, reports a problem and returns no names.
+ */
 export function expandRanges(inventory: Inventory, pattern: string, at: Position): readonly string[] {
   const refuse = (text: string): readonly string[] => {
     inventory.report(at, text);

@@ -42,12 +42,15 @@ export class YamlInventoryReader {
     }
   }
 
-  /** A file of `group_vars` or `host_vars`. */
+  /** Reads the text as a variable file of `group_vars` or `host_vars`. */
   readVariables(): Variables {
     return this.#source.errors.length > 0 ? new Map() : this.#variables(this.#source.document.contents);
   }
 
-  /** Aliases may stand for variables. They are never expanded in lists or groups, so a file cannot multiply itself. */
+  /**
+   * Records the node that each YAML alias refers to. Aliases are allowed for variables, but are never expanded in host
+   * lists or groups, so a small file cannot expand to a huge one.
+   */
   #resolveAliases(): void {
     const anchors = new Map<string, unknown>();
     visit(this.#source.document, {
@@ -75,7 +78,9 @@ export class YamlInventoryReader {
     }
   }
 
-  /** `group` is null outside Ansible's form. */
+  /**
+   * Adds the hosts of a list or map to `group`, which is null for a top-level `hosts:` block outside Ansible's groups.
+   */
   #hosts(node: unknown, group: string | null): void {
     if (isSeq(node)) return node.items.forEach((item) => this.#listed(item, group ?? 'all'));
     for (const pair of this.#named(node, 'a list or a map of machines')) {
@@ -147,7 +152,7 @@ export class YamlInventoryReader {
     return { text: isText ? scalarText(node) : null, keyAt: this.#at(key), at: this.#at(value) };
   }
 
-  /** A single name may stand in place of a map of names. */
+  /** Returns the entries of a map of names. A single name counts as a map with one entry. */
   #named(node: unknown, expected: string): readonly Entry[] {
     return isScalar(node) && !isEmpty(node) && !/\s/.test(scalarText(node))
       ? [{ key: node, value: null }]

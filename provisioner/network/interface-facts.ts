@@ -1,7 +1,7 @@
 /**
- * Reads what the kernel says about every network interface: names from /proc/net/dev, particulars from /sys/class/net,
- * addresses from the operating system. Reads only; runs nothing. A sysfs that belongs to another network namespace (some
- * containers) lacks the interface's folder: then its particulars are null, not guessed.
+ * Reads the kernel's facts about every network interface: names from /proc/net/dev, details from /sys/class/net, and
+ * addresses from the operating system. It runs no program. In some containers sysfs belongs to another network
+ * namespace and lacks the interface's folder; the details are then null, not guessed.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { networkInterfaces } from 'node:os';

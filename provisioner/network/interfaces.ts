@@ -1,6 +1,7 @@
 /**
- * Which network interfaces face the LAN, and why each of the others was passed over. Pure: the facts come from
- * interface-facts.ts, so that every case is a row of a table in the test. Never decides by name where a fact can be had.
+ * Decides which network interfaces face the LAN, and why each other interface is skipped. Pure: the facts come from
+ * interface-facts.ts, so that every case is a row in the test's table. It never decides by name where a fact is
+ * available.
  */
 import { unreachable } from '#core/errors/assert.ts';
 
@@ -10,27 +11,27 @@ export interface InterfaceAddress {
   readonly prefix: number;
 }
 
-/** What the kernel says about one interface; null where it does not say. */
+/** The kernel's facts about one interface. A field is null where the kernel reports nothing. */
 export interface InterfaceFacts {
   readonly name: string;
   readonly mac: string | null;
   readonly ipv4: readonly InterfaceAddress[];
   readonly ipv6: readonly InterfaceAddress[];
   readonly up: boolean | null;
-  /** A cable is plugged in or the radio is associated. */
+  /** Whether a cable is plugged in or the radio is associated. */
   readonly carrier: boolean | null;
   readonly loopback: boolean;
   readonly pointToPoint: boolean;
   readonly multicast: boolean | null;
-  /** It has a bus device (PCI, USB or SDIO). */
+  /** Whether the interface has a hardware device on a bus (PCI, USB or SDIO). */
   readonly physical: boolean;
-  /** Names of the ports when it is a bridge, with whether each is physical. */
+  /** The ports of a bridge, each with whether it is physical; null if the interface is not a bridge. */
   readonly bridgePorts: readonly { readonly name: string; readonly physical: boolean }[] | null;
-  /** The interface it is a VLAN of. */
+  /** The parent interface of a VLAN; null if the interface is not a VLAN. */
   readonly vlanOf: string | null;
-  /** The bridge or bond it is a port of. */
+  /** The bridge or bond that this interface is a port of, or null. */
   readonly master: string | null;
-  /** A TUN, TAP, WireGuard or other tunnel device. */
+  /** Whether the interface is a TUN, TAP, WireGuard or other tunnel device. */
   readonly tunnel: boolean;
 }
 
@@ -47,7 +48,7 @@ export type PassedOver =
   | 'no-address'
   | 'not-chosen';
 
-/** The judgement of one interface. `text` is a whole sentence for `doctor`. */
+/** Whether one interface is used for the LAN, and if not, why. `text` is the explanation that `doctor` prints. */
 export interface InterfaceVerdict {
   readonly name: string;
   readonly used: boolean;
@@ -57,7 +58,10 @@ export interface InterfaceVerdict {
   readonly ipv4: readonly InterfaceAddress[];
 }
 
-/** One verdict per interface, in the order given. `chosen` names interfaces from the configuration: then only those, and even unusual kinds. */
+/**
+ * Decides for each interface, in the given order, whether it is used. If `chosen` names interfaces from the
+ * configuration, only those are used, even VLANs or tunnels.
+ */
 export function judgeInterfaces(
   facts: readonly InterfaceFacts[],
   chosen: readonly string[] = [],

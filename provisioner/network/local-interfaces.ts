@@ -7,12 +7,18 @@ import { judgeInterfaces, type InterfaceFacts, type InterfaceVerdict } from './i
 
 const vpn =
   /^(utun|tun|tap|ipsec|ppp|gif|stf|feth|wg)\d|vpn|wireguard|wintun|tailscale|zerotier|tap-windows|anyconnect|pangp|fortinet|nordlynx|hamachi/i;
-/** A Hyper-V external switch and a guest's adapter do face the LAN, so "virtual" alone does not decide. */
+/**
+ * Matches adapters that connect only to local virtual machines. A Hyper-V external switch and a guest's adapter do face
+ * the LAN, so "virtual" alone does not decide.
+ */
 const hostOnly = /^(bridge1\d\d|vboxnet|vnic\d)|vmnet|host-only|^vEthernet \((WSL|Default Switch|nat\))/i;
-/** PowerShell can be slow or blocked; names and addresses then decide alone. */
+/**
+ * How long to wait for the adapters' descriptions. PowerShell can be slow or blocked; names and addresses then decide
+ * alone.
+ */
 const descriptionWaitMs = 5_000;
 
-/** Which interfaces face the LAN. */
+/** Returns each network interface of this machine, with whether it faces the LAN. */
 export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
   if (localSystem.sysfs) return judgeInterfaces(readInterfaceFacts());
   const { networkInterfaces: describe } = await import('systeminformation');
@@ -21,7 +27,10 @@ export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
   );
 }
 
-/** Facts without sysfs. On Windows a VPN adapter may be called "Ethernet 2", and only its description reveals it. */
+/**
+ * Builds the interface facts on a system without sysfs. It needs the descriptions, because on Windows a VPN adapter may
+ * be called "Ethernet 2".
+ */
 export function portableFacts(
   interfaces: ReturnType<typeof networkInterfaces>,
   descriptions: readonly { readonly iface: string; readonly ifaceName: string }[],

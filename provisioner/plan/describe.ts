@@ -1,4 +1,7 @@
-/** Steps as sentences and as shell lines a person could type, for `--dry-run`. Pure text; the executor never reads it back. */
+/**
+ * Describes steps as sentences and as shell commands that a person could type, for `--dry-run`. The text is only shown,
+ * never executed.
+ */
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { quoteArgv } from '#provisioner/ssh/quoting.ts';
@@ -6,7 +9,7 @@ import { executablePath, manifestPath, stagingPrefix } from '#provisioner/target
 import { archiveOf, type Step } from './step.ts';
 import { classScript, HOST_SETTINGS } from './host-settings.ts';
 
-/** One line, imperative, with the numbers. */
+/** Describes a step in one imperative line, with its sizes and counts. */
 export function describeStep(step: Step): string {
   switch (step.kind) {
     case 'clear-leftovers':
@@ -76,7 +79,10 @@ export function describeUndo(step: Step): string | null {
   }
 }
 
-/** Equivalent commands; `$staging` stands for the folder made by the first, `root@host` for a root shell there. */
+/**
+ * Returns shell commands that are equivalent to a step. `$staging` stands for the folder that the open-staging step
+ * creates.
+ */
 export function shellLines(step: Step, host: string): readonly string[] {
   const there = (...argv: string[]): string => `ssh ${host} sudo ${quoteArgv(argv)}`;
   switch (step.kind) {

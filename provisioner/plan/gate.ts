@@ -6,21 +6,30 @@
 import { dirname, join } from 'node:path/posix';
 import { stateDir } from '#provisioner/target/paths.ts';
 
-/** Exists while a release is on trial. The agent deletes it on success, and appends `bad: …` on failure. */
+/**
+ * The name of a file that exists while a new release is on trial. The agent deletes it on success, and appends `bad: …`
+ * on failure.
+ */
 export const TRIAL_NAME = 'trial';
-/** Exists while an approved release waits to be installed (agent/features/maintenance/update/install/pushed.ts). */
+/**
+ * The name of a file that exists while an approved release waits to be installed
+ * (agent/features/maintenance/update/install/pushed.ts).
+ */
 export const PUSH_NAME = 'push';
-/** The trial file of a rolled-back release, which the previous agent reports. */
+/**
+ * The name that the trial file gets when its release is rolled back, so that the restored agent can report the
+ * rollback.
+ */
 export const RETURNED_NAME = 'returned';
-/** The starts allowed to a release on trial. The next one uses the previous release. */
+/** How many times a new release may start while it is on trial. The next start restores the previous release. */
 export const TRIAL_STARTS_MAX = 3;
 
-/** Where the executable that was replaced is kept. */
+/** Returns the path at which an update keeps the previous executable. */
 export function previousPath(executable: string): string {
   return join(dirname(executable), '.robonet.previous');
 }
 
-/** The shell commands, on one line. */
+/** Returns the shell script that runs before each start of the agent, as one line. */
 export function gateScript(executable: string, stateDirectory = stateDir): string {
   const [trial, returned, push] = [TRIAL_NAME, RETURNED_NAME, PUSH_NAME].map((name) =>
     word(join(stateDirectory, name)),

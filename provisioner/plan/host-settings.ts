@@ -4,9 +4,9 @@ import type { NodeClass } from '#mesh/node/state/views.ts';
 
 interface HostSetting {
   readonly problem: string;
-  /** Imperative. */
+  /** What the script changes, as an imperative phrase for prompts and plans. */
   readonly change: string;
-  /** For root. Running it again changes nothing. */
+  /** The shell script that makes the change, run as root. Running it again changes nothing. */
   readonly script: string;
   readonly afterwards?: string;
 }
@@ -44,7 +44,10 @@ export function missingSettings(facts: Facts, wantsPodman: boolean): readonly Ho
   return names;
 }
 
-/** For root. It keeps the other settings in the agent's file, and running it again changes nothing. */
+/**
+ * Returns a script, run as root, that sets the node class in the agent's config.yaml. It keeps the other settings, and
+ * running it again changes nothing.
+ */
 export const classScript = (nodeClass: NodeClass, folder = '/etc/robonet'): string => `set -e; umask 022
 mkdir -p ${folder}; cd ${folder}; touch config.yaml
 if grep -q '^ *{' config.yaml; then echo 'config.yaml is in braces; add the class to it by hand' >&2; exit 1; fi

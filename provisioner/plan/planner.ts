@@ -13,16 +13,16 @@ import type { NodeClass } from '#mesh/node/state/views.ts';
 export interface Goal {
   readonly label: string;
   readonly image: AgentImage;
-  /** Folder on this machine that keeps the device's next key; null where the device keeps it. */
+  /** The folder on this machine that keeps the node's next key; null to leave the key on the host. */
   readonly escrow: string | null;
   readonly podman?: boolean | undefined;
   readonly nodeClass?: NodeClass | undefined;
   readonly settings?: readonly HostSettingName[];
-  /** Become a member by invitation, or found a mesh of this name. */
+  /** Whether the host joins a mesh by invitation, or creates a mesh with this name. */
   readonly way: { readonly kind: 'join'; readonly meshId: string } | { readonly kind: 'found'; readonly name: string };
 }
 
-/** The missing steps in an order that respects every contract. */
+/** Returns the steps that the host still needs, ordered so that each step's preconditions hold. */
 export function plan(facts: Facts, goal: Goal): readonly Step[] {
   const holds = new Set(held(facts, goal));
   const ordered: StepKind[] = [];
@@ -34,7 +34,7 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
     ordered.push(kind);
     holds.add(condition);
   };
-  // First, so that a failure leaves the host as it was.
+  // These steps come first, so that their failure leaves no agent on the host.
   if (goal.podman === true) reach('podman', []);
   if ((goal.settings ?? []).length > 0) reach('configured', []);
   // Before the agent starts, so that the mesh never sees the node without its class.
@@ -139,7 +139,9 @@ function manifestOf(state: Manifest['state'], facts: Facts, goal: Goal): Manifes
   };
 }
 
-/** Null for an agent that was installed without a manifest. */
+/**
+ * Returns the manifest to write once the host has joined, or null for an agent that was installed without a manifest.
+ */
 function completed(facts: Facts, goal: Goal): Manifest | null {
   return facts.agent?.running === true && facts.manifest === null ? null : manifestOf('complete', facts, goal);
 }

@@ -13,7 +13,10 @@ export const shareSocketScript = [
   'chown -- "${owner:-0}" /run/robonet/agent.sock',
 ].join('; ');
 
-/** Run as root after the agent has stopped, so that the users of the socket can read why it did (agent/api/last-end.ts). */
+/**
+ * Shell commands that let the socket's users read why the agent stopped (agent/api/last-end.ts). They run as root after
+ * it has stopped.
+ */
 export const shareEndScript = [
   '[ -f /run/robonet/ended.json ] || exit 0',
   `entry=$(getent group ${SOCKET_GROUP}) || exit 0`,
@@ -21,5 +24,8 @@ export const shareEndScript = [
   `chown -h -- "\${owner:-0}:${SOCKET_GROUP}" /run/robonet/ended.json`,
 ].join('; ');
 
-/** Under systemd the agent has no capabilities, so it could not probe a stale socket that another user owns. */
+/**
+ * A shell command that returns the agent's socket to root. Under systemd the agent has no capabilities, so it could not
+ * probe a stale socket that another user owns.
+ */
 export const reclaimSocketScript = '[ ! -S /run/robonet/agent.sock ] || chown 0 /run/robonet/agent.sock';

@@ -12,7 +12,7 @@ export interface AgentImage {
   readonly arch: AgentArch;
   readonly bytes: number;
   readonly gzipBytes: number;
-  /** Present when the zstd file is sent instead of the gzip file. */
+  /** The size of the zstd file. Present only when that file is sent instead of the gzip file. */
   readonly zstdBytes?: number;
   readonly sha256: string;
 }
@@ -28,7 +28,10 @@ export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): {
     : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
 }
 
-/** In both joining steps, `manifest` is the completed one, which is written on success; null for a manually installed agent. */
+/**
+ * One provisioning step. In `join-mesh` and `found-mesh`, `manifest` is the completed manifest, which is written on
+ * success; it is null for a manually installed agent.
+ */
 export type Step =
   | { readonly kind: 'clear-leftovers'; readonly paths: readonly string[] }
   | { readonly kind: 'install-podman' }
@@ -70,7 +73,7 @@ export type Condition =
   | 'escrowed'
   | 'closed';
 
-/** `join-mesh` and `found-mesh` have the same postcondition. */
+/** Each step's preconditions and postcondition. `join-mesh` and `found-mesh` have the same postcondition. */
 export const contracts: Readonly<
   Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>
 > = {
@@ -85,7 +88,7 @@ export const contracts: Readonly<
   'set-class': { needs: ['executable', 'manifest'], gives: 'class' },
   'upgrade-agent': { needs: ['verified'], gives: 'upgraded' },
   'install-service': { needs: ['executable', 'manifest'], gives: 'service' },
-  // As late as possible: a host that fails earlier costs no invitation.
+  // Invite as late as possible, so that a host that fails earlier uses no invitation.
   'make-invitation': { needs: ['service'], gives: 'invitation' },
   'join-mesh': { needs: ['staging', 'service', 'invitation'], gives: 'member' },
   'found-mesh': { needs: ['staging', 'service'], gives: 'member' },

@@ -8,10 +8,12 @@ import { reclaimSocketScript, shareEndScript, shareSocketScript } from './socket
 
 /** The exit code for a bad configuration, after which the agent is not restarted. */
 const EXIT_BAD_CONFIGURATION = 78;
-/** The agent reports that it is alive three times in this period. */
+/** The timeout of systemd's watchdog. The agent reports that it is alive three times in this period. */
 export const WATCHDOG_SECONDS = 120;
 
-/** Lights by their names in the kernel, the best one first: Raspberry Pis call theirs ACT (led0 on older kernels) and PWR. */
+/**
+ * The kernel's names of status LEDs, in order of preference. A Raspberry Pi has ACT (led0 on older kernels) and PWR.
+ */
 export const LIGHTS = ['ACT', 'led0', 'green:status', 'status', 'sys_led', 'power', 'PWR', 'led1'] as const;
 
 /**
@@ -24,7 +26,7 @@ export const MALLOC_ENVIRONMENT = {
   MALLOC_ARENA_MAX: '1',
 } as const;
 
-/** Variables that could change what the executable runs. */
+/** The environment variables that the unit unsets, because they could change what the executable runs. */
 const UNSET = [
   'NODE_OPTIONS',
   'NODE_PATH',
@@ -40,8 +42,9 @@ const UNSET = [
 ];
 
 /**
- * The agent's keys stay out of swap. The exception is a board with 512 MB whose only swap is compressed memory (zram), because
- * Raspberry Pi OS needs that there to finish a package update.
+ * A script that lets the agent swap, but only on a machine with 512 MB whose only swap is compressed memory (zram).
+ * Raspberry Pi OS needs that there to finish a package update. Elsewhere swap stays off, to keep the agent's keys out
+ * of it.
  */
 const ALLOW_COMPRESSED_SWAP = [
   'grep -qE "^MemTotal: +[1-5][0-9]{5} kB" /proc/meminfo || exit 0',
@@ -147,7 +150,7 @@ function gateOf([executable = '', ...words]: readonly string[]): string {
     : `ExecStartPre=-+/bin/sh -c ${quote(gateScript(executable))}\n`;
 }
 
-// systemd's own quoting: blanks and specifiers.
+// Quotes one word for a unit file, and escapes systemd's `%` and `$`.
 function quote(word: string): string {
   const escaped = word.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('%', '%%').replaceAll('$', '$$$$');
   return /[\s"']/.test(word) ? `"${escaped}"` : escaped;

@@ -17,11 +17,14 @@ export interface Asker {
   secret(question: string): Promise<string | null>;
   text(question: string, suggestion: string): Promise<string | null>;
   confirm(question: string): Promise<boolean>;
-  /** The chosen values; arrows move, space marks. */
+  /**
+   * Lets the user select any number of choices, with `marked` preselected. Returns the selected values, or null without
+   * a terminal.
+   */
   choose(question: string, choices: readonly Choice[], marked: readonly string[]): Promise<readonly string[] | null>;
 }
 
-/** Ask on the terminal; `around` pauses whatever else is drawing there. */
+/** Creates an asker that prompts on the terminal. `around` wraps each prompt, to pause other output. */
 export function terminalAsker(present: boolean, around: <Value>(ask: () => Promise<Value>) => Promise<Value>): Asker {
   let last: Promise<unknown> = Promise.resolve();
   const inTurn = <Value>(ask: () => Promise<Value | symbol>): Promise<Value> => {

@@ -140,7 +140,7 @@ function memberDetail({ upgrade, replaced }: Extract<HostOutcome, { kind: 'alrea
   return details.join('; ') || 'nothing to do';
 }
 
-/** Without a terminal or `--verbose`, only the slow steps are reported. */
+/** Whether an event is printed even without a terminal or `--verbose`. Only the slow steps are. */
 function isMilestone(news: HostEvent): boolean {
   return (
     news.kind === 'waiting' ||

@@ -7,7 +7,7 @@ import { visibleWidth } from '#core/terminal/table.ts';
 export interface LiveSink {
   write(text: string): unknown;
   readonly columns?: number | undefined;
-  /** Height of the terminal; what does not fit cannot be erased again. */
+  /** The height of the terminal. Lines that have scrolled beyond it cannot be erased. */
   readonly rows?: number | undefined;
 }
 
@@ -27,7 +27,7 @@ export class LiveLines {
     return this.#enabled;
   }
 
-  /** Show these lines instead of the ones before. */
+  /** Replaces the live lines with these lines. */
   show(lines: readonly string[]): void {
     this.#lines = lines;
     if (!this.#enabled || this.#paused > 0) return;
@@ -39,7 +39,7 @@ export class LiveLines {
     this.#drawn = fitting.length;
   }
 
-  /** An ordinary line that stays, above the live ones. */
+  /** Prints a permanent line above the live lines. */
   above(text: string): void {
     if (this.#enabled && this.#paused === 0) this.#sink.write(this.#eraser());
     this.#drawn = 0;
@@ -69,7 +69,7 @@ export class LiveLines {
   }
 }
 
-/** Cut a line to the width of the terminal; colours are closed, since what is cut off may contain the closing code. */
+/** Truncates a line to `width` and resets the colour, because the removed part may contain the reset code. */
 function clip(line: string, width: number): string {
   if (visibleWidth(line) <= width) return line;
   let kept = '';

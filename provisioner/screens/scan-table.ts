@@ -1,4 +1,6 @@
-/** The table of a scan. Names come from strangers: they are shown with control characters made visible. Pure. */
+/**
+ * Renders the table of a scan. Names come from untrusted machines, so their control characters are made visible. Pure.
+ */
 import type { Palette } from '#core/terminal/palette.ts';
 import { pad, printable, renderTable } from '#core/terminal/table.ts';
 import type { HostRow, Standing } from '#provisioner/discover/sighting.ts';
@@ -27,7 +29,7 @@ export function scanLines(rows: readonly HostRow[], palette: Palette): readonly 
   );
 }
 
-/** One row as a line of its own. */
+/** Formats one machine as a single line, for output without a terminal. */
 export function scanPlainLine(row: HostRow): string {
   const [name = '', address = '', ...rest] = cells(row);
   const known = rest.filter((cell) => cell !== '-');

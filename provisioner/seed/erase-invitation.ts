@@ -1,12 +1,18 @@
 /** Removes the invitation from a seed file without moving any other byte, so that the result can overwrite it on the card. */
 import { detectEncoding } from '#core/node/text-encoding.ts';
 
-/** The key in any letter case, outside comments, and a value that may be quoted, a block scalar or wrapped over indented lines. */
+/**
+ * Matches the `invitation` key in any letter case, outside comments. `VALUE` matches its value, which may be quoted, a
+ * block scalar or wrapped over indented lines.
+ */
 const KEY = /^[^#\r\n]*?\binvitation["']?[ \t]*:(?:\s|\xc2|#.*$)*/;
 const VALUE = /"\s*rnj1[^"]*"|'\s*rnj1[^']*'|(?:[|>].*\s+)?rnj1[\w.=-]*(?:\s*[ \t][\w.=-]+(?=[\s,}]|$)(?! *:))*/;
 const INVITATION = new RegExp(`(${KEY.source})(${VALUE.source})(?=(.*))`, 'im');
 
-/** The file in its own encoding and length; null if it holds no invitation. */
+/**
+ * Returns the seed file with its invitation blanked out, in the same encoding and length. Returns null if it holds no
+ * invitation.
+ */
 export function withoutInvitation(file: Uint8Array): Buffer | null {
   const encoding = detectEncoding(file);
   // Latin-1 maps bytes to characters one to one, which preserves comments that are not valid UTF-8.

@@ -2,7 +2,7 @@
 import { stringify } from 'yaml';
 import type { Seed } from './seed.ts';
 
-/** Settings in the order people think of them, each with what it is for and an example. */
+/** The settings in the order in which the seed file lists them, each with an explanation and an example. */
 const TOPICS: readonly (readonly [key: keyof Seed, meaning: string, example: string])[] = [
   [
     'mesh',

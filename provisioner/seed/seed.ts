@@ -12,11 +12,11 @@ import { NODE_CLASSES } from '#mesh/node/state/views.ts';
 import { isNodeName } from '#provisioner/discover/mdns/txt.ts';
 import { wifiSchema } from './wifi.ts';
 
-/** Name of the file, in the uppermost folder of the partition that every computer can read. */
+/** The name of the seed file, in the top folder of the FAT boot partition. */
 export const SEED_NAME = 'robonet.yaml';
 /** A boot partition with these files is Raspberry Pi OS. */
 export const CLOUD_INIT_FILES = ['user-data', 'meta-data'] as const;
-/** A larger file is no seed. */
+/** The largest seed file that is read. */
 export const SEED_BYTES_MAX = 64 * 1024;
 
 const label = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/);
@@ -27,7 +27,7 @@ const sshKey = z
     /^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\p{Cc}]*)?$/u,
   );
 
-/** What a seed may say. Every field may be left out. */
+/** The settings of a seed file. Every field is optional. */
 export const seedSchema = z.strictObject({
   mesh: z
     .string()
@@ -83,7 +83,7 @@ export type Reachability = Pick<Seed, 'name' | 'wifi' | 'ssh_key'>;
 
 export type SeedReading =
   | { readonly kind: 'seed'; readonly seed: Seed; readonly warnings?: readonly string[] }
-  /** `line` of the first problem, `text` for people, without any value of the file. */
+  /** An invalid seed file. `line` and `text` describe the first problem, without quoting any value from the file. */
   | { readonly kind: 'bad'; readonly line: number; readonly text: string; readonly reachable: Reachability };
 
 export function readSeed(text: string): SeedReading {
@@ -102,7 +102,9 @@ export function readSeed(text: string): SeedReading {
   return { kind: 'bad', line: first.line, text: `${first.text}${more}`, reachable: reachableOf(reading.plain) };
 }
 
-/** "seed error, line 7: …", the same words on the board, in scans and in the mesh. */
+/**
+ * Formats a problem as "seed error, line 7: …", the wording shown on the machine's screen, in scans and in the mesh.
+ */
 export function seedComplaint({ line, text }: { readonly line: number; readonly text: string }): string {
   return `seed error, line ${String(line)}: ${text}`;
 }
@@ -121,7 +123,10 @@ function reachableOf(plain: unknown): Reachability {
   };
 }
 
-/** Zone files are case-sensitive. Intl also replaces some names by older ones, which a board may lack, so only its letter case is taken. */
+/**
+ * Corrects the letter case of a time zone, because zone files are case-sensitive. Intl also replaces some names by
+ * older ones, which a machine may lack, so only its letter case is taken.
+ */
 function withZoneCase(name: string): string {
   if (!isTimeZone(name)) return name;
   const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
@@ -130,7 +135,7 @@ function withZoneCase(name: string): string {
     : name.replace(/(^|[/_])[a-z]/g, (start) => start.toUpperCase());
 }
 
-/** In a seed, `""` and a block whose keys are all empty count as left out. */
+/** Removes empty strings, and blocks with only empty values, so that they count as omitted settings. */
 function withoutBlanks(value: unknown): unknown {
   if (value === '') return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

@@ -8,7 +8,7 @@ const STARTS = { 'Raspberry Pi': 'a Raspberry Pi 3, Zero 2 W or newer (arm64)', 
 
 export type CardMachine = keyof typeof STARTS;
 
-/** A card whose board has not been seen. */
+/** An SD card whose invitation is unused and whose machine has not appeared on the network. */
 export interface SilentCard {
   readonly tokenId: string;
   readonly name: string | null;
@@ -20,7 +20,7 @@ export function cardLabel(machine: CardMachine, name: string | undefined): strin
   return `${machine} card${name === undefined ? '' : ` for ${name}`}`;
 }
 
-/** The names of boards that have appeared: as members, in the lobby, or by multicast. */
+/** Returns the names of the machines that have appeared: as online nodes, as waiting machines, or by multicast. */
 export function namesHeard({
   nodes,
   requests,
@@ -31,7 +31,7 @@ export function namesHeard({
   return [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
 }
 
-/** The open card invitations whose boards are not among `heard`. */
+/** Returns the SD cards with an open invitation whose machine names are not in `heard`. */
 export function silentCards(invitations: readonly InvitationShown[], heard: readonly string[]): readonly SilentCard[] {
   return invitations.flatMap(({ tokenId, label, standing }) => {
     const [, machine, name = null] = /^(.+?) card(?: for (.+))?$/.exec(label ?? '') ?? [];

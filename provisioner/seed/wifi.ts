@@ -41,11 +41,14 @@ export const wifiSchema = z
 
 export type SeedWifi = z.infer<typeof wifiSchema>;
 
-/** The first line of a file that `robonet node network` has changed. */
+/** The comment line with which `robonet node network` marks a wpa_supplicant file that it has changed. */
 export const CHANGED_MARK = '# Changed by `robonet node network`.\n';
 export const NETWORK_BLOCK = /^[ \t]*network=\{\n[^]*?^[ \t]*\}\n?/gm;
 
-/** wpa_supplicant's default skips a WPA3 network that accepts only the hash-to-element method. */
+/**
+ * The wpa_supplicant setting that enables both SAE methods. The default skips a WPA3 network that accepts only
+ * hash-to-element.
+ */
 export const BOTH_SAE_METHODS = 'sae_pwe=2';
 
 export function wpaSupplicantConfig(wifi: SeedWifi): string {
@@ -53,7 +56,10 @@ export function wpaSupplicantConfig(wifi: SeedWifi): string {
   return header + wpaNetworkBlocks(wifi).join('');
 }
 
-/** A seed that is applied again must not drop the networks that an admin has set since. */
+/**
+ * Returns the configuration made from the seed file, plus the networks that an admin has set in `present`, so that
+ * applying the seed file again does not drop them.
+ */
 export function withAdminsNetworks(seeded: string, present: string): string {
   if (!present.startsWith(CHANGED_MARK)) return seeded;
   const kept = present.match(NETWORK_BLOCK)?.filter((block) => !seeded.includes(block)) ?? [];
@@ -61,8 +67,9 @@ export function withAdminsNetworks(seeded: string, present: string): string {
 }
 
 /**
- * Names and secrets are written in hexadecimal, because the format cannot escape quotes and `#`. WPA3 has a block of its own with
- * a lower priority: Raspberry Pi radios can fail at SAE on routers that offer both, and would never fall back to WPA2.
+ * Returns the wpa_supplicant `network` blocks for a Wi-Fi network. Names and secrets are in hexadecimal, because the
+ * format cannot escape quotes and `#`. WPA3 has its own block with a lower priority: Raspberry Pi radios can fail at
+ * SAE on routers that offer both, and would never fall back to WPA2.
  */
 export function wpaNetworkBlocks({ network, password, security }: SeedWifi): readonly string[] {
   const blocks: string[][] = [];

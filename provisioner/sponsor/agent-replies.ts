@@ -1,6 +1,6 @@
 /**
- * What an agent answers on its command line (`robonet … --json`), parsed as far as the provisioner needs it. Fields we do
- * not use are ignored, so that a newer agent can be talked to.
+ * Parses the output of `robonet … --json`, as far as the provisioner needs it. Unused fields are ignored, so that newer
+ * agents work too.
  */
 import * as z from 'zod';
 import type { CommandResult } from '#provisioner/ssh/session.ts';
@@ -47,7 +47,7 @@ export const nodesSchema = z.object({
   ),
 });
 
-/** A reply that was understood, or why not, in the agent's own words. */
+/** The result of an agent command: its parsed output, or the error that the agent reported. */
 export type Reply<Value> =
   | { readonly kind: 'reply'; readonly value: Value }
   | {
@@ -58,7 +58,10 @@ export type Reply<Value> =
       readonly retry: 'never' | 'later' | 'now' | null;
     };
 
-/** Judge the outcome of one `robonet … --json`. An exit code alone is not an error: `status` exits 1 for a member with problems. */
+/**
+ * Parses the result of a `robonet … --json` command. A non-zero exit code alone is not an error, because `status` exits
+ * 1 for a node with problems.
+ */
 export function readReply<Value>(result: CommandResult, schema: z.ZodType<Value>): Reply<Value> {
   const document = jsonOf(result.stdout) ?? jsonOf(result.stdout.trim().split('\n').at(-1));
   const error = errorSchema.safeParse(document);

@@ -19,7 +19,7 @@ import {
   type Reply,
 } from './agent-replies.ts';
 
-/** How long an invitation lives; the run itself takes about a minute. */
+/** How long an invitation is valid by default. Provisioning a host takes about a minute. */
 const invitationMsDefault = HOUR;
 
 type NodesReply = Reply<z.infer<typeof nodesSchema>>;
@@ -27,7 +27,7 @@ type NodesReply = Reply<z.infer<typeof nodesSchema>>;
 export class Sponsor {
   readonly where: string;
   readonly status: AgentStatus;
-  /** Its address for targets without multicast; null if it runs on this machine. */
+  /** The inviting node's address, for hosts without multicast; null if it runs on this machine. */
   readonly address: string | null;
   readonly port: number;
   readonly #session: Session;
@@ -45,7 +45,10 @@ export class Sponsor {
     this.#program = program;
   }
 
-  /** Opens the member behind `session`, which must have access to the agent's socket. Throws if that machine is not a member. */
+  /**
+   * Returns the sponsor for the node that `session` reaches. The session must have access to the agent's socket. Throws
+   * if that machine is not a member.
+   */
   static async at(
     session: Session,
     options: {
@@ -60,7 +63,7 @@ export class Sponsor {
       throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
     const reply = readReply(result, statusSchema);
     if (reply.kind === 'refused') {
-      // Only without a running agent is creating a mesh the way forward.
+      // Keep the default advice, to create a mesh, only if no agent is running or it gave no advice.
       const advice = reply.next === null || reply.code === 'RN-AGENT-001' ? {} : { next: reply.next };
       throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`, advice);
     }
@@ -76,7 +79,10 @@ export class Sponsor {
     return new Sponsor(session, program, reply.value, options.address ?? remote ?? null, Number(port));
   }
 
-  /** For hosts that a policy chose. They are not verified, and get rights only as they earn trust. */
+  /**
+   * Returns a copy of this sponsor for hosts that a policy chose instead of a person. Those hosts are not verified, and
+   * get rights only as they earn trust.
+   */
   unattended(): Sponsor {
     const sponsor = new Sponsor(this.#session, this.#program, this.status, this.address, this.port);
     sponsor.#isUnattended = true;
@@ -111,12 +117,15 @@ export class Sponsor {
     return reply.value;
   }
 
-  /** Best effort, because an unused invitation expires within the hour. */
+  /**
+   * Revokes an invitation, and returns whether that worked. A failure is tolerable, because an unused invitation
+   * expires.
+   */
   revoke(tokenId: string): Promise<boolean> {
     return this.#succeeds('invite', 'revoke', tokenId);
   }
 
-  /** Reports a card that could not be made. Returns false if that failed. */
+  /** Reports to the mesh that an SD card could not be made. Returns false if the report failed. */
   cardFailed(reason: string): Promise<boolean> {
     return this.#succeeds('invite', 'failed', reason);
   }
@@ -133,7 +142,7 @@ export class Sponsor {
     return (await this.nodes()).find((node) => node.fingerprint === fingerprint) ?? null;
   }
 
-  /** The members for an operator's context: this one, and those that it lists. */
+  /** Returns the nodes to save in an operator's context: the sponsor, and the other nodes that it lists. */
   async members(): Promise<readonly KnownMember[]> {
     const { self } = this.status;
     const reply = await this.#ask(['nodes'], nodesSchema).catch(() => undefined);
@@ -145,7 +154,7 @@ export class Sponsor {
     return [own, ...others].map(({ aid, name, address = null }) => ({ aid, name, address, establishment: null }));
   }
 
-  /** Vouch for the member with this fingerprint. Returns why that was refused, or null. */
+  /** Runs `node verify` for the node with this fingerprint. Returns why that was refused, or null on success. */
   async verify(fingerprint: string, signal?: AbortSignal): Promise<string | null> {
     if (this.#isUnattended) return 'it was adopted by policy';
     const reply = await this.#ask(
@@ -176,7 +185,10 @@ export class Sponsor {
     return reply?.kind === 'reply' ? reply.value.secrets.map(({ name }) => name) : null;
   }
 
-  /** A sentence about the member's data that may exist nowhere else. Null without any, and from an agent up to 0.3. */
+  /**
+   * Returns a warning about data that may exist only on this node. Null if there is none, or if the agent is release
+   * 0.3 or older.
+   */
   async onlyCopiesOn(aid: string, signal: AbortSignal): Promise<string | null> {
     const reply = await this.#ask(['node', 'close', aid, '--dry-run', '--if-copied'], z.unknown(), signal);
     return reply.kind === 'refused' && reply.code === 'RN-MEMBER-001' ? reply.message : null;
@@ -191,12 +203,13 @@ export class Sponsor {
         signal,
       ).catch((error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)));
     let reply = await ask();
-    // The user has read `onlyCopiesOn` before asking for this. An early agent does not know the flag.
+    // The user has already seen the warning of `onlyCopiesOn`. The first try omits `--yes`, which an early agent does
+    // not accept.
     if (reply?.kind === 'refused' && reply.code === 'RN-MEMBER-001') reply = await ask('--yes');
     return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 
-  /** What `restore` would do. Null unless the mesh knows the board. */
+  /** Returns the steps that `restore` would take, or null if the mesh does not recognise the node's hardware. */
   async planRestore(aid: string, signal: AbortSignal): Promise<readonly string[] | null> {
     const reply = await this.#ask(
       ['node', 'restore', aid, '--dry-run'],
@@ -206,17 +219,20 @@ export class Sponsor {
     return reply.kind === 'reply' ? reply.value.would : null;
   }
 
-  /** Gives a member the place of its former identity, which may copy much data. Returns what failed. */
+  /**
+   * Lets a reinstalled node take over from its former identity, which may copy much data. Returns a message for each
+   * part that failed.
+   */
   async restore(aid: string, signal: AbortSignal): Promise<readonly string[]> {
     const result = z.object({ failures: z.string().array().default([]) });
-    // Over SSH it may lack an admin's key, and wait for an approval that nobody sees.
+    // Limit the wait over SSH, where the command may lack an admin's key and wait for an approval that nobody sees.
     const timeoutMs = this.where === sessionHere().where ? DAY : undefined;
     const reply = await this.#ask(['node', 'restore', aid, '--yes'], result, signal, timeoutMs).catch(ignoreFault);
     if (reply === undefined) return ['It is not fully restored yet; `robonet status` offers the rest.'];
     return reply.kind === 'reply' ? reply.value.failures : [reply.message];
   }
 
-  /** One command at a time; hosts that ask meanwhile share the next one. */
+  /** Runs `robonet nodes`, one command at a time. Calls that arrive while a command runs share the next command. */
   #listNodes(): Promise<NodesReply> {
     this.#nextListing ??= this.#listing.then(() => {
       this.#nextListing = null;

@@ -14,9 +14,15 @@ export type RootAccess =
   | { readonly kind: 'sudo-password'; readonly password: string };
 
 const opening = 'robonet-gate-open';
-/** POSIX `read` consumes a pipe byte by byte, so everything after the marker reaches the program. */
+/**
+ * A script that discards stdin up to the marker `$1`, then runs the program. POSIX `read` consumes a pipe byte by byte,
+ * so everything after the marker reaches the program.
+ */
 const gate = `while IFS= read -r line; do [ "$line" = "$1" ] && break; done; shift; exec "$@"`;
-/** After a lost connection sudo would wait five minutes for a password, so it starts only once the empty line before the password has arrived. */
+/**
+ * A script that starts sudo only once the empty line before the password has arrived. After a lost connection, sudo
+ * would wait five minutes for a password.
+ */
 const porch = `timeout ${sudoPasswordSecondsMax} sh -c 'read -r line' && exec "$@"`;
 
 /** The same session, running commands as root. */
@@ -57,7 +63,10 @@ function throughSudo(command: Command, access: Exclude<RootAccess, { kind: 'is-r
   return { ...command, argv: ['sh', '-c', porch, 'sh', ...sudo, ...gated], stdin: withHead(head, command.stdin) };
 }
 
-/** `env` and a fixed PATH: sudo's secure_path may be missing, and the PATH of a log-in without a shell often lacks our folders. */
+/**
+ * Wraps a command so that it runs with a fixed PATH. sudo's secure_path may be missing, and a non-interactive login's
+ * PATH often lacks the agent's folder.
+ */
 function onPath(argv: readonly string[]): readonly string[] {
   return ['env', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', ...argv];
 }
@@ -75,7 +84,7 @@ function withHead(head: string, stdin: Command['stdin']): Uint8Array | Readable 
   return Buffer.concat([Buffer.from(head, 'utf8'), Buffer.from(stdin)]);
 }
 
-/** sudo's own refusals, told apart from the failures of the program behind it by their fixed beginnings. */
+/** Throws if sudo itself refused the command. Its fixed messages distinguish that from a failure of the program. */
 function refuseSudo(result: CommandResult, where: string): void {
   const text = result.stderr;
   checkSudoPolicy(text, where);

@@ -17,14 +17,14 @@ const socketVariable = 'ROBONET_ASKPASS_SOCKET';
 const tokenVariable = 'ROBONET_ASKPASS_TOKEN';
 
 export interface Askpass {
-  /** To add to the environment of `ssh`. */
+  /** The variables to add to the environment of `ssh`, so that it uses this helper. */
   readonly env: NodeJS.ProcessEnv;
   close(): void;
 }
 
 /** Serve prompts on a socket in the private `folder`. `answer` must not reject. */
 export async function serveAskpass(folder: string, answer: (prompt: string) => Promise<string>): Promise<Askpass> {
-  // A named pipe on Windows is not protected by the folder.
+  // The token authenticates the helper, because the folder does not protect a named pipe on Windows.
   const token = randomUUID();
   const server = createServer((socket) => {
     createInterface(socket)

@@ -1,6 +1,6 @@
 /**
- * A session through node-ssh. The order is fixed: TCP, key exchange, host key judged (`host-keys.ts`), only then a login. No
- * agent is forwarded, no terminal is requested, and the one string SSH carries is made by `quoting.ts`.
+ * An SSH session through node-ssh. The login starts only after the key exchange and the host-key check
+ * (`host-keys.ts`). It forwards no SSH agent and requests no terminal, and `quoting.ts` quotes every command.
  */
 import type { Socket } from 'node:net';
 import { NodeSSH } from 'node-ssh';
@@ -33,7 +33,10 @@ import { Stopwatch } from './stopwatch.ts';
 import { OutputCollector, pipeInput } from './streams.ts';
 import type { OfferedKeys, SecretSource, SshOptions } from './transport.ts';
 
-/** Connect and log in; every way this can fail is a fault of its own. */
+/**
+ * Connects, through any jump hosts, and logs in with the built-in client. Each kind of failure throws its own error
+ * code.
+ */
 export async function openBuiltin(route: Route, options: SshOptions, keys: OfferedKeys): Promise<SshSession> {
   const opened: SshConnection[] = [];
   try {

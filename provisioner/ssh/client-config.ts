@@ -27,7 +27,7 @@ const destinationKeywords = new Set(
 );
 const supportedMatch = /^(all|((host|originalhost|user|localuser)\s+\S+(\s+|$))+)$/i;
 
-/** Where and how to connect to a target. */
+/** Resolves a target's address, user, keys and jump hosts from `~/.ssh/config`, without running OpenSSH. */
 export function resolveWithoutOpenSsh(target: HostTarget, environment: ClientEnvironment, depth = 0): Route {
   const { home, override } = environment;
   const givenUser = target.user ?? override.user;
@@ -167,7 +167,9 @@ function collectLines(file: string, into: Lookup, depth: number): void {
   }
 }
 
-/** The library's own Match does not see the HostName that earlier lines set. */
+/**
+ * Whether the criteria of a `Match` line apply. The library's own check does not see a HostName that earlier lines set.
+ */
 function matches(criteria: string, { host, localUser, lines }: Lookup): boolean {
   const { hostname = host, user = localUser } = compute(lines, host);
   const subjects: Record<string, string> = {

@@ -31,7 +31,10 @@ export async function openSsh(route: Route, options: SshOptions): Promise<SshSes
   throw new TooManyAttempts(route);
 }
 
-/** sshd closes every login while its host boots (pam_nologin). */
+/**
+ * Opens the connection, and retries if the server closes it during the login, as sshd does while its host boots
+ * (pam_nologin).
+ */
 async function openRetrying(route: Route, options: SshOptions, keys: OfferedKeys): Promise<SshSession> {
   for (const delayMs of loginRetryDelaysMs) {
     try {
@@ -52,14 +55,18 @@ async function openTransport(route: Route, options: SshOptions, keys: OfferedKey
   try {
     return await openBuiltin(route, options, keys);
   } catch (error) {
-    // Only the server reveals that it needs an algorithm or Kerberos, which node-ssh lacks.
+    // Fall back to OpenSSH. Only the server's reply reveals that it needs an algorithm or Kerberos, which node-ssh
+    // lacks.
     if (call !== undefined && isFault(error) && /no matching|GSSAPI/.test(error.message))
       return openOpenSsh(route, call, options, keys);
     throw error;
   }
 }
 
-/** A sponsor's connection serves every host of a run, and sshd refuses channels beyond MaxSessions. */
+/**
+ * Limits how many commands run at once on a session, and queues the rest. The inviting node's connection serves every
+ * host of a run, and sshd refuses channels beyond MaxSessions.
+ */
 function withCommandQueue(session: SshSession): SshSession {
   const waiting: (() => void)[] = [];
   let running = 0;

@@ -6,7 +6,7 @@ import { connectTimeoutMs } from './limits.ts';
 import type { Route } from './route.ts';
 import type { SshOptions } from './transport.ts';
 
-/** Connect, or say why the host is unreachable. */
+/** Opens the TCP connection, or throws an error that explains why the host is unreachable. */
 export async function dial(route: Route, options: SshOptions): Promise<Socket> {
   const timeoutMs = options.connectTimeoutMs ?? connectTimeoutMs;
   const where =
@@ -14,7 +14,7 @@ export async function dial(route: Route, options: SshOptions): Promise<Socket> {
       ? `${route.name} port ${route.port}`
       : `${route.name} (${route.address} port ${route.port})`;
   const ended = new AbortController();
-  // Removed once connected, because the rollback after an interrupt needs the connection.
+  // This listener is removed once connected, because the rollback after an interrupt needs the connection.
   const onAbort = (): void => ended.abort(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
   const onTimeout = (): void =>
     ended.abort(

@@ -1,6 +1,6 @@
 /**
- * A session on this very machine: the sponsor's local agent, and the executor's tests. Programs are started from argv
- * directly; no shell is involved unless the command says so itself.
+ * A session that runs commands on this machine, such as those for the local agent. Programs are started directly from
+ * argv, without a shell.
  */
 import { spawn } from 'node:child_process';
 import { Fault } from '#core/errors/fault.ts';

@@ -20,7 +20,10 @@ import {
 } from './known-hosts.ts';
 import { knownHostsBytesMax } from './limits.ts';
 
-/** `ask` needs a person; `accept-new` records unknown keys and says so; `strict` takes known keys only. */
+/**
+ * How an unknown host key is treated: `ask` prompts the user, `accept-new` records and prints it, and `strict` refuses
+ * it.
+ */
 export type HostKeyMode = 'strict' | 'accept-new' | 'ask';
 
 /** An unknown host key, as shown to the user. */
@@ -36,9 +39,9 @@ export interface NewHostKey {
 
 export interface HostKeyPolicy {
   readonly mode: HostKeyMode;
-  /** Files read; the first is the one written to. */
+  /** The known_hosts files to read. New keys are written to the first. */
   readonly files: readonly string[];
-  /** Only called in mode `ask`. */
+  /** Asks the user whether to trust an unknown key. Called only in mode `ask`. */
   readonly confirm: (key: NewHostKey) => Promise<boolean>;
   /** Called for every key before a login is tried, so that it can be shown. */
   readonly onKey?: (key: NewHostKey, status: 'known' | 'accepted') => void;
@@ -64,26 +67,32 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
 
 /** The names of a host that known_hosts may use. */
 interface KeyOwner {
-  /** As the user named it. */
+  /** The host's name as the user typed it. */
   readonly host: string;
   /** HostName of the SSH configuration. */
   readonly hostName?: string;
   readonly address: string;
   readonly port: number;
-  /** HostKeyAlias. */
+  /** The HostKeyAlias of the SSH configuration, which replaces all other names. */
   readonly alias?: string | undefined;
 }
 
 type Names = readonly [string, ...string[]];
 
-/** OpenSSH's name first, then the name as typed (release 0.1.0 recorded that one), then the IP address. */
+/**
+ * Returns the names under which known_hosts may record a host: OpenSSH's name first, then the name as typed (release
+ * 0.1.0 recorded that name), then the IP address.
+ */
 export function hostKeyNames({ host, hostName = host, address, port, alias }: KeyOwner): Names {
   return alias === undefined
     ? [knownHostsName(hostName, port), knownHostsName(host, port), knownHostsName(address, port)]
     : [alias.toLowerCase()];
 }
 
-/** The first name with a recorded key. It alone decides, or a name that now leads to another known machine would pass. */
+/**
+ * Returns the first of `names` that has a recorded key, or else the first name. Only that name is checked; otherwise a
+ * name that now leads to another known machine would pass.
+ */
 export function recordedName(entries: readonly KnownHost[], names: Names): string {
   return names.find((name) => keysOf(entries, name).length > 0) ?? names[0];
 }
@@ -92,7 +101,10 @@ function keysOf(entries: readonly KnownHost[], name: string): readonly KnownHost
   return entries.filter((entry) => entry.marker === 'none' && matchesHosts(entry.hosts, name));
 }
 
-/** Resolves when the key may be trusted; throws the fault that ends the connection otherwise. */
+/**
+ * Resolves if the host key is known or gets accepted, and records a newly accepted key. Otherwise throws, which ends
+ * the connection.
+ */
 export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob: Uint8Array): Promise<void> {
   const { host, address, port } = target;
   const shown: NewHostKey = {
@@ -129,7 +141,10 @@ export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob
   policy.onKey?.(shown, 'accepted');
 }
 
-/** The commands that remove a host's old keys, in double quotes so that they also work on Windows. */
+/**
+ * Returns advice with the commands that remove a host's old keys. They use double quotes, so that they also work on
+ * Windows.
+ */
 export function removeKeysAdvice(stale: readonly { readonly file: string; readonly name: string }[]): string {
   const commands = new Set(stale.map(({ file, name }) => `\`ssh-keygen -f "${file}" -R "${name}"\``));
   return `If the host was reinstalled, remove its old key with ${[...commands].join(' and ')} and run again; there is no option that skips this check.`;
@@ -159,7 +174,10 @@ function recorded(entry: KnownHost): string {
   return `${entry.keyType} ${keyFingerprint(Buffer.from(entry.key, 'base64'))}`;
 }
 
-/** Host-key algorithms to ask for, those already recorded first, so that a known host is recognised whatever it prefers. */
+/**
+ * Returns the host-key algorithms to offer, with those of the recorded keys first, so that a known host is recognised
+ * whichever algorithm it prefers.
+ */
 export function preferredKeyTypes(entries: readonly KnownHost[], names: readonly string[]): readonly string[] {
   const recordedTypes = new Set(names.flatMap((name) => keysOf(entries, name)).map((entry) => entry.keyType));
   const algorithms = [

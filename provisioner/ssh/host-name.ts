@@ -4,13 +4,13 @@
  */
 import { isIPv6 } from 'node:net';
 
-/** A parsed host target; `null` means not given. */
+/** A parsed `user@host:port`. The user and the port are null if they were not given. */
 export interface HostTarget {
   readonly host: string;
   readonly user: string | null;
   readonly port: number | null;
   readonly identityFiles?: readonly string[];
-  /** `Keyword=value`, as for `ssh -o`. */
+  /** Extra SSH options, each as `Keyword=value` for `ssh -o`. */
   readonly sshOptions?: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export function userProblem(text: string): string | null {
   return /^[A-Za-z0-9_.][A-Za-z0-9_.@\\-]{0,63}\$?$/.test(text) ? null : 'is not a user name';
 }
 
-/** Parse what the person typed; a sentence fragment when it cannot be used. */
+/** Parses `[user@]host[:port]`. For invalid text, returns the problem as a sentence fragment. */
 export function parseHostTarget(
   text: string,
 ): { readonly kind: 'target'; readonly target: HostTarget } | { readonly kind: 'problem'; readonly why: string } {

@@ -32,7 +32,10 @@ export async function readIdentity(file: string): Promise<Identity> {
     : { kind: 'invalid', why: `${file} is not a private key that can be used` };
 }
 
-/** The agent at `socket`, offering the keys of `files` first, or with `only` no others (IdentitiesOnly). */
+/**
+ * Returns a client for the SSH agent at `socket` that offers the keys of `files` first. With `only`, it offers no other
+ * keys (IdentitiesOnly).
+ */
 export async function keyAgent(socket: string, files: readonly string[], only: boolean): Promise<BaseAgent> {
   const identities = await Promise.all(files.flatMap((file) => [file, `${file}.pub`]).map(readIdentity));
   const named = identities.flatMap((identity) => ('key' in identity ? [identity.key.getPublicSSH()] : []));
@@ -49,7 +52,7 @@ export async function keyAgent(socket: string, files: readonly string[], only: b
   return agent;
 }
 
-/** Null when no agent answers. */
+/** Returns the number of keys in the SSH agent at `socket`, or null if no agent responds. */
 export function countAgentKeys(socket: string): Promise<number | null> {
   return new Promise((resolve) => {
     setTimeout(resolve, connectTimeoutMs, null).unref();

@@ -1,14 +1,14 @@
 /**
- * OpenSSH's known_hosts format, read and judged (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"): plain, wildcard, negated and
- * hashed (`|1|`) names, `[host]:port`, `@revoked` and `@cert-authority`. Pure: text in, verdict out. It never writes,
- * and it never says "fine" about a key it has not found.
+ * Parses OpenSSH's known_hosts format and checks keys against it (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"): plain,
+ * wildcard, negated and hashed (`|1|`) names, `[host]:port`, `@revoked` and `@cert-authority`. Pure. A key that is not
+ * recorded is never reported as known.
  */
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 
-/** One usable line. */
+/** One valid line of a known_hosts file. */
 export interface KnownHost {
   readonly file: string;
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly marker: 'none' | 'revoked' | 'cert-authority';
   /** The host field as written. */
@@ -18,7 +18,7 @@ export interface KnownHost {
   readonly key: string;
 }
 
-/** What known_hosts says about a key shown by a host. */
+/** The result of checking a host's key against known_hosts. */
 export type HostKeyVerdict =
   | { readonly kind: 'known'; readonly entry: KnownHost }
   /** Nothing is recorded for this host, or only keys of other types (then `others` is not empty). */
@@ -26,7 +26,7 @@ export type HostKeyVerdict =
   | { readonly kind: 'changed'; readonly entry: KnownHost }
   | { readonly kind: 'revoked'; readonly entry: KnownHost };
 
-/** Parse one file; lines that mean nothing are skipped, as ssh does. */
+/** Parses a known_hosts file. Malformed lines are skipped, as ssh does. */
 export function parseKnownHosts(text: string, file: string): readonly KnownHost[] {
   const found: KnownHost[] = [];
   for (const [index, raw] of text.split('\n').entries()) {
@@ -68,12 +68,12 @@ export function keyTypeOf(blob: Uint8Array): string | null {
   return Buffer.from(blob.subarray(4, 4 + length)).toString('latin1');
 }
 
-/** `SHA256:…`, the form `ssh-keygen -l` prints. */
+/** Returns a key's fingerprint as `SHA256:…`, the form that `ssh-keygen -l` prints. */
 export function keyFingerprint(blob: Uint8Array): string {
   return `SHA256:${createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')}`;
 }
 
-/** Judge the key a host shows. Any of `names` (alias, address) may be the one recorded. */
+/** Checks a host's key against the entries that match any of `names`, such as its alias or address. */
 export function judgeHostKey(
   entries: readonly KnownHost[],
   names: readonly string[],
@@ -82,7 +82,7 @@ export function judgeHostKey(
   const key = Buffer.from(blob).toString('base64');
   const type = keyTypeOf(blob);
   const about = entries.filter((entry) => names.some((name) => matchesHosts(entry.hosts, name)));
-  // A revoked key is refused wherever it is met, whatever name the line carries it under matches here.
+  // A revocation under any of the names takes precedence over an entry that trusts the key.
   const revoked = about.find((entry) => entry.marker === 'revoked' && entry.key === key);
   if (revoked !== undefined) return { kind: 'revoked', entry: revoked };
   const plain = about.filter((entry) => entry.marker === 'none');
@@ -99,7 +99,7 @@ export function knownHostsLine(name: string, blob: Uint8Array, hashed: boolean):
   return `${hosts} ${keyTypeOf(blob) ?? 'unknown'} ${Buffer.from(blob).toString('base64')}\n`;
 }
 
-/** `|1|salt|hmac`, as `HashKnownHosts yes` writes it. */
+/** Hashes a host name to `|1|salt|hmac`, as `HashKnownHosts yes` writes it. */
 export function hashName(name: string, salt: Uint8Array): string {
   return `|1|${Buffer.from(salt).toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }
@@ -110,7 +110,10 @@ function matchesHashed(hosts: string, name: string): boolean {
   return createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === digest;
 }
 
-/** `*` any run, `?` one character; without backtracking surprises (patterns come from the user's own file). */
+/**
+ * Matches a name against a pattern from the user's own file, in which `*` is any text and `?` is one character. It
+ * avoids exponential backtracking.
+ */
 function matchesPattern(pattern: string, name: string): boolean {
   let star = -1;
   let resume = 0;

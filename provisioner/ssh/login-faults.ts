@@ -22,14 +22,14 @@ export function demandsNewPassword(text: string): boolean {
   );
 }
 
-/** The account works again once its password has been changed at a terminal. */
+/** Returns the error for an expired password, which the user must change at a terminal. */
 export function expiredPassword(route: Route): Fault {
   return new Fault('RN-PROV-038', `the password of "${route.user}" on ${route.name} has expired`, {
     next: `Set a new password by logging in once with \`ssh ${route.port === 22 ? '' : `-p ${route.port} `}${route.user}@${route.name}\`, then run again.`,
   });
 }
 
-/** @param methods the authentication methods that the server accepts */
+/** Returns the error for a refused login. `methods` are the authentication methods that the server accepts. */
 export function loginRefused(
   route: Pick<Route, 'name' | 'user'>,
   details: readonly string[],
@@ -48,7 +48,7 @@ export function loginRefused(
   );
 }
 
-/** The login shell ended without starting the command. */
+/** Returns the error for a login shell that ended without starting the command. */
 export function commandNotStarted(route: Route, what: string, output: string, end: number | string | null): Fault {
   if (demandsNewPassword(output)) return expiredPassword(route);
   const said =

@@ -18,7 +18,7 @@ import { demandsNewPassword, expiredPassword, loginRefused } from './login-fault
 import type { Route } from './route.ts';
 import type { OfferedKeys, SecretSource } from './transport.ts';
 
-/** What was tried, for the message when nothing worked. */
+/** The credentials that a login tried or skipped, for the error message if it fails. */
 export interface LoginRecord {
   readonly tried: string[];
   readonly remarks: string[];
@@ -31,13 +31,13 @@ interface Login {
   readonly secrets: SecretSource;
   readonly keys: OfferedKeys;
   readonly record: LoginRecord;
-  /** Ends the connection; ssh2's callbacks cannot throw. */
+  /** Ends the connection with this error. It is needed because ssh2's callbacks cannot throw. */
   readonly fail: (fault: Fault) => void;
 }
 
 type Attempts = AsyncGenerator<readonly [method: AnyAuthMethod, label: string | null], void>;
 
-/** The handler that ssh2 asks for the next attempt. */
+/** Returns the handler that ssh2 calls to get each authentication attempt. */
 export function loginHandler(login: Login): AuthHandlerMiddleware {
   const { record } = login;
   const attempts = loginAttempts(login);
@@ -63,7 +63,7 @@ function abort({ route, fail }: Login, error: unknown): void {
   );
 }
 
-/** ssh2 takes `false` for "no more methods"; its type declarations do not know that. */
+/** Signals to ssh2 that no methods are left. ssh2 takes `false` for that, which its type declarations omit. */
 function giveUp(next: NextAuthHandler): void {
   (next as unknown as (method: false) => void)(false);
 }
@@ -89,7 +89,10 @@ async function* loginAttempts(login: Login): Attempts {
     record.remarks.push('GSSAPI needs OpenSSH');
 }
 
-/** Locked keys come last, because the agent usually holds them already. */
+/**
+ * Yields the login attempts with keys. Keys with a passphrase come last, because the SSH agent usually holds them
+ * already.
+ */
 async function* keyAttempts({ route, secrets, keys, record }: Login): Attempts {
   const { user: username, identityFiles, agentSocket } = route;
   const agent =
@@ -116,7 +119,10 @@ async function* keyAttempts({ route, secrets, keys, record }: Login): Attempts {
   }
 }
 
-/** PAM may ask for the password in any language, so every hidden prompt gets it unless it names a second factor. */
+/**
+ * Returns a keyboard-interactive login attempt. PAM may ask for the password in any language, so every hidden prompt
+ * gets it unless the prompt names a second factor.
+ */
 function keyboard(login: Login, attempt: number): KeyboardInteractiveAuthMethod {
   const { route, secrets, record } = login;
   const answer = async (prompt: string, visible: boolean): Promise<string> => {

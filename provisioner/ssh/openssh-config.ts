@@ -32,7 +32,7 @@ export class OpenSshConfig {
     this.#env = env;
   }
 
-  /** Null when `ssh` is not installed. */
+  /** Resolves the target with `ssh -G`. Returns null if `ssh` is not installed. */
   async resolve(target: HostTarget): Promise<(Route & { readonly openSsh: OpenSshCall }) | null> {
     const { home, agentSocket } = this.#client;
     const words = this.#arguments(target);
@@ -126,7 +126,10 @@ function parseSettings(text: string): Settings {
   return settings;
 }
 
-/** `ssh -G` prints paths unquoted, so a space separates two only where an absolute path follows. */
+/**
+ * Splits a list of paths from `ssh -G`. They are printed unquoted, so a space separates two paths only where an
+ * absolute path follows.
+ */
 function splitPaths(value = 'none'): readonly string[] {
   return value === 'none' ? [] : value.split(/ (?=[/~]|[A-Za-z]:|__PROGRAMDATA__)/);
 }

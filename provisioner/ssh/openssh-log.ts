@@ -29,7 +29,7 @@ export function messagesIn(log: string): string {
     .slice(0, 400);
 }
 
-/** Why `ssh` ended before the first command started. */
+/** Returns the error that explains, from the debug log, why `ssh` ended before the first command started. */
 export function loginFaultIn(
   log: string,
   route: Route,
@@ -69,7 +69,10 @@ export function loginFaultIn(
   );
 }
 
-/** OpenSSH skips a private key that others can read; this names it when the login then fails. */
+/**
+ * Adds to a refused login's error the private key that OpenSSH skipped because other users can read it, if the log
+ * names one.
+ */
 export function withKeyPermissions(fault: Fault, log: string): Fault {
   const file = /Permissions \S* ?for '(.+)' are too open/.exec(log)?.[1];
   if (file === undefined || fault.code !== 'RN-PROV-006') return fault;

@@ -18,12 +18,18 @@ export class OpenSshPrompts {
     this.#options = options;
   }
 
-  /** Without multiplexing every command logs in again, with the passwords that worked. */
+  /**
+   * Marks the first login as complete. Without multiplexing every command logs in again, and reuses the passwords that
+   * worked.
+   */
   loggedIn(): void {
     this.#loggedIn = true;
   }
 
-  /** Throws when the login cannot go on; `ssh` would send an empty password instead. */
+  /**
+   * Returns the reply to a prompt of `ssh`. Throws if the login cannot continue, because `ssh` would otherwise send an
+   * empty password.
+   */
   async answer(prompt: string): Promise<string> {
     const attempt = this.#loggedIn ? 1 : (this.#attempts.get(prompt) ?? 0) + 1;
     this.#attempts.set(prompt, attempt);

@@ -253,7 +253,7 @@ class Connection {
     return Promise.race([this.#ended.promise.then(() => true), wait(exitGraceMs, false)]);
   }
 
-  /** Detached, so that Ctrl-C leaves the connection open for the rollback. */
+  /** Starts `ssh` in its own process group, so that Ctrl-C leaves the connection open for the rollback. */
   #spawn(words: readonly string[], argv: readonly string[]): ChildProcessWithoutNullStreams {
     const env = { ...this.#call.env, ...this.#askpass?.env };
     const child = spawn('ssh', ['-T', ...words, '--', this.#route.name, remoteLine(argv)], {

@@ -6,7 +6,7 @@ import { assert } from '#core/errors/assert.ts';
 
 const plain = /^[A-Za-z0-9_@%+:,./-]+$/;
 
-/** One argument as one shell word, whatever it contains (except NUL, which no argument can contain). */
+/** Quotes an argument as one shell word. It may contain any character except NUL. */
 export function quoteWord(word: string): string {
   assert(!word.includes('\0'), 'an argument contains no NUL');
   if (plain.test(word)) return word;

@@ -6,7 +6,9 @@
 import { assert } from '#core/errors/assert.ts';
 import { quoteArgv } from './quoting.ts';
 
-/** Printed on a line of its own right before the command starts. */
+/**
+ * The line that the host prints just before the command starts, to separate login messages from the command's output.
+ */
 export const beginMark = 'robonet-command-begins-here';
 /** How much of the login's output is kept, for the error if the command does not start. */
 const noiseBytesMax = 400;
@@ -27,7 +29,10 @@ export function remoteLine(argv: readonly string[]): string {
   return line;
 }
 
-/** Splits what came back into the login's noise and the command's output; feed it chunk by chunk. */
+/**
+ * Separates a stream at `beginMark` into the login's messages and the command's output, which is passed on. Call `add`
+ * with each chunk.
+ */
 export class AfterMark {
   readonly #into: (chunk: Buffer) => void;
   #begun = false;

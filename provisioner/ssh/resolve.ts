@@ -52,7 +52,10 @@ export class RouteResolver {
     return route;
   }
 
-  /** A missing key in the SSH configuration is normal; on the command line or in an inventory it is a mistake. */
+  /**
+   * Throws if a key file from the command line or an inventory is missing or invalid. Keys in the SSH configuration are
+   * not checked, because a missing key is normal there.
+   */
   async #checkIdentities(target: HostTarget): Promise<void> {
     for (const file of [...(target.identityFiles ?? []), ...this.#client.override.identityFiles]) {
       if (file.includes('%')) continue;

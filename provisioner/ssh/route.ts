@@ -19,18 +19,18 @@ export interface Route {
   readonly address: string;
   readonly port: number;
   readonly user: string;
-  /** Tried in this order; missing files are skipped. */
+  /** The key files, in the order in which they are tried. Missing files are skipped. */
   readonly identityFiles: readonly string[];
-  /** The user chose the keys, so they are offered before the agent's. */
+  /** Whether the user chose the key files. If so, they are offered before the SSH agent's keys. */
   readonly identitiesNamed: boolean;
   readonly identitiesOnly: boolean;
   readonly agentSocket: string | null;
-  /** New keys are written to the first. */
+  /** The known_hosts files. New host keys are written to the first. */
   readonly knownHostsFiles: readonly string[];
   readonly hostKeyAlias?: string | undefined;
   /** Jump hosts for the built-in client, nearest first. */
   readonly jumps: readonly Route[];
-  /** Absent when OpenSSH is not installed or not wanted. */
+  /** How to connect with OpenSSH. Absent if OpenSSH is not installed, or with `--transport builtin`. */
   readonly openSsh?: OpenSshCall;
 }
 
@@ -39,7 +39,7 @@ export interface ClientEnvironment {
   readonly home: string;
   readonly user: string;
   readonly agentSocket: string | null;
-  /** These take precedence over the configuration. */
+  /** The login options from the command line, which take precedence over the SSH configuration. */
   readonly override: {
     readonly user: string | null;
     readonly port: number | null;

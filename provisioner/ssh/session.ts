@@ -6,17 +6,17 @@ import type { Readable } from 'node:stream';
 
 export interface Command {
   readonly argv: readonly string[];
-  /** Given to the program in full, then its input is closed. Secrets go here, never into `argv`. */
+  /** The program's whole input, which is closed afterwards. Secrets go here, never into `argv`. */
   readonly stdin?: Uint8Array | string | Readable;
   readonly timeoutMs?: number;
-  /** More output than this (each of stdout, stderr) is cut off; the program is not disturbed. */
+  /** The most bytes kept of stdout, and of stderr. Further output is dropped, and the program keeps running. */
   readonly outputBytesMax?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** How it ended; a program that ran and failed is an outcome, not a fault. */
+/** How a command ended. A program that ran and failed gives this result, not an exception. */
 export interface CommandResult {
-  /** Null when a signal ended it. */
+  /** The program's exit code; null if a signal ended it. */
   readonly exitCode: number | null;
   readonly signal: string | null;
   readonly stdout: string;
@@ -25,13 +25,13 @@ export interface CommandResult {
 
 /** A machine on which commands run. Throws RN-PROV-008 if the connection is lost, and RN-PROV-009 on a timeout. */
 export interface Session {
-  /** For messages: `this machine`, `pi@192.168.1.20`. */
+  /** The machine's name for messages, such as `this machine` or `pi@192.168.1.20`. */
   readonly where: string;
   run(command: Command): Promise<CommandResult>;
   close(): Promise<void>;
 }
 
-/** A session that also knows which address it really reached. */
+/** A session over SSH, with the IP addresses of both ends. */
 export interface SshSession extends Session {
   readonly address: string;
   /** Our own address as the target sees it; null behind a jump host. */

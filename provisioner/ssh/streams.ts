@@ -2,7 +2,9 @@
 import { Readable, type Writable } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 
-/** Keeps the first `bytesMax` bytes and counts the rest, so that a chatty program cannot fill our memory. */
+/**
+ * Keeps the first `bytesMax` bytes of a program's output and drops the rest, so that the output cannot fill the memory.
+ */
 export class OutputCollector {
   readonly #bytesMax: number;
   readonly #chunks: Buffer[] = [];
@@ -26,8 +28,8 @@ export class OutputCollector {
 }
 
 /**
- * Write all of `input`, then end. A program that stops reading early (EPIPE) is judged by its exit code, not by us;
- * an input that cannot be read is reported through `onFault`.
+ * Writes all of `input` to a program, then closes the stream. If the program stops reading early (EPIPE), its exit code
+ * decides the result. An unreadable input is reported through `onFault`.
  */
 export function pipeInput(
   input: Uint8Array | string | Readable | undefined,

@@ -4,10 +4,10 @@ import type { Route } from './route.ts';
 
 /** Where secrets come from; null means that none is available. */
 export interface SecretSource {
-  /** Called again with `attempt` 2, 3 … after a refusal. */
+  /** Returns an account's password. It is called again with `attempt` 2, 3, … after a refusal. */
   readonly password: (account: Pick<Route, 'name' | 'user'>, attempt: number) => Promise<string | null>;
   readonly passphrase: (file: string) => Promise<string | null>;
-  /** Any other prompt, such as a one-time code or a PIN. */
+  /** Returns the reply to any other prompt, such as a one-time code or a PIN. */
   readonly challenge: (prompt: string) => Promise<string | null>;
 }
 

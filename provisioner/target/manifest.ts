@@ -8,7 +8,7 @@ import { jsonOf } from '#core/bytes/json.ts';
 const manifestSchema = z.object({
   v: z.literal(1),
   state: z.enum(['begun', 'complete']),
-  /** The name the host was colonized under. */
+  /** The name under which the host was provisioned. */
   label: z.string().max(253),
   agentSha256: z.string().regex(/^[0-9a-f]{64}$/),
   meshId: z.string().max(128).nullable(),
@@ -19,7 +19,7 @@ const manifestSchema = z.object({
 
 export type Manifest = z.infer<typeof manifestSchema>;
 
-/** Null for anything that is not a manifest of ours. */
+/** Parses a manifest. Returns null if the text is not a valid manifest. */
 export function parseManifest(text: string): Manifest | null {
   const parsed = manifestSchema.safeParse(jsonOf(text));
   return parsed.success ? parsed.data : null;

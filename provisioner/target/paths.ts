@@ -7,13 +7,19 @@ export const agentCommand = 'robonet';
 /** The executable and unit that the Debian package owns. */
 export const packagedExecutablePath = '/usr/bin/robonet';
 export const packagedUnitPath = '/usr/lib/systemd/system/robonet.service';
-/** The agent's state; the manifest lies in it. */
+/** The agent's state folder, which also holds the manifest. */
 export const stateDir = '/var/lib/robonet';
-/** In the state folder: compressed agents, with which a node provisions others. */
+/**
+ * The name of the folder, inside the state folder, that holds the compressed agents with which a node provisions other
+ * machines.
+ */
 export const agentsFolderName = 'agents';
-/** What a colonization created, for undo. */
+/** The path of the manifest, which lists what provisioning created, so that it can be undone. */
 export const manifestPath = `${stateDir}/provisioned.json`;
-/** Beside the executable, because only a rename within one file system is atomic. */
+/**
+ * The start of a staging folder's path. It is beside the executable, because only a rename within one file system is
+ * atomic.
+ */
 export const stagingPrefix = '/usr/local/bin/.robonet-staging.';
 /** Everything an installation may create; the inspection notes which of them were there before. */
 export const touchedPaths = [
@@ -27,7 +33,7 @@ export const touchedPaths = [
   '/var/log/robonet.log',
 ] as const;
 
-/** What containers wrote outside their volumes. An undo keeps it. */
+/** The folder with the files that containers wrote outside their volumes. `provision --undo` keeps it. */
 export const containerData = '/var/lib/robonet-containers';
 
 /** Where the agent mounts the file system of its replicated volumes. */

@@ -59,7 +59,7 @@ export async function leaveMesh(
   }
   const status = await ask(['status'], membersSchema);
   if (status.kind === 'refused') {
-    // Without an executable this is the rest of an interrupted undo.
+    // A missing executable means that an earlier undo was interrupted.
     if (force || agent.sha256 === null) return cannotLeave(status.message);
     throw new Fault('RN-PROV-080', `${hostname} may be a voter, and its agent does not answer: ${status.message}`);
   }

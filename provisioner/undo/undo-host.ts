@@ -18,7 +18,10 @@ import { leaveMesh } from './leave.ts';
 export interface UndoOptions {
   readonly dryRun: boolean;
   readonly force: boolean;
-  /** Shared by the hosts of a run: they leave one at a time, so that no vote is handed to a node that is leaving. */
+  /**
+   * A queue shared by the hosts of a run. They leave one at a time, so that no vote is handed to a node that is
+   * leaving.
+   */
   readonly inTurn: SerialQueue;
   readonly report: (host: FleetHost, news: HostEvent) => void;
   readonly signal: AbortSignal;
@@ -29,7 +32,10 @@ const uninstallTimeoutMs = 90_000;
 /** Folders that provisioning may create but does not own. They are kept if they are not empty. */
 const sharedFolders: readonly string[] = ['/usr/local/bin', '/etc/robonet'];
 
-/** `$1…` the paths. Deepest first; a shared folder goes only when it is empty. Prints what is left of the paths, and what keeps a shared folder. */
+/**
+ * A script that removes the paths in its arguments, which must come deepest first. A shared folder is removed only if
+ * it is empty. It prints the paths that remain, and the files that remain in /etc/robonet.
+ */
 const removeScript = `
 for path in "$@"; do
   case $path in ${sharedFolders.join('|')}) rmdir "$path" 2>/dev/null ;; *) rm -rf "$path" ;; esac
@@ -41,18 +47,21 @@ done
 exit 0
 `;
 
-/** The mount would keep deleted volumes readable, and a later installation could not use its own. */
+/**
+ * A script that unmounts the volume pool. The mount would keep deleted volumes readable, and a later installation could
+ * not use its own.
+ */
 const unmountScript = `! mountpoint -q ${volumePool} || umount --lazy ${volumePool}`;
 
 /** Prints the folder of each app that has files outside its volumes. */
 const containerDataScript = `for app in ${containerData}/*; do [ -z "$(find "$app" -type f 2>/dev/null | head -1)" ] || echo "$app"; done`;
 
-/** What will be removed, in order; pure, so that `--dry-run` shows exactly this. */
+/** Returns the paths to remove, deepest first. It is pure, so that `--dry-run` shows exactly this list. */
 export function undoPaths(manifest: Manifest): readonly string[] {
   return [...manifest.created].sort((a, b) => b.length - a.length || (a < b ? -1 : 1));
 }
 
-/** Undo on one host; faults become its outcome. */
+/** Undoes the provisioning of one host, and returns a failure as its outcome instead of throwing. */
 export async function undoHost(host: FleetHost, options: UndoOptions): Promise<HostOutcome> {
   const began = performance.now();
   let session: SshSession | null = null;
@@ -121,7 +130,7 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
 
 async function uninstall(host: FleetHost, root: Session, manifest: Manifest): Promise<void> {
   if (!manifest.installedService) return;
-  // Without --purge: its own state is on the manifest, and the configuration is the owner's.
+  // Omit --purge: the manifest already lists the agent's state, and the configuration belongs to the owner.
   const result = await root.run({
     argv: [agentCommand, 'agent', 'uninstall', '--json'],
     timeoutMs: uninstallTimeoutMs,

@@ -1,4 +1,6 @@
-/** An undo deletes the agent's state folder, and with it the volumes that the node holds. */
+/**
+ * Checks that an undo loses no data. It deletes the agent's state folder, and with it the volumes that the node holds.
+ */
 import * as z from 'zod';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -8,16 +10,25 @@ export const volumeListSchema = z.object({
   volumes: z.array(z.object({ service: z.string(), name: z.string(), holder: z.string() })),
 });
 
-/** The agent's own check, which also covers stored files and a node that has left its mesh. */
+/**
+ * The agent command that checks for data with no other copy. It also covers stored files, and a node that has left its
+ * mesh.
+ */
 export const PURGE_CHECK = ['agent', 'uninstall', '--dry-run', '--purge', '--if-copied'] as const;
 
-/** Null also for an agent up to 0.3, which lacks that check. */
+/**
+ * Returns an error if the agent replied that it has the only copy of some data. Otherwise null, also for an agent up to
+ * 0.3, which lacks that check.
+ */
 export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
   const hasOnlyCopies = reply.kind === 'refused' && reply.code === 'RN-MEMBER-001';
   return hasOnlyCopies ? new Fault('RN-PROV-082', printable(reply.message)) : null;
 }
 
-/** Null if the node is known to hold none. A standby may lack the holder's latest writes, so a copy is not enough. */
+/**
+ * Returns an error unless the node is known to hold no volumes. A standby may lack the holder's latest writes, so a
+ * copy is not enough.
+ */
 export function volumesFault(node: string, reply: Reply<z.infer<typeof volumeListSchema>>): Fault | null {
   if (reply.kind === 'refused') {
     // Version 0.1 has no volumes, and no such command.

@@ -1,4 +1,7 @@
-/** Stores the appliance's memory as one file. A damaged file is discarded, because the next scan rebuilds it. */
+/**
+ * Stores the machines that `provision --watch` remembers in one file. A damaged file is discarded, because the next
+ * scan rebuilds it.
+ */
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
@@ -21,7 +24,7 @@ const fileSchema = z.object({
   ),
 });
 
-/** Null if the file cannot be parsed. */
+/** Reads the remembered machines. Returns an empty map if the file is missing, and null if it cannot be parsed. */
 export function readMemory(path: string): Memory | null {
   const bytes = readWholeFile(path, MEMORY_BYTES_MAX);
   if (bytes === undefined) return new Map();

@@ -1,6 +1,6 @@
 /**
- * What an appliance remembers about the machines on its LAN, so that it backs off from failures and does not provision a member that a user removed. It uses
- * the wall clock, because it outlives restarts.
+ * What `provision --watch` remembers about the machines on its LAN, so that it backs off from failures and does not
+ * provision a node that a user removed. It uses the wall clock, because the data outlives restarts.
  */
 import type { Fault } from '#core/errors/fault.ts';
 import { backoffMs } from '#core/time/backoff.ts';
@@ -12,10 +12,10 @@ export interface Remembered {
   readonly key: string;
   readonly seenAt: number;
   readonly wasMember: boolean;
-  /** Its SSH banner. A different one means a reinstalled system. */
+  /** The machine's SSH banner. A different banner means a reinstalled system. */
   readonly banner: string | null;
   readonly refusals: number;
-  /** Not to be tried again before. */
+  /** The earliest time at which provisioning is tried again, in milliseconds since 1970. */
   readonly nextAt: number;
 }
 
@@ -51,7 +51,10 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
   return new Map(kept.map((each) => [each.key, each]));
 }
 
-/** Why a candidate is not to be touched now; undefined where it may be. A clock that was set back ends a pause. */
+/**
+ * Returns why a machine must not be provisioned now, or undefined if it may be. A pause ends if the clock was set far
+ * back.
+ */
 export function reasonToWait(memory: Memory, key: string, now: number, isStillListed = false): string | undefined {
   const known = memory.get(key);
   if (known === undefined) return undefined;
@@ -61,7 +64,10 @@ export function reasonToWait(memory: Memory, key: string, now: number, isStillLi
     : undefined;
 }
 
-/** Records a failed attempt. `spread` (0 to 1) is jitter, so that two appliances do not retry together. */
+/**
+ * Records a failed attempt and schedules the next. `spread` (0 to 1) is jitter, so that two provisioning nodes do not
+ * retry together.
+ */
 export function refused(
   memory: Memory,
   key: string,
@@ -77,7 +83,7 @@ export function refused(
   });
 }
 
-/** A machine is a member now. */
+/** Records that a machine has joined the mesh, and clears its failures. */
 export function adopted(memory: Memory, key: string): Memory {
   const known = memory.get(key);
   return known === undefined ? memory : new Map(memory).set(key, { ...known, wasMember: true, refusals: 0, nextAt: 0 });

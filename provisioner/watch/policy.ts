@@ -1,4 +1,4 @@
-/** Applies the owner's policy to a machine that the appliance has not seen before. */
+/** Applies the owner's policy to a new machine that `provision --watch` has found. */
 import type { HostRow } from '#provisioner/discover/sighting.ts';
 
 export const WATCH_POLICIES = ['never', 'ask', 'invited', 'known-vendor', 'all'] as const;
@@ -7,7 +7,7 @@ export type WatchPolicy = (typeof WATCH_POLICIES)[number];
 /** The policy, and the machines that it selects. */
 export interface Welcome<Invited> {
   readonly policy: WatchPolicy;
-  /** Makers whose machines are adopted under `known-vendor`. */
+  /** The vendors whose machines are provisioned under the policy `known-vendor`. */
   readonly makers: readonly string[];
   /** Machines that the owner has named, with how to log in to them. */
   readonly invited: readonly (Invited & { readonly host: string })[];
@@ -18,7 +18,10 @@ export type Decision<Invited> =
   | { readonly kind: 'ask' }
   | { readonly kind: 'leave'; readonly why: string };
 
-/** Adopt it, ask a person, or leave it alone; an invited machine is adopted under every policy but `never`. */
+/**
+ * Decides whether to provision a machine, ask the user, or skip it. A machine that the owner named is provisioned under
+ * every policy but `never`.
+ */
 export function decide<Invited>(
   row: Pick<HostRow, 'name' | 'address' | 'addresses' | 'maker'>,
   { policy, makers, invited }: Welcome<Invited>,
@@ -56,7 +59,7 @@ export function passwordRecipients(policy: string, makers: readonly string[]): s
   return `any device on this LAN that takes the name or address of ${named}${policy === 'ask' ? ' or confirmed' : ''}`;
 }
 
-/** `Attic.local` and `attic` are one name. */
+/** Normalises a host name, so that `Attic.local` and `attic` compare equal. */
 function bare(name: string): string {
   return name.toLowerCase().replace(/\.local\.?$/, '');
 }

@@ -1,14 +1,14 @@
-/** The appliance's systemd unit, shared by the Debian package and `robonet colonize on`. */
+/** The systemd unit of a provisioning node, shared by the Debian package and `robonet colonize on`. */
 
 export const APPLIANCE_UNIT_NAME = 'robonet-colonize.service';
 export const APPLIANCE_OPTIONS_PATH = '/etc/default/robonet-colonize';
-/** Where the package has its unit, and its program. */
+/** The paths of the unit and the `provision` executable that the Debian package installs. */
 export const PACKAGED_APPLIANCE = {
   unit: `/usr/lib/systemd/system/${APPLIANCE_UNIT_NAME}`,
   executable: '/usr/bin/provision',
 } as const;
 
-/** The unit that lets this `provision` watch. */
+/** Returns the text of the systemd unit that runs `executable --watch`. */
 export function applianceUnit(executable: string): string {
   return `# Managed by \`robonet colonize on\`, \`robonet colonize off\`.
 [Unit]

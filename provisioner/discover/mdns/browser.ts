@@ -17,16 +17,17 @@ import type { Advertisement, MdnsQuestion, MdnsRecord } from '#provisioner/disco
 import { ServiceCache, type ServiceSighting } from '#provisioner/discover/mdns/service-cache.ts';
 
 export interface BrowserOptions {
-  /** `_robonet._tcp`, `_ssh._tcp`, … */
+  /** The service types to browse, such as `_robonet._tcp` and `_ssh._tcp`. */
   readonly types: readonly string[];
   /**
-   * For long-running browsers. Every query makes every machine answer to all, so a browser that misses no peer queries rarely, and counts another's query as
-   * its own (RFC 6762 §7.3).
+   * Returns true while all expected peers have been found. Only long-running browsers set it. Every query makes every
+   * machine reply by multicast, so the browser then queries rarely, and counts another host's query as its own (RFC
+   * 6762 §7.3).
    */
   readonly missesNobody?: () => boolean;
   readonly onSeen: (service: ServiceSighting) => void;
   readonly onGone?: (service: ServiceSighting) => void;
-  /** Every record heard, for those who want host names too. */
+  /** Called with all received records, for callers that also need host names. */
   readonly onRecords?: (records: readonly MdnsRecord[], from: string, interfaceName: string) => void;
   readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string, interfaceName: string) => void;
   readonly onProblem: (problem: string, interfaceName: string) => void;
@@ -49,7 +50,10 @@ export class MdnsBrowser {
     this.#cache = new ServiceCache(options.types);
   }
 
-  /** Open links on the interfaces judged usable and close the others; safe to call again at every change. */
+  /**
+   * Opens a socket on each usable interface and closes the other sockets. Safe to call again whenever the interfaces
+   * change.
+   */
   async useInterfaces(verdicts: readonly InterfaceVerdict[]): Promise<void> {
     if (this.#closed) return;
     this.#verdicts = verdicts;
@@ -69,31 +73,37 @@ export class MdnsBrowser {
     await Promise.all(stale.map(([, link]) => link.close()));
   }
 
-  /** Publishes this on every present and future link. */
+  /** Publishes the advertisement on every interface, including those that are added later. */
   advertise(advertisement: Advertisement): void {
     this.#advertisement = advertisement;
     for (const link of this.#links.values()) link.advertise(advertisement);
   }
 
-  /** Queries at once, unless a crowded link was asked recently, and resets the back-off. */
+  /** Queries at once and resets the back-off. Skips a network with many services if it was queried recently. */
   refresh(): void {
     this.#requeryMs = REQUERY_MS_MIN;
     this.#ask(0);
   }
 
-  /** Queries once on each link that has seen no query within this time, or longer on a crowded network. */
+  /**
+   * Queries on each interface that has seen no query within `withinMs`. On a network with many services, that interval
+   * is longer.
+   */
   askUnlessAsked(withinMs: Millis): void {
     const spacingMs = Math.max(withinMs, this.#crowdSpacingMs());
     for (const link of this.#links.values())
       if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= spacingMs) this.#askOn(link);
   }
 
-  /** Queries on every link, whatever was asked before. */
+  /** Queries on every interface, however recent the last query is. */
   askNow(): void {
     for (const link of this.#links.values()) this.#askOn(link);
   }
 
-  /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
+  /**
+   * Sends other queries, such as host names or reverse lookups, on every interface. The replies arrive through
+   * `onRecords`.
+   */
   query(questions: readonly MdnsQuestion[]): void {
     for (const link of this.#links.values()) link.query(questions);
   }
@@ -121,14 +131,20 @@ export class MdnsBrowser {
     link.query(questions, this.#knownAnswers(link));
   }
 
-  /** Keeps the answers that a long-running browser causes at about one a second, whatever the number of hosts. */
+  /**
+   * Returns the shortest time between queries that keeps the replies to a long-running browser at about one a second,
+   * whatever the number of hosts. Zero on a small network.
+   */
   #crowdSpacingMs(): Millis {
     const { size } = this.#cache;
     const isLongRunning = this.#options.missesNobody !== undefined;
     return isLongRunning && size > CROWD_SERVICES_MIN ? size * CROWD_MS_PER_SERVICE : 0;
   }
 
-  /** Known answers (RFC 6762 §7.1). An agent lists none, because each reply tells it that a neighbour is still reachable. */
+  /**
+   * Returns the known answers to list in a query (RFC 6762 §7.1). An agent lists none, because each reply shows that a
+   * neighbour is still reachable.
+   */
   #knownAnswers(link: MdnsLink): readonly Extract<MdnsRecord, { type: 'PTR' }>[] {
     if (this.#options.missesNobody !== undefined) return [];
     const now = Date.now();

@@ -47,11 +47,14 @@ interface MulticastSocket {
 }
 
 export interface LinkEvents {
-  /** Received records, with the sender's address. */
+  /** Called with the received records and the sender's address. */
   readonly onRecords: (records: readonly MdnsRecord[], from: string) => void;
-  /** Received queries, including this host's own. `answeredByAll`: every host will answer by multicast. */
+  /**
+   * Called with each received query, including this host's own. `answeredByAll` is true if every host will reply by
+   * multicast.
+   */
   readonly onQuestions?: (questions: readonly MdnsQuestion[], from: string, answeredByAll: boolean) => void;
-  /** A socket error. Discovery continues where it can. */
+  /** Called with the message of a socket error. Discovery continues where it can. */
   readonly onProblem: (problem: string) => void;
 }
 
@@ -99,7 +102,7 @@ export class MdnsLink {
     });
   }
 
-  /** Ask; answers arrive as records. */
+  /** Sends a query that lists `known` as known answers. The replies arrive through `onRecords`. */
   query(questions: readonly MdnsQuestion[], known: readonly Extract<MdnsRecord, { type: 'PTR' }>[] = []): void {
     const sendable = questions.filter(({ name }) => isSendable(name));
     if (sendable.length > 0)
@@ -109,7 +112,10 @@ export class MdnsLink {
       );
   }
 
-  /** Publish, replacing what was published before; announced now and twice again. Another instance's records are revoked. */
+  /**
+   * Replaces the published advertisement, and announces it now and twice more. If the instance name has changed,
+   * withdraws the old records.
+   */
   advertise(advertisement: Advertisement): void {
     const before = this.#responder.records;
     const own = recordsOf(
@@ -128,7 +134,7 @@ export class MdnsLink {
     for (const delay of ANNOUNCE_DELAYS_MS) this.#timers.add(setTimeout(announce, delay).unref());
   }
 
-  /** Say goodbye (TTL 0) for what was published, then close. Resolves when the socket is closed. */
+  /** Withdraws the published records (TTL 0), then closes the socket. Resolves when it is closed. */
   async close(): Promise<void> {
     for (const timer of this.#timers) clearTimeout(timer);
     const farewell = farewellOf(this.#responder.records);
@@ -155,7 +161,10 @@ export class MdnsLink {
     else if (dueAt < Infinity) this.#responseTimer = setTimeout(() => this.#respondWhenDue(), dueAt - now).unref();
   }
 
-  /** Only within the subnet, so that the reply cannot be reflected elsewhere (RFC 6762 §5.5). */
+  /**
+   * Replies to an ordinary DNS client, but only within the subnet, so that the reply cannot be reflected elsewhere (RFC
+   * 6762 §5.5).
+   */
   #replyByUnicast(id: number, asked: readonly MdnsQuestion[], to: RemoteInfo): void {
     if (to.port === 0 || !isOnInterface(to.address, this.#addresses)) return;
     const questions = asked.filter(({ name }) => isSendable(name)).slice(0, QUESTIONS_PER_PACKET_MAX);
@@ -171,12 +180,12 @@ export class MdnsLink {
   }
 }
 
-// The service type is shared with other hosts, so it is not revoked.
+// Returns the goodbye records (TTL 0). The service type is shared with other hosts, so its record is not withdrawn.
 function farewellOf(records: readonly MdnsRecord[]): readonly MdnsRecord[] {
   return records.filter((record) => !record.name.startsWith('_services.')).map((record) => ({ ...record, ttl: 0 }));
 }
 
-// The library's encoder throws asynchronously on anything but Buffers.
+// Converts TXT data to Buffers, because the library's encoder throws asynchronously on anything else.
 function encodable(record: MdnsRecord): MdnsRecord {
   return record.type === 'TXT' ? { ...record, data: record.data.map((part) => Buffer.from(part)) } : record;
 }

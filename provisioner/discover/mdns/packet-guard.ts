@@ -10,7 +10,7 @@ const QUESTION_BYTES_MIN = 5;
 /** The shortest record: an empty name, type, class, time to live, length of its data. */
 const RECORD_BYTES_MIN = 11;
 
-/** Whether a packet can hold what its header claims. */
+/** Whether a packet is within the size limit and long enough for the questions and records that its header claims. */
 export function isPlausiblePacket(packet: Uint8Array): boolean {
   if (packet.length < HEADER_BYTES || packet.length > PACKET_BYTES_MAX) return false;
   const view = new DataView(packet.buffer, packet.byteOffset, packet.length);

@@ -2,7 +2,7 @@
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { HOST_TTL_S, RECORDS_PER_PACKET_MAX, SERVICE_TTL_S } from '#provisioner/discover/mdns/limits.ts';
 
-/** A record that has the form its type asks for. */
+/** A DNS record whose data has been validated for its type. */
 export type MdnsRecord =
   | { readonly type: 'PTR'; readonly name: string; readonly ttl: number; readonly data: string }
   | {
@@ -25,13 +25,13 @@ export interface MdnsQuestion {
   readonly type: string;
 }
 
-/** What we publish about one service on one interface. */
+/** The service that this host publishes by multicast DNS. */
 export interface Advertisement {
-  /** `robonet-abcdefghijkl`: no dots. */
+  /** The instance name, without dots, such as `robonet-abcdefghijkl`. */
   readonly instance: string;
-  /** `_robonet._tcp`. */
+  /** The service type, such as `_robonet._tcp`. */
   readonly type: string;
-  /** `robonet-abcdefghijkl.local`. */
+  /** The host name, such as `robonet-abcdefghijkl.local`. */
   readonly host: string;
   readonly port: number;
   readonly txt: ReadonlyMap<string, string>;
@@ -39,7 +39,7 @@ export interface Advertisement {
 
 const META = '_services._dns-sd._udp.local';
 
-/** The well-formed records of a decoded packet, answers and additionals together, bounded. */
+/** Returns the well-formed records in a decoded packet's answer and additional sections, up to the limit per packet. */
 export function recordsIn(packet: unknown): readonly MdnsRecord[] {
   if (!isObject(packet)) return [];
   const sections = [packet['answers'], packet['additionals']].flatMap((section): unknown[] =>
@@ -82,7 +82,10 @@ function readRecord(record: unknown): MdnsRecord | undefined {
   return undefined;
 }
 
-/** `key=value` strings of a TXT record; the first of a repeated key counts (RFC 6763 §6.4), keys in lower case. */
+/**
+ * Parses the `key=value` strings of a TXT record, with keys in lower case. If a key repeats, the first value counts
+ * (RFC 6763 §6.4).
+ */
 export function readTxt(parts: readonly Uint8Array[]): ReadonlyMap<string, string> {
   const pairs = new Map<string, string>();
   for (const part of parts) {
@@ -106,7 +109,10 @@ export function recordsOf(advertisement: Advertisement, addresses: readonly stri
   ];
 }
 
-/** What to answer to a question: the records asked for, and those a browser will ask for next. */
+/**
+ * Selects from `own` the records that answer a question and, as additionals, the records that a browser will query
+ * next.
+ */
 export function answersTo(
   question: MdnsQuestion,
   own: readonly MdnsRecord[],

@@ -23,7 +23,7 @@ export class Responder {
     return Math.max(this.#wantedAt, this.#sentAt + MULTICAST_INTERVAL_MS);
   }
 
-  /** Replace our records and queue all of them. */
+  /** Replaces the published records, and queues all of them to be sent. */
   announce(records: readonly MdnsRecord[], now: number): void {
     this.#clear();
     this.#own = records;
@@ -34,7 +34,7 @@ export class Responder {
   /** Queue the answers that the querier does not list as known. `random` is in [0, 1). */
   query(questions: readonly MdnsQuestion[], known: readonly MdnsRecord[], now: number, random: number): void {
     for (const { answers, additionals } of this.#match(questions)) {
-      // All or none, because the cache-flush bit would evict the records left out.
+      // Suppress all answers or none, because the cache-flush bit would evict the records left out.
       if (
         answers.every((record) =>
           known.some((other) => other.ttl >= record.ttl / 2 && identityOf(other) === identityOf(record)),
@@ -48,7 +48,7 @@ export class Responder {
     }
   }
 
-  /** The pending response, with the cache-flush bit on unique records. */
+  /** Returns and clears the pending response, with the cache-flush bit set on unique records. */
   take(now: number): MdnsResponse {
     const response = responseOf(this.#answers, this.#additionals, (record) => ({
       ...record,

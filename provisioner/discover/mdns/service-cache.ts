@@ -8,26 +8,29 @@ import { type MdnsQuestion, type MdnsRecord, readTxt } from '#provisioner/discov
 
 /** One service instance as last seen. */
 export interface ServiceSighting {
-  /** First label, e.g. `robonet-abcdefghijkl` or `Printer on desk`; may hold any printable text: never pass it to a shell. */
+  /**
+   * The instance name, such as `robonet-abcdefghijkl` or `Printer on desk`. It may hold any printable text, so never
+   * pass it to a shell.
+   */
   readonly instance: string;
-  /** `_ssh._tcp`. */
+  /** The service type, such as `_ssh._tcp`. */
   readonly type: string;
-  /** `pi.local`; null until the SRV record has been seen. */
+  /** The host name, such as `pi.local`; null until the SRV record has been seen. */
   readonly host: string | null;
   readonly port: number | null;
   readonly txt: ReadonlyMap<string, string>;
-  /** Addresses claimed for `host`; may include other links' addresses. */
+  /** The IP addresses announced for `host`, which may include addresses on other networks. */
   readonly addresses: readonly string[];
   /** The packet's source address, which is tried first. */
   readonly from: string;
-  /** Name of the interface it was heard on. */
+  /** The name of the interface on which the service's records arrived. */
   readonly interface: string;
   readonly firstSeenAt: Millis;
   readonly lastSeenAt: Millis;
   readonly expiresAt: Millis;
 }
 
-/** What one packet changed. */
+/** The changes that one packet made to the cache. */
 export interface CacheChange {
   readonly changed: readonly ServiceSighting[];
   readonly gone: readonly ServiceSighting[];
@@ -35,7 +38,7 @@ export interface CacheChange {
   readonly questions: readonly MdnsQuestion[];
 }
 
-/** Services of the given types; other records are ignored, except addresses of hosts. */
+/** Caches the services of the given types and the addresses of hosts, and ignores other records. */
 export class ServiceCache {
   readonly #types: readonly string[];
   readonly #services = new Map<string, ServiceSighting>();
@@ -57,7 +60,7 @@ export class ServiceCache {
     return [...this.#services.values()];
   }
 
-  /** Take in the records of one packet. */
+  /** Adds the records of one packet to the cache, and returns what changed. */
   absorb(records: readonly MdnsRecord[], from: string, interfaceName: string, now: Millis): CacheChange {
     const touched = new Set<string>();
     const gone: ServiceSighting[] = [];
@@ -126,7 +129,7 @@ export class ServiceCache {
     return gone;
   }
 
-  /** Returns whether the host's addresses have changed. */
+  /** Applies an address record to the cache, and returns whether the host's addresses have changed. */
   #absorbAddress(
     { name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>,
     now: Millis,

@@ -4,9 +4,9 @@ export const ROBONET_SERVICE = '_robonet._tcp';
 
 export type AdvertisedState = 'member' | 'lobby' | 'unjoined';
 
-/** What a machine that is trying to join announces: why it has not, and which machine it is. */
+/** The properties that a machine announces while it tries to join: why it has not joined, and its hardware. */
 export interface PendingProperties {
-  /** For display, such as "seed error, line 7: …"; null if nothing is wrong. */
+  /** Why the machine has not joined, such as "seed error, line 7: …"; null if nothing is wrong. */
   readonly reason: string | null;
   readonly model: string | null;
   readonly memoryMebibytes: number | null;
@@ -15,25 +15,31 @@ export interface PendingProperties {
 
 /** An agent's announced properties, unauthenticated until the handshake. */
 export interface AgentProperties {
-  /** 16 hexadecimal digits; null while unjoined. */
+  /** The first 16 hexadecimal digits of the mesh's ID; null while the agent is in no mesh. */
   readonly meshTag: string | null;
-  /** Absent while unjoined, and up to release 0.3. */
+  /** The mesh's name. Absent while the agent is in no mesh, and from agents up to release 0.3. */
   readonly meshName?: string | undefined;
   readonly state: AdvertisedState;
   readonly name: string;
-  /** `XXXX-XXXX-XXXX-XXXX`; empty if the machine could not create an identity. */
+  /**
+   * The fingerprint of the agent's identity, as `XXXX-XXXX-XXXX-XXXX`; empty if the machine could not create an
+   * identity.
+   */
   readonly fingerprint: string;
   readonly protocolVersion: number;
   readonly agentVersion: string;
-  /** Null unless the machine is trying to join. */
+  /** Details of a machine that is trying to join; null for any other. */
   readonly pending: PendingProperties | null;
 }
 
 const TXT_VERSION = '1';
-/** One string of a TXT record has 255 bytes, the key and its sign among them. */
+/** The longest property value. One string of a TXT record holds 255 bytes, including the key and the `=`. */
 const TEXT_BYTES_MAX = 240;
 
-/** Node names: letters, digits, `-` and `_`, at most 63, starting and ending with a letter or digit. */
+/**
+ * Whether a text is a valid node name: at most 63 letters, digits, `-` and `_`, starting and ending with a letter or
+ * digit.
+ */
 export function isNodeName(text: string): boolean {
   return /^[A-Za-z0-9](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$/.test(text);
 }
@@ -62,7 +68,7 @@ function encodePending({
   return Object.entries(texts).flatMap(([key, text]) => (text === null ? [] : [[key, cut(text)] as const]));
 }
 
-/** As much of a text as fits, whole characters only. */
+/** Truncates a text to the limit of a TXT value, at a character boundary, and marks the cut with an ellipsis. */
 function cut(text: string): string {
   const bytes = new TextEncoder().encode(text);
   return bytes.length <= TEXT_BYTES_MAX
@@ -70,7 +76,7 @@ function cut(text: string): string {
     : `${new TextDecoder().decode(bytes.subarray(0, TEXT_BYTES_MAX - 3)).replace(/\ufffd+$/, '')}\u2026`;
 }
 
-/** The properties, or `undefined` where they are of another version or not of the agreed form. */
+/** Parses an agent's TXT properties. Returns undefined if they have another format version or are malformed. */
 export function decodeTxt(txt: ReadonlyMap<string, string>): AgentProperties | undefined {
   const [state, name, fingerprint, protocol, agentVersion] = ['st', 'n', 'fp', 'pv', 'av'].map(
     (key) => txt.get(key) ?? '',
@@ -96,7 +102,10 @@ export function decodeTxt(txt: ReadonlyMap<string, string>): AgentProperties | u
   };
 }
 
-/** An unprintable text is left out, so that an odd model name does not hide a machine. */
+/**
+ * Parses the properties of a machine that is trying to join. An unprintable value becomes null, so that an odd model
+ * name does not hide the machine.
+ */
 function decodePending(txt: ReadonlyMap<string, string>): PendingProperties | null {
   const why = txt.get('why');
   if (why === undefined) return null;
@@ -114,7 +123,7 @@ function decodePending(txt: ReadonlyMap<string, string>): PendingProperties | nu
   };
 }
 
-/** The service instance and host name of the identity with this text form (`rn1…`). */
+/** Returns the mDNS instance and host name of the agent with this identity (`rn1…`). */
 export function instanceName(aid: string): string {
   return `robonet-${aid.replace(/^rn1/, '').slice(0, 12)}`;
 }

@@ -9,14 +9,17 @@ import { fatOf, partitionsOf } from '../partitions.ts';
 import { useTool } from '../tools.ts';
 
 export interface BootPartition {
-  /** The top-level entries when it was opened, in lower case. */
+  /** The lower-case names of the partition's top-level entries at the time it was opened. */
   readonly names: readonly string[];
-  /** Empty for a file that does not exist. */
+  /** Returns a file's text, or an empty string if the file does not exist. */
   read(name: string): Promise<string>;
   write(files: ReadonlyMap<string, string | Readable>): Promise<void>;
 }
 
-/** Uses no external program, so it works on every operating system. */
+/**
+ * Opens a boot partition that is mounted at `folder`. It uses no external program, so it works on every operating
+ * system.
+ */
 export async function mountedPartition(folder: string): Promise<BootPartition> {
   const fail = (error: unknown): never => {
     throw new Fault(

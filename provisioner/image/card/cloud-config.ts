@@ -23,7 +23,7 @@ export class CloudConfig {
     if (!isMap(this.#document.contents)) throw unusable(`${name} does not consist of \`key: value\` lines`);
   }
 
-  /** A scalar's text, a collection's node, or undefined. */
+  /** Returns the value at a path: a scalar's text, a collection's YAML node, or undefined if it is missing or blank. */
   get(path: ConfigPath): unknown {
     return isBlank(this.#document.getIn(path, true)) ? undefined : this.#document.getIn(path);
   }

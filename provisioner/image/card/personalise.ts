@@ -15,12 +15,12 @@ export interface CardPlan {
   readonly name: string | undefined;
   readonly seed: Seed;
   readonly needsAgent: boolean;
-  /** Files other than the seed and the agent. */
+  /** The files to write besides the seed file and the agent, as text by name. */
   readonly files: ReadonlyMap<string, string>;
   readonly warnings: readonly string[];
 }
 
-/** Changes nothing, and refuses a card that cannot be used. */
+/** Plans the changes to a boot partition without making them. Throws if the SD card cannot be used. */
 export async function planCard(partition: BootPartition, seed: Seed): Promise<CardPlan> {
   const { names } = partition;
   const machine = machineOf(partition);
@@ -65,7 +65,7 @@ export function machineOf({ names }: BootPartition): CardMachine {
   return names.includes('config.txt') && !names.includes(CHECK_NAME) ? 'Raspberry Pi' : 'PC';
 }
 
-/** The seed that is on the card already; empty if there is none. */
+/** Reads the seed file that is already on the SD card. The settings are empty if there is no such file. */
 export async function seedOnCard(partition: BootPartition): Promise<Seed> {
   const reading = readSeed(await partition.read(SEED_NAME));
   if (reading.kind === 'bad')
@@ -79,7 +79,7 @@ export function changedFiles({ needsAgent, files }: CardPlan): readonly string[]
   return [...(needsAgent ? [AGENT_NAME] : []), SEED_NAME, ...files.keys()];
 }
 
-/** `openAgent` gives the gzipped executable. */
+/** Writes the planned files to the boot partition. `openAgent` supplies the gzipped agent if the plan needs it. */
 export async function personalise(
   partition: BootPartition,
   plan: CardPlan,

@@ -17,7 +17,7 @@ const GROUPS = 'users,adm,dialout,audio,netdev,video,plugdev,input,gpio,spi,i2c,
 export interface SystemChanges {
   readonly files: ReadonlyMap<string, string>;
   readonly hostname: string | undefined;
-  /** Why the board may not do what its owner expects. */
+  /** Warnings for the user about an SD card that may not work as expected. */
   readonly warnings: readonly string[];
 }
 
@@ -37,7 +37,10 @@ export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed)
   return { files, hostname: typeof hostname === 'string' ? hostname : undefined, warnings };
 }
 
-/** Imager 1 cannot customise this system, and does not say so. It writes no settings at all, or only firstrun.sh. */
+/**
+ * Checks for an SD card written by Raspberry Pi Imager 1, which silently fails to customise this system. Throws if the
+ * settings are only in firstrun.sh, and returns a warning if there are none at all.
+ */
 async function checkImagerSettings(partition: BootPartition, seed: Seed): Promise<readonly string[]> {
   const hasSettings = async (name: string, key: string): Promise<boolean> =>
     new RegExp(`^[^#\\n]*\\b(?:${key})["']?\\s*:`, 'm').test(await partition.read(name));
@@ -72,7 +75,10 @@ function editUserData(text: string, { name, time_zone: timeZone, ssh_key: keys =
   return config;
 }
 
-/** Imager writes `user:`, and its earlier versions `users:`. The empty path stands for the system's default user. */
+/**
+ * Returns the path of the login user in user-data, and adds the user `pi` if there is none. Imager writes `user:`, and
+ * its earlier versions `users:`. The empty path stands for the system's default user.
+ */
 function ensureLoginUser(config: CloudConfig): ConfigPath {
   const user = config.get(['user']);
   const users = config.get(['users']);
@@ -110,7 +116,10 @@ function editNetwork(text: string, { country, network, password, security }: See
   return config.toString();
 }
 
-/** The firmware reads only the first line. Without the memory controller, limits apply per process instead of per task. */
+/**
+ * Adds the memory controller and the Wi-Fi country to the first line of cmdline.txt, the only line that the firmware
+ * reads. Without the memory controller, limits apply per process instead of per task.
+ */
 function editCmdline(text: string, country: string | undefined): string {
   const [first = '', ...rest] = splitLines(text.trim());
   const words = first
@@ -123,8 +132,8 @@ function editCmdline(text: string, country: string | undefined): string {
 }
 
 /**
- * With Imager's instance id on the command line, a card that has booted uses cloud-init's cache and ignores a changed
- * user-data. meta-data holds the same id, so without it the first boot's work is still not repeated.
+ * Removes Imager's instance ID from a kernel parameter. With that ID, an SD card that has booted uses cloud-init's
+ * cache and ignores a changed user-data. meta-data holds the same ID, so the first boot's work is still not repeated.
  */
 function withoutInstanceId(word: string): string {
   return /^ds=nocloud;i=rpi-imager-\d+$/.test(word) ? 'ds=nocloud' : word;

@@ -14,10 +14,13 @@ const AGENT = `/boot/firmware/${AGENT_NAME}`;
 export const BOOT_COMMAND = `if [ -f ${SCRIPT} ]; then sh ${SCRIPT} schedule; fi`;
 
 export interface SetupOptions {
-  /** Two capital letters. The radio stays blocked until a country is set. */
+  /** The Wi-Fi country code, as two capital letters. The radio stays blocked until a country is set. */
   readonly wifiCountry: string | undefined;
   readonly enableSsh: boolean;
-  /** For a card whose cmdline.txt nobody has edited. It takes effect at the next boot. */
+  /**
+   * Whether the script enables the memory controller, for an SD card whose cmdline.txt was not edited beforehand. It
+   * takes effect at the next boot.
+   */
   readonly enableMemoryController?: boolean;
 }
 
