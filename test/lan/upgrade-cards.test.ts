@@ -12,7 +12,9 @@ import { RECORDING_APP, RECORDING_CLIENT } from './stage/recording-app.ts';
 import { releasedProgram } from './stage/released.ts';
 
 const NODES = ['a', 'b', 'c'];
-const [, FIRST_NODE] = /## From 0\.4\.0.*?```sh\n(.*?)```/s.exec(readFileSync('docs/guides/upgrading.md', 'utf8'));
+const [, FIRST_NODE] = /## From 0\.4\.0.*?```sh\n(.*?)```/s.exec(
+  readFileSync('docs/reference/earlier-releases.md', 'utf8'),
+);
 
 const released = releasedProgram('robonet', '7c9d13a4');
 allowOlderDocuments();
