@@ -4,12 +4,13 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { checkCommandTypes } from '#scripts/tidy/command-types.ts';
 import { checkCycles } from '#scripts/tidy/cycles.ts';
 import { checkLimits, checkLinks, checkRules } from '#scripts/tidy/documents.ts';
 import { checkFloors } from '#scripts/tidy/floors.ts';
 import { checkFolderCycles } from '#scripts/tidy/folder-cycles.ts';
-import { type Finding, readTree } from '#scripts/tidy/source-tree.ts';
+import { type Finding, isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 import { checkLockfile, checkTraces } from '#scripts/tidy/traces.ts';
 import { checkConstructs, checkPurity } from '#scripts/tidy/words.ts';
 
@@ -39,6 +40,13 @@ describe('the repository keeps its own rules', () => {
   });
   test("only commands import the command line's types", () => {
     expectTidy(checkCommandTypes(tree), 500);
+  });
+  test('every named error code is declared, and has one name', () => {
+    const sources = [...typescriptOf(tree)].filter(([path]) => !isTest(path));
+    const declared = sources.flatMap(([, text]) => text.match(/(?<=')RN-[A-Z\d]+-\d+(?=': \{)/g) ?? []);
+    const named = Object.values(ERROR_CODE);
+    expect(named.filter((code) => !declared.includes(code))).toEqual([]);
+    expect(new Set(named).size).toBe(named.length);
   });
   test('links in documents lead somewhere', () => {
     expectTidy(

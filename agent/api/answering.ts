@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { AgentClient } from './client.ts';
 import { endWords, lastEnd } from './last-end.ts';
@@ -15,7 +16,7 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
     try {
       return await client.call('status', {}, { signal });
     } catch (error) {
-      if (!isFault(error, 'RN-AGENT-001')) throw error;
+      if (!isFault(error, ERROR_CODE.agentNotRunning)) throw error;
       const end = lastEnd(dirname(client.path));
       if (end?.retry === 'never')
         throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });

@@ -4,6 +4,7 @@
  */
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -24,7 +25,7 @@ const END_MODE = 0o640;
 export function rememberEnd(runDirectory: string, error: unknown, at: number): void {
   const { code, message, next, retry } = errorReport(error);
   // A second agent that was refused must not report on the one that runs.
-  if (code === 'RN-MESH-029') return;
+  if (code === ERROR_CODE.stateDirectoryInUse) return;
   unlessBroken(() => {
     ensureDirectory(runDirectory, RUN_DIRECTORY_MODE);
     replaceFile(

@@ -1,6 +1,7 @@
 /** Carries the API to a member of a saved mesh. A command stays with the member that answered first. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
@@ -85,7 +86,7 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
   const firstOf = (addresses: readonly Address[]): Promise<Login | undefined> =>
     Promise.any(addresses.map(attempt)).catch(() => undefined);
   const refusal = (): Fault | undefined =>
-    [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== 'RN-MESH-132');
+    [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== ERROR_CODE.nodeNotKnownMember);
   const verified = members.filter(({ mayStartWork }) => mayStartWork !== false);
   const unverified = members.filter(({ mayStartWork }) => mayStartWork === false);
   // An unverified member refuses most commands, so it must not replace a verified one that is only slow.

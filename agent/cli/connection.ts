@@ -2,6 +2,7 @@
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { UNKNOWN_METHOD } from '#agent/api/protocol.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
@@ -63,7 +64,7 @@ export function withEarlierSteps(error: unknown, invocation: Invocation): unknow
 
 /** No method is ever removed, so an agent that lacks one is older than the command. */
 export function withUpgradeAdvice(error: unknown): unknown {
-  if (!isFault(error, 'RN-AGENT-008') || error.message !== UNKNOWN_METHOD) return error;
+  if (!isFault(error, ERROR_CODE.invalidRequest) || error.message !== UNKNOWN_METHOD) return error;
   return new Fault(error, `${UNKNOWN_METHOD}, because it is older than this command`, {
     next: 'Upgrade each node with `provision --upgrade HOST`, or run the new executable there as root with `update --self`. Apps keep running.',
   });

@@ -4,6 +4,7 @@ import { remoteEndpoint } from '#agent/api/remote.ts';
 import { selectContext } from '#agent/cli/select-context.ts';
 import { sessionSource } from '#agent/cli/session.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { LOCAL_CONTEXT } from '#mesh/driver/operator/contexts.ts';
 import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
@@ -48,7 +49,8 @@ export class Connections {
     return {
       client: connection.client,
       failed: (error) => {
-        if (isFault(error, 'RN-AGENT-001') || isFault(error, 'RN-AGENT-002')) this.#retire(connection);
+        if (isFault(error, ERROR_CODE.agentNotRunning) || isFault(error, ERROR_CODE.agentTimeout))
+          this.#retire(connection);
         return error;
       },
       release: () => {

@@ -79,6 +79,11 @@ export function isFault(error: unknown, code?: DeclaredError['code']): error is 
   return error instanceof Error && error.name === 'Fault' && (code === undefined || (error as Fault).code === code);
 }
 
+/** Whether `error` is a Fault with one of `codes`. */
+export function isFaultAmong(error: unknown, codes: readonly DeclaredError['code'][]): error is Fault {
+  return isFault(error) && codes.includes(error.code);
+}
+
 /** A handler for `.catch` that turns a Fault into undefined, and rethrows any other error as a bug. */
 export function ignoreFault(error: unknown): undefined {
   if (!isFault(error)) throw error;

@@ -2,6 +2,7 @@
  * Feeds inputs to the pure node and performs its effects in order: persist, send, publish, set the timer. Every command and call
  * gets exactly one reply, also when the node stops.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
@@ -83,7 +84,7 @@ export class EffectLoop {
     this.#host = host;
     this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
     this.pool.offlineReason = () =>
-      this.offline && (this.offline.code === 'RN-MESH-106' ? 'disk-full' : 'disk-read-only');
+      this.offline && (this.offline.code === ERROR_CODE.diskFull ? 'disk-full' : 'disk-read-only');
     this.pool.isOpen = (id) => this.swarm?.isOpen(id) === true;
     this.alarm = new Alarm(this.#env.clock, {
       wakeAt: () => (this.#host.isRunning() && this.offline === undefined ? this.swarm?.wakeAt : undefined),

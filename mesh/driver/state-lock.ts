@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { appendToFile, type DiskCalls, readWholeFile, removeFile } from '#core/node/disk.ts';
 
@@ -80,7 +81,7 @@ function read(path: string, calls: DiskCalls): string | undefined {
     const bytes = readWholeFile(path, LOCK_BYTES_MAX, calls);
     return bytes === undefined ? undefined : (textOf(bytes) ?? '');
   } catch (error) {
-    if (isFault(error, 'RN-MESH-104')) return ''; // too long to be a valid lock
+    if (isFault(error, ERROR_CODE.stateFileTooLarge)) return ''; // too long to be a valid lock
     throw error;
   }
 }

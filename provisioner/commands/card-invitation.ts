@@ -1,6 +1,7 @@
 /** The steps shared by personalising a system image and a mounted SD card: adding the invitation and the agent. */
 import type { Readable } from 'node:stream';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -77,7 +78,7 @@ export async function withInvitation(
     return { mesh, tokenId: null, setupCode };
   }
   const member = await sponsor().catch((error: unknown) => {
-    if (!isFault(error, 'RN-PROV-022') || invocation.text('via') !== undefined) throw error;
+    if (!isFault(error, ERROR_CODE.noMeshToJoin) || invocation.text('via') !== undefined) throw error;
     const next = 'For the first card of a mesh, add --setup. Otherwise name a running member with --via USER@HOST.';
     throw new Fault('RN-PROV-022', error.message, { next });
   });

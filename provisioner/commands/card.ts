@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, type FaultCode, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -24,7 +25,12 @@ import { viaOption } from './options.ts';
 import { makeRunContext, type RunContext } from './run-context.ts';
 
 /** The error codes for a bad system image or SD card. These errors are also reported to the mesh. */
-const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-073', 'RN-PROV-075', 'RN-PROV-076']);
+const TOLD: ReadonlySet<string> = new Set<FaultCode>([
+  ERROR_CODE.imageToolFailed,
+  ERROR_CODE.systemImageUnusable,
+  ERROR_CODE.cardDisappeared,
+  ERROR_CODE.cardVerificationFailed,
+]);
 
 /** The options of `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [

@@ -1,4 +1,5 @@
 /** `provision escrow …`: manages the next keys that this machine keeps for provisioned nodes. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -107,7 +108,7 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
     let session: SshSession | null = null;
     try {
       session = await host.connect(signal).catch((error: unknown) => {
-        const known = isFault(error, 'RN-PROV-001') ? store.lastReached(named.label) : undefined;
+        const known = isFault(error, ERROR_CODE.hostUnreachable) ? store.lastReached(named.label) : undefined;
         if (known === undefined || known.destination === host.destination) throw error;
         host = runContext.reach.bind({ ...hostOf(known.destination), label: named.label });
         fingerprint = known.fingerprint;

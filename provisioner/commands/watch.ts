@@ -1,6 +1,7 @@
 /** `provision --watch`: scans the LAN repeatedly, and provisions the new machines that the owner's policy allows. */
 import { dirname, join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -190,7 +191,7 @@ class Watch {
     if (outcome.kind === 'failed') {
       const { message, next, code } = outcome.fault;
       // Retry after a missing or wrong sudo password, because the owner may soon supply the right one.
-      const retry = code === 'RN-PROV-011' ? 'later' : outcome.fault.retry;
+      const retry = code === ERROR_CODE.sudoPasswordRefused ? 'later' : outcome.fault.retry;
       if (!this.#context.signal.aborted)
         this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
       this.#say(key, row, 'refused', `${message} (${code}); ${next}`, outcomeDocument(outcome));

@@ -1,4 +1,5 @@
 /** The operating system's neighbour (ARP) table: machines that this one has recently talked to. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
@@ -13,7 +14,7 @@ export async function readNeighbours(here: Session): Promise<readonly Sighting[]
       const result = await here.run({ argv, timeoutMs: 3_000 });
       if (result.exitCode === 0) return parseNeighbours(result.stdout);
     } catch (error) {
-      if (!isFault(error, 'RN-PROV-009')) throw error;
+      if (!isFault(error, ERROR_CODE.hostCommandTimeout)) throw error;
     }
   }
   return [];

@@ -3,6 +3,7 @@
  * guard process rolls back instead (`target-scripts.ts`).
  */
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
 import { leaseIntervalMs, rollbackTimeoutMs } from './limits.ts';
@@ -98,7 +99,7 @@ async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
         });
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') return;
-      if (isFault(error, 'RN-PROV-008')) return;
+      if (isFault(error, ERROR_CODE.hostConnectionLost)) return;
       if (!isFault(error)) throw error;
     }
   }
@@ -109,9 +110,9 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
   // A failed rollback must not hide the first fault.
   if (run.invitation !== null) await run.sponsor?.revoke(run.invitation.tokenId).catch(ignoreFault);
   if (run.staging === null) return fault;
-  const membersDisagree = run.joined !== null || fault.code === 'RN-PROV-025';
+  const membersDisagree = run.joined !== null || fault.code === ERROR_CODE.hostIdentityUnconfirmed;
   const script = membersDisagree ? revertScript : rollbackScript;
-  if (fault.code !== 'RN-PROV-008') {
+  if (fault.code !== ERROR_CODE.hostConnectionLost) {
     const argv = ['sh', '-c', script, 'robonet-provision', run.staging];
     const done = await run.target.run({ argv, timeoutMs: rollbackTimeoutMs }).catch(ignoreFault);
     if (done?.exitCode === 0) {

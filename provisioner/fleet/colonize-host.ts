@@ -1,5 +1,6 @@
 /** Provisions one host: connect, inspect, check, plan and execute. A fault becomes its outcome, and does not stop other hosts. */
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
 import type { AgentImages } from '#provisioner/agents/agent-images.ts';
@@ -68,7 +69,10 @@ export interface ColonizeOptions {
 export async function colonizeHost(host: FleetHost, options: ColonizeOptions): Promise<HostOutcome> {
   for (let pauseMs = collisionPauseMs; ; pauseMs = nextBackoffMs(pauseMs)) {
     const outcome = await attempt(host, options);
-    const collided = outcome.kind === 'failed' && outcome.fault.code === 'RN-PROV-037' && outcome.fault.retry === 'now';
+    const collided =
+      outcome.kind === 'failed' &&
+      outcome.fault.code === ERROR_CODE.hostBeingProvisioned &&
+      outcome.fault.retry === 'now';
     if (!collided || pauseMs > collisionPauseMsMax || options.signal.aborted) return outcome;
     await wait(pauseMs * Math.random());
   }

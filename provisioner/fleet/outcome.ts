@@ -2,6 +2,7 @@
  * How a run ended for one host. The table of results, the JSON output and the exit code are derived from these
  * outcomes.
  */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Fault } from '#core/errors/fault.ts';
 import type { Step } from '#provisioner/plan/step.ts';
@@ -46,7 +47,7 @@ export function exitOf(outcomes: readonly HostOutcome[]): ExitCode {
   if (failed.length === 0) return EXIT.ok;
   const [only] = failed;
   if (outcomes.length === 1 && only !== undefined) return only.fault.exit;
-  if (failed.some((outcome) => outcome.fault.code === 'RN-PROV-031')) return EXIT.interrupted;
+  if (failed.some((outcome) => outcome.fault.code === ERROR_CODE.provisionInterrupted)) return EXIT.interrupted;
   return failed.length === outcomes.length ? EXIT.failed : EXIT.partlyFailed;
 }
 

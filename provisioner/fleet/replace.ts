@@ -1,5 +1,6 @@
 /** Lets a new host take the place of a member that is gone. That closes the member's identity for good, so it needs the user's consent. */
 import { setTimeout as wait } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { confirmIntervalMs, confirmTimeoutMs } from '#provisioner/execute/limits.ts';
@@ -134,10 +135,14 @@ export function createReplacer(
     isRequested,
     replace: (sponsor, host) =>
       replace(sponsor, host).catch((error: unknown) => {
-        if (!isFault(error) || error.code === 'RN-PROV-090' || (dryRun && (isRequested || host.signal.aborted)))
+        if (
+          !isFault(error) ||
+          error.code === ERROR_CODE.replacementFailed ||
+          (dryRun && (isRequested || host.signal.aborted))
+        )
           throw error;
         // The host has joined, whatever this error says about its effect.
-        if (error.code === 'RN-PROV-031')
+        if (error.code === ERROR_CODE.provisionInterrupted)
           throw new Fault(error.code, error.message, { effect: `${host.label} joined and stays a member.` });
         if (isRequested)
           throw new Fault(

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readFile, rename, rm, statfs, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { checkBoards } from './board-check.ts';
 import { layOutDisk } from './disk-layout.ts';
@@ -130,7 +131,7 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
     const env = { SOURCE_DATE_EPOCH: String(secondsOf(recipe.date)), ...(place === MEMORY ? { TMPDIR: MEMORY } : {}) };
     await useTool(logged, { timeoutMs: BUILD_MS_MAX, signal, env });
   } catch (error) {
-    if (!isFault(error, 'RN-PROV-072')) throw error;
+    if (!isFault(error, ERROR_CODE.imageToolFailed)) throw error;
     const lines = (await readFile(log, 'utf8')).split('\n');
     const complaint =
       lines.find((line) => /^(dpkg: error|E: )/.test(line)) ?? lines.findLast((line) => line !== '') ?? '';

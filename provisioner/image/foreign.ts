@@ -1,4 +1,5 @@
 /** Checks that the kernel can emulate the target processor, because packages run their own programs during installation. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Recipe } from './recipes.ts';
 import { useTool } from './tools.ts';
@@ -12,7 +13,7 @@ export async function expectToRun(architecture: Recipe['architecture'], use: typ
   try {
     await use(['arch-test', architecture]);
   } catch (error) {
-    if (!isFault(error, 'RN-PROV-072')) throw error;
+    if (!isFault(error, ERROR_CODE.imageToolFailed)) throw error;
     throw new Fault('RN-PROV-071', `this machine cannot run ${architecture} programs`, {
       next: 'Install an emulator: `apt install qemu-user-static`. If it is installed, register it: `sudo systemctl restart systemd-binfmt`.',
       cause: error,

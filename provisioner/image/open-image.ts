@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { sha256Of } from './publish.ts';
 import { useTool } from './tools.ts';
@@ -42,7 +43,7 @@ export async function openImage(image: string, disk: string, signal: AbortSignal
       timeoutMs: 3_600_000,
     });
   } catch (error) {
-    if (!isFault(error, 'RN-PROV-072')) throw error;
+    if (!isFault(error, ERROR_CODE.imageToolFailed)) throw error;
     throw new Fault(
       'RN-PROV-073',
       `${basename(image)} cannot be unpacked: it is truncated or corrupted (${error.message})`,

@@ -3,6 +3,7 @@
  * locally or over SSH. It must be a voter or a trusted member.
  */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { KnownMember } from '#mesh/driver/operator/protocol.ts';
@@ -64,7 +65,7 @@ export class Sponsor {
     const reply = readReply(result, statusSchema);
     if (reply.kind === 'refused') {
       // Keep the default advice, to create a mesh, only if no agent is running or it gave no advice.
-      const advice = reply.next === null || reply.code === 'RN-AGENT-001' ? {} : { next: reply.next };
+      const advice = reply.next === null || reply.code === ERROR_CODE.agentNotRunning ? {} : { next: reply.next };
       throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: ${reply.message}`, advice);
     }
     const { state, mesh, self } = reply.value;
@@ -191,7 +192,7 @@ export class Sponsor {
    */
   async onlyCopiesOn(aid: string, signal: AbortSignal): Promise<string | null> {
     const reply = await this.#ask(['node', 'close', aid, '--dry-run', '--if-copied'], z.unknown(), signal);
-    return reply.kind === 'refused' && reply.code === 'RN-MEMBER-001' ? reply.message : null;
+    return reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies ? reply.message : null;
   }
 
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
@@ -201,11 +202,11 @@ export class Sponsor {
         ['node', 'close', aid, '--replaced-by', successor, ...flags],
         z.object({ type: z.literal('closed-node') }),
         signal,
-      ).catch((error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)));
+      ).catch((error: unknown) => (isFault(error, ERROR_CODE.hostCommandTimeout) ? null : Promise.reject(error)));
     let reply = await ask();
     // The user has already seen the warning of `onlyCopiesOn`. The first try omits `--yes`, which an early agent does
     // not accept.
-    if (reply?.kind === 'refused' && reply.code === 'RN-MEMBER-001') reply = await ask('--yes');
+    if (reply?.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies) reply = await ask('--yes');
     return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 

@@ -1,5 +1,6 @@
 /** Opens an SSH session with the transport that can honour the route. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { openBuiltin } from './builtin-transport.ts';
 import { concurrentCommandsMax, loginRetryDelaysMs } from './limits.ts';
@@ -24,7 +25,7 @@ export async function openSsh(route: Route, options: SshOptions): Promise<SshSes
       );
     } catch (error) {
       if (error instanceof TooManyAttempts) continue;
-      if (keys !== 'all' && !passwordTried && isFault(error, 'RN-PROV-006')) break;
+      if (keys !== 'all' && !passwordTried && isFault(error, ERROR_CODE.loginRefused)) break;
       throw error;
     }
   }
@@ -40,7 +41,7 @@ async function openRetrying(route: Route, options: SshOptions, keys: OfferedKeys
     try {
       return await openTransport(route, options, keys);
     } catch (error) {
-      if (!isFault(error, 'RN-PROV-008')) throw error;
+      if (!isFault(error, ERROR_CODE.hostConnectionLost)) throw error;
     }
     await sleep(delayMs, undefined, { signal: options.signal }).catch(() => {
       throw new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`);

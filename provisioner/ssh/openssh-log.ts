@@ -1,4 +1,5 @@
 /** Reads the debug log of an OpenSSH login. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { removeKeysAdvice, type NewHostKey } from './host-keys.ts';
 import { commandNotStarted, loginLost, loginRefused, TooManyAttempts } from './login-faults.ts';
@@ -75,7 +76,7 @@ export function loginFaultIn(
  */
 export function withKeyPermissions(fault: Fault, log: string): Fault {
   const file = /Permissions \S* ?for '(.+)' are too open/.exec(log)?.[1];
-  if (file === undefined || fault.code !== 'RN-PROV-006') return fault;
+  if (file === undefined || fault.code !== ERROR_CODE.loginRefused) return fault;
   return new Fault(fault.code, `${fault.message}; ssh ignored ${file} because other users can read it`, {
     next: `Run \`chmod 600 "${file}"\`, then run again.`,
   });

@@ -1,3 +1,4 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { inParallel } from '#provisioner/fleet/fleet.ts';
 import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 
@@ -10,6 +11,8 @@ export async function undoFleet<Host>(
   const first = await inParallel(hosts, parallel, async (host) => ({ host, outcome: await undo(host) }));
   const anyLeft = first.some(({ outcome }) => outcome.kind === 'undone');
   return await inParallel(first, 1, async ({ host, outcome }) =>
-    anyLeft && outcome.kind === 'failed' && outcome.fault.code === 'RN-PROV-080' ? await undo(host) : outcome,
+    anyLeft && outcome.kind === 'failed' && outcome.fault.code === ERROR_CODE.voterCannotLeave
+      ? await undo(host)
+      : outcome,
   );
 }

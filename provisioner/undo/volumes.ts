@@ -2,6 +2,7 @@
  * Checks that an undo loses no data. It deletes the agent's state folder, and with it the volumes that the node holds.
  */
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { Reply } from '#provisioner/sponsor/agent-replies.ts';
@@ -21,7 +22,7 @@ export const PURGE_CHECK = ['agent', 'uninstall', '--dry-run', '--purge', '--if-
  * 0.3, which lacks that check.
  */
 export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
-  const hasOnlyCopies = reply.kind === 'refused' && reply.code === 'RN-MEMBER-001';
+  const hasOnlyCopies = reply.kind === 'refused' && reply.code === ERROR_CODE.nodeHasOnlyCopies;
   return hasOnlyCopies ? new Fault('RN-PROV-082', printable(reply.message)) : null;
 }
 
@@ -32,7 +33,7 @@ export function onlyCopiesFault(reply: Reply<unknown>): Fault | null {
 export function volumesFault(node: string, reply: Reply<z.infer<typeof volumeListSchema>>): Fault | null {
   if (reply.kind === 'refused') {
     // Version 0.1 has no volumes, and no such command.
-    if (reply.code === 'RN-CLI-001') return null;
+    if (reply.code === ERROR_CODE.invalidCommandLine) return null;
     return new Fault('RN-PROV-082', printable(`${node} may hold volumes, and cannot list them: ${reply.message}`), {
       next: 'Run `robonet doctor` there. To remove it with any data that it has, add --force.',
     });

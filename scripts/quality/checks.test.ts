@@ -46,12 +46,27 @@ const statements = {
       'for (x = 0, y = 9; x < y; x += 1, y -= 1) f(x);',
     ],
   },
+  'no-literal-error-code': {
+    reported: [
+      "f(error.code === 'RN-MESH-074');",
+      "f(isFault(error, 'RN-MESH-074'));",
+      "f(isFault(error, errors['RN-KV-001'].code));",
+      "f(['RN-MESH-074'].includes(code));",
+      "switch (code) { case 'RN-MESH-074': f(); }",
+    ],
+    accepted: [
+      'f(isFault(error, ERROR_CODE.noQuorum));',
+      "throw new Fault('RN-MESH-074', text);",
+      "throw new Fault(errors['RN-KV-001'], text);",
+    ],
+  },
 };
 const samples = Object.entries(statements).flatMap(([rule, { reported, accepted }]) =>
   [...reported, ...accepted].map((text, index) => ({
     rule,
     text,
-    path: `test/${rule}-${index}.test.ts`,
+    // Tests may compare error codes by number, so that rule's samples are source files.
+    path: rule === 'no-literal-error-code' ? `agent/${rule}-${index}.ts` : `test/${rule}-${index}.test.ts`,
     isReported: reported.includes(text),
   })),
 );

@@ -10,6 +10,11 @@ interface SyntaxNode {
   readonly left?: SyntaxNode;
   readonly right?: SyntaxNode;
   readonly expression?: SyntaxNode;
+  readonly value?: unknown;
+  readonly name?: string;
+  readonly operator?: string;
+  readonly callee?: SyntaxNode;
+  readonly property?: SyntaxNode;
   readonly elements?: readonly (SyntaxNode | null)[];
 }
 
@@ -53,10 +58,35 @@ function noArrayLiteralDestructuring(context: Context): Visitor {
   };
 }
 
+const NUMBERED_ERROR_CODE = /^RN-[A-Z\d]+-\d+$/;
+const EQUALITY_OPERATORS: ReadonlySet<string | undefined> = new Set(['===', '!==']);
+
+/** Whether the value of `node` is compared, is a `case`, is listed, or is given to `isFault`. */
+function isBranchedOn(node: SyntaxNode): boolean {
+  const { parent } = node;
+  if (parent.type === 'BinaryExpression') return EQUALITY_OPERATORS.has(parent.operator);
+  if (parent.type === 'CallExpression') return parent.callee?.name === 'isFault';
+  return parent.type === 'SwitchCase' || parent.type === 'ArrayExpression';
+}
+
+function noLiteralErrorCode(context: Context): Visitor {
+  return {
+    Literal(node) {
+      if (typeof node.value !== 'string' || !NUMBERED_ERROR_CODE.test(node.value)) return;
+      const lookup = node.parent;
+      // `errors['RN-KV-001'].code` is the same number, written another way.
+      const isCodeOfDeclaration = lookup.type === 'MemberExpression' && lookup.parent.property?.name === 'code';
+      if (!isBranchedOn(isCodeOfDeclaration ? lookup.parent : node)) return;
+      context.report({ node, message: 'Use a name from ERROR_CODE in core/errors/error-code.ts, or add one there.' });
+    },
+  };
+}
+
 export default {
   meta: { name: 'robonet' },
   rules: {
     'no-array-literal-destructuring': { create: noArrayLiteralDestructuring },
     'no-assignment-in-expression': { create: noAssignmentInExpression },
+    'no-literal-error-code': { create: noLiteralErrorCode },
   },
 };

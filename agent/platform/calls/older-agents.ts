@@ -1,4 +1,5 @@
 /** Recognizes what an older agent lacks. It answers with the code of an invalid request, so only the message tells them apart. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 
 /** As every release words it; "no method" is from 0.1. */
@@ -7,7 +8,10 @@ const UNKNOWN_FIELD = /: (?:unknown field |Unrecognized key)/;
 
 /** The agent that was called does not have the method, or a field of its input. */
 export function isUnsupportedByPeer(error: unknown): boolean {
-  return isFault(error, 'RN-AGENT-008') && (UNKNOWN_METHOD.test(error.message) || UNKNOWN_FIELD.test(error.message));
+  return (
+    isFault(error, ERROR_CODE.invalidRequest) &&
+    (UNKNOWN_METHOD.test(error.message) || UNKNOWN_FIELD.test(error.message))
+  );
 }
 
 /** For `.catch`: the fallback for an older agent. Other errors are thrown again. */

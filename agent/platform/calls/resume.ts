@@ -1,4 +1,5 @@
 /** Continues a download at its offset after its stream has broken. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
@@ -6,7 +7,11 @@ import { systemClock } from '../time/clock.ts';
 const RETRY_MS_MIN = SECOND / 2;
 const RETRY_MS_MAX = 15 * SECOND;
 /** A timeout, a missing link, and a stream whose peer restarted or fell silent. */
-const LINK_FAILURES: ReadonlySet<string> = new Set(['RN-MESH-021', 'RN-MESH-023', 'RN-MESH-170']);
+const LINK_FAILURES: ReadonlySet<string> = new Set([
+  ERROR_CODE.peerTimeout,
+  ERROR_CODE.noLinkToPeer,
+  ERROR_CODE.streamCutOff,
+]);
 
 export const isLinkFailure = (error: unknown): boolean => isFault(error) && LINK_FAILURES.has(error.code);
 

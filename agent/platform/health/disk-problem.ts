@@ -1,4 +1,5 @@
 /** The problem that `robonet status` shows for the disk of the state folder. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { DiskState } from '#mesh/driver/disk/disk-state.ts';
 import type { Problem } from './health.ts';
 
@@ -11,7 +12,7 @@ const EFFECTS = {
 export function diskProblem(state: DiskState, folder: string): Problem | undefined {
   if (state.mode === 'ok') return undefined;
   const effect = EFFECTS[state.mode];
-  if ('fault' in state && state.fault.code !== 'RN-MESH-106')
+  if ('fault' in state && state.fault.code !== ERROR_CODE.diskFull)
     return {
       code: 'STATE_DISK_READ_ONLY',
       severity: 'critical',

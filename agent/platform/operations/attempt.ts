@@ -1,4 +1,5 @@
 /** One run of an operation on this node, until it ends or the node must give it up. Each write of its progress checks that it is still this node's. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -286,7 +287,7 @@ export function requestView({ node }: Platform, request: string): CommandView | 
   try {
     return node.highRiskRequest(request);
   } catch (error) {
-    if (isFault(error, 'RN-MESH-073')) return undefined;
+    if (isFault(error, ERROR_CODE.unknownApprovalRequest)) return undefined;
     throw error;
   }
 }

@@ -1,4 +1,5 @@
 /** The runner's decisions that need no I/O. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Call, OperationKind } from '../contract/operation.ts';
@@ -8,18 +9,18 @@ export const SETTLE_MS = 30 * SECOND;
 
 /** A node did not answer, or there is no quorum. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
-  'RN-AGENT-001',
-  'RN-AGENT-002',
-  'RN-MESH-021',
-  'RN-MESH-023',
-  'RN-MESH-032',
-  'RN-MESH-035',
-  'RN-MESH-036',
-  'RN-MESH-037',
-  'RN-MESH-038',
-  'RN-STORE-005',
-  'RN-STORE-006',
-  'RN-STORE-009',
+  ERROR_CODE.agentNotRunning,
+  ERROR_CODE.agentTimeout,
+  ERROR_CODE.peerTimeout,
+  ERROR_CODE.noLinkToPeer,
+  ERROR_CODE.nodeStopped,
+  ERROR_CODE.peerClosedConnection,
+  ERROR_CODE.leaderChanged,
+  ERROR_CODE.commandOutcomeUnknown,
+  ERROR_CODE.commandResponseLost,
+  ERROR_CODE.storeHasNoQuorum,
+  ERROR_CODE.storeWriteOutcomeUnknown,
+  ERROR_CODE.storeBusy,
 ]);
 
 export const isTransient = (error: unknown): boolean => isFault(error) && TRANSIENT_CODES.has(error.code);

@@ -1,5 +1,6 @@
 /** Runs the operations that belong to this node, and takes over those of a node that has failed. */
 import { withoutWriteGuard } from '../control/call-scope.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
 import { LONG_ROUNDS } from '../health/health.ts';
@@ -7,7 +8,6 @@ import type { Members } from '../peers/members.ts';
 import { ignoreLostQuorum } from '../store/store.ts';
 import { systemClock } from '../time/clock.ts';
 import { Attempt, checkpointOf, type RunnerParts, requestView } from './attempt.ts';
-import { errors } from './errors.ts';
 import { EventLog } from './events.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 import { privateFile } from './private-data.ts';
@@ -69,7 +69,7 @@ export class Runner {
     this.#attempts.set(id, attempt);
     const run = (): Promise<void> =>
       withoutWriteGuard(() => attempt.run()).catch((error: unknown) => {
-        if (!isFault(error, errors['RN-OPERATION-005'].code)) ignoreLostQuorum(error);
+        if (!isFault(error, ERROR_CODE.operationCancelled)) ignoreLostQuorum(error);
       });
     void this.#parts.platform.health
       .loop('running an operation', LONG_ROUNDS)

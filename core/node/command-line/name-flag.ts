@@ -1,10 +1,11 @@
 /** The agent reports an invalid value by its API field. The user typed a flag, so the error names that instead. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
 
 /** Turns "invalid soakMs: expected at most 1h" into "--soak must be at most 1h". Other errors are returned unchanged. */
 export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: readonly string[]): unknown {
-  if (!isFault(error, 'RN-AGENT-008')) return error;
+  if (!isFault(error, ERROR_CODE.invalidRequest)) return error;
   const [, path, problem] = /^invalid ([\w.]+): (.+)$/s.exec(error.message) ?? [];
   if (path === undefined || problem === undefined) return error;
   const flag = flagFor(path, typedFlags(verb, argv));

@@ -1,5 +1,6 @@
 /** What a node does about a full or unwritable disk (P-14). */
-import { type Fault, isFault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { type Fault, isFaultAmong } from '#core/errors/fault.ts';
 import type { Persist } from '#mesh/node/state/step.ts';
 
 /**
@@ -12,7 +13,7 @@ export type DiskState =
   | { readonly mode: 'paused' | 'offline'; readonly fault: Fault };
 
 export function isWriteFault(error: unknown): error is Fault {
-  return (['RN-MESH-102', 'RN-MESH-103', 'RN-MESH-106'] as const).some((code) => isFault(error, code));
+  return isFaultAmong(error, [ERROR_CODE.stateFileUnwritable, ERROR_CODE.diskDataCorrupted, ERROR_CODE.diskFull]);
 }
 
 /**

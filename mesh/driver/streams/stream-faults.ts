@@ -1,4 +1,5 @@
 /** The errors of streams, and the encoding that carries a handler's error to the client. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -59,7 +60,7 @@ export function closeFault(stream: StreamState, peerName: string): Fault {
 
 /** The error for a segment that the peer refused. Version 1 agents report an unknown method only in the message text. */
 export function refusalFault(error: unknown, peerName: string): unknown {
-  const isUnknown = isFault(error, 'RN-MESH-022') && error.message.includes('has no verb');
+  const isUnknown = isFault(error, ERROR_CODE.peerRefused) && error.message.includes('has no verb');
   return isUnknown
     ? new Fault('RN-MESH-173', `the agent on ${peerName} does not support streams`, { cause: error })
     : error;

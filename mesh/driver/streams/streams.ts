@@ -1,5 +1,6 @@
 /** Runs the stream multiplexer over a node's calls. Streams to the node itself take the same path, without a link. */
 import { randomInt } from 'node:crypto';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { RmpReader } from '#core/msgpack/reader.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
@@ -47,7 +48,11 @@ type StreamHandler = (request: Uint8Array, stream: StreamEnd<Uint8Array, Uint8Ar
 
 const NAME_BYTES_MAX = 200;
 /** Call errors after which a stream resumes: timeout, no link, and a new incarnation of this node. */
-const LINK_FAILURES: ReadonlySet<string> = new Set(['RN-MESH-021', 'RN-MESH-023', 'RN-MESH-032']);
+const LINK_FAILURES: ReadonlySet<string> = new Set([
+  ERROR_CODE.peerTimeout,
+  ERROR_CODE.noLinkToPeer,
+  ERROR_CODE.nodeStopped,
+]);
 
 export class Streams {
   /** Called for a name without a handler, so that one can be loaded and registered on first use. */
@@ -193,7 +198,7 @@ export class Streams {
   }
 
   #onSendError(transmission: Transmission, error: unknown): void {
-    if (isFault(error, 'RN-MESH-025')) return this.#settle(transmission, 'too-large');
+    if (isFault(error, ERROR_CODE.messageTooLarge)) return this.#settle(transmission, 'too-large');
     const { stream } = transmission;
     const isLinkFailure = isFault(error) && LINK_FAILURES.has(error.code);
     if (stream.closed === null && !isLinkFailure)

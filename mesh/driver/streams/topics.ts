@@ -3,6 +3,7 @@
  * control and resume. Nothing is sent for a topic without subscribers.
  */
 import { concat, u32 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { TOPIC_LIMITS as LIMITS } from '#mesh/pubsub/limits.ts';
@@ -123,9 +124,9 @@ export class Topics {
         settled();
         for await (const bytes of stream) await deliver(aid, bytes).catch((error: unknown) => onError?.(error, aid));
       } catch (error) {
-        if (isFault(error, 'RN-MESH-030') || isFault(error, 'RN-MESH-173'))
+        if (isFault(error, ERROR_CODE.nodeNotPermitted) || isFault(error, ERROR_CODE.streamNotOffered))
           retryAt.set(aid, performance.now() + LIMITS.refusedRetryMs);
-        if (!isFault(error, 'RN-MESH-171')) onError?.(error, aid);
+        if (!isFault(error, ERROR_CODE.streamClosed)) onError?.(error, aid);
       } finally {
         sources.delete(aid);
         settled();

@@ -1,5 +1,6 @@
 /** Admits applicants at a voter, by invitation or by a person's approval. An admission takes effect when it is committed. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Millis, MINUTE, NEVER } from '#core/time/time.ts';
 import { admissionGivenBy, admissionOf, verifiedMember } from '#mesh/admission/admission-kind.ts';
 import type { LedgerChange } from '#mesh/admission/entries.ts';
@@ -162,7 +163,7 @@ export class Admissions {
       // Another voter may have admitted the applicant first, which also counts as success.
       if (mesh?.registry.members.has(peer.text) !== true)
         verdict = rejection(
-          failed === undefined || failed.code === 'RN-MESH-030' ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE',
+          failed === undefined || failed.code === ERROR_CODE.nodeNotPermitted ? 'NOT_PERMITTED' : 'QUORUM_UNREACHABLE',
           failed?.text ?? 'this node has left',
         );
       else verdict = this.#deps.history.resume(context, peer, payload.resume, mesh.welcomeFor(peer.text), null);

@@ -1,5 +1,6 @@
 /** Leaving, removing and banning members. An identity that has left is never admitted again. */
 import { bytesEqual } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { decideClosing, decideRemoval } from '#mesh/admission/membership-changes.ts';
 import { nameKey } from '#mesh/admission/names.ts';
@@ -314,7 +315,7 @@ export class Departures {
       this.#postpone(leave);
       return true;
     }
-    if (code !== 'RN-MESH-023') return false;
+    if (code !== ERROR_CODE.noLinkToPeer) return false;
     this.#leftUnrecorded(id, 'the link to the voter broke before it confirmed');
     return true;
   }

@@ -1,5 +1,6 @@
 /** Joins a mesh: finds members, verifies the welcome, and reports failures. */
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { verifyGenesis } from '#mesh/admission/genesis.ts';
@@ -226,7 +227,8 @@ export class Joining {
   #joinFailed(target: DialTarget, refusal: Refusal, final: boolean): void {
     const joiner = this.#joiner;
     if (joiner === null || target.kind !== 'hint') return;
-    if (joiner.refusal === null || (refusal.code !== 'RN-MESH-011' && !joiner.isRefusalFinal)) joiner.refusal = refusal;
+    if (joiner.refusal === null || (refusal.code !== ERROR_CODE.noMemberFound && !joiner.isRefusalFinal))
+      joiner.refusal = refusal;
     if (final) this.endJoin(refusal);
   }
 
@@ -257,7 +259,10 @@ export class Joining {
     // While a user waits, do not retry this address, and report the refusal when no other remains. An unattended join keeps retrying, so that a false refusal
     // on the LAN cannot end it.
     const person = joiner.command !== null;
-    if (target.kind === 'hint' && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017' || (known.final && person))) {
+    if (
+      target.kind === 'hint' &&
+      (code === 'MESH_MISMATCH' || code2 === ERROR_CODE.unexpectedFingerprint || (known.final && person))
+    ) {
       this.#node.dials.removeHint(target.key);
       joiner.rejected.add(target.key);
       if (person && code !== 'MESH_MISMATCH' && !joiner.isRefusalFinal) {
@@ -275,7 +280,7 @@ export class Joining {
     this.#joinFailed(
       target,
       { code: code2, text: `${where}: ${why}` },
-      refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017')),
+      refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === ERROR_CODE.unexpectedFingerprint)),
     );
   }
 

@@ -1,5 +1,6 @@
 /** Signs requests for operations that need approval, and submits them to the log through the leader. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { FaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { applyDecision, type EntryEffect } from '#mesh/admission/apply-entry.ts';
@@ -43,7 +44,7 @@ import type { Refusal } from '#mesh/node/state/step.ts';
 import { withRequester } from '#mesh/approvals/requester.ts';
 
 /** The error codes that leave the outcome unknown: the command may or may not have taken effect. */
-const UNKNOWN: ReadonlySet<FaultCode> = new Set(['RN-MESH-037', 'RN-MESH-038']);
+const UNKNOWN: ReadonlySet<FaultCode> = new Set([ERROR_CODE.commandOutcomeUnknown, ERROR_CODE.commandResponseLost]);
 
 interface Asked extends ProposalOptions {
   /** The monotonic time at which the request fails with an unknown outcome, unless it is in the log by then. */

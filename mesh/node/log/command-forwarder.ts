@@ -1,4 +1,5 @@
 /** Forwards commands to the voter that runs them. If a response is lost, the log shows whether to retry (C-37). */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import type { ProposalKey } from '#mesh/consensus/log.ts';
@@ -252,9 +253,9 @@ export class CommandForwarder {
     const asked = this.#asked.get(id);
     if (asked === undefined) return false;
     // The refusal of a retry does not show whether the first call took effect.
-    const isOpen = asked.call?.isRepeat === true && (code === 'RN-MESH-036' || code === 'RN-MESH-019');
-    if (code === 'RN-MESH-023' || isOpen) this.#lose(id, asked);
-    else if (code === 'RN-MESH-036') {
+    const isOpen = asked.call?.isRepeat === true && (code === ERROR_CODE.leaderChanged || code === ERROR_CODE.noQuorum);
+    if (code === ERROR_CODE.noLinkToPeer || isOpen) this.#lose(id, asked);
+    else if (code === ERROR_CODE.leaderChanged) {
       // The command was not applied, so retry with the next leader.
       this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), call: null, lost: false });
       this.#retrySoon();

@@ -1,4 +1,5 @@
 /** Selects voters automatically (C-39). The leader proposes changes, and each voter checks them against its own observations. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { DAY, type Millis, NEVER } from '#core/time/time.ts';
 import { isVerified } from '#mesh/admission/admission-kind.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
@@ -147,7 +148,8 @@ export class VoterSelection {
     const what = kind === 'give' ? 'becomes a voter' : 'is no longer a voter';
     if (failed === undefined) return this.#node.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
     // Back off after a denial.
-    this.#nextAt = this.#node.now.mono + (failed.code === 'RN-MESH-072' ? dayMs / 24 : 2 * LIMITS.growthMs);
+    this.#nextAt =
+      this.#node.now.mono + (failed.code === ERROR_CODE.approvalNotGranted ? dayMs / 24 : 2 * LIMITS.growthMs);
     this.#node.event(
       'VOTERS_WAIT',
       'notice',

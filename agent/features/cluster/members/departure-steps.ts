@@ -6,6 +6,7 @@ import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, Platform, StepContext } from '#agent/platform/feature.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { type Departure, departure, departureResult } from './public/departure.ts';
@@ -111,7 +112,8 @@ async function leave(context: Context): Promise<void> {
     await save({ ...saved, unrecorded });
   } catch (error) {
     // The mesh can promote the node at any time, and the status shows that only once it is committed.
-    const isPromoted = isFault(error, 'RN-MESH-027') && (await settles(context, ({ self }) => self.voter));
+    const isPromoted =
+      isFault(error, ERROR_CODE.membershipChangeImpossible) && (await settles(context, ({ self }) => self.voter));
     if (!isPromoted || saved.hadVote) throw error;
   }
 }

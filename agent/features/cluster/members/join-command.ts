@@ -9,6 +9,7 @@ import { printStatus } from '#agent/features/cluster/status/public/print-status.
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -80,7 +81,11 @@ async function firstSteps(invocation: Invocation, context: VerbContext): Promise
           : `this node is ${state} of the mesh "${mesh.name}"`,
       );
   } catch (error) {
-    if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || socketPath(invocation) !== SOCKET_PATH)
+    if (
+      !isFault(error, ERROR_CODE.agentNotRunning) ||
+      !invocation.flag('start') ||
+      socketPath(invocation) !== SOCKET_PATH
+    )
       throw error;
   }
   return (await setupSteps(invocation, context)).map(describeStep);
@@ -137,7 +142,7 @@ async function answered(
   try {
     return await client.call('join', options, { signal, timeoutMs: waitMs ?? JOIN_MS_DEFAULT });
   } catch (error) {
-    if (waitMs === undefined || !isFault(error, 'RN-AGENT-002')) throw error;
+    if (waitMs === undefined || !isFault(error, ERROR_CODE.agentTimeout)) throw error;
     const status = await client.call('status', {}, { signal });
     if (status.state === 'member') return status;
     throw new Fault(

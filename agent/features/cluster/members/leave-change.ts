@@ -4,6 +4,7 @@ import type { StatusAnswer } from '#agent/features/cluster/status/public/status-
 import { planHandOver } from '#agent/features/cluster/voters/public/hand-over.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
 import { lossOf } from '#agent/platform/workloads/holdings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { planDeparture } from './public/departure-plan.ts';
 import { type Departure, departure, departureResult } from './public/departure.ts';
@@ -88,7 +89,7 @@ export const leaveMesh = defineChange({
 async function handOverAndLeave(input: Departure, { api, operate }: RunContext<unknown>): Promise<Left> {
   const result = await operate(departure, input).catch(async (error: unknown) => {
     // The agent ends an operator's stream once it knows no operators.
-    if (isFault(error, 'RN-MESH-131') && (await api.call('status', {})).mesh === null) return {};
+    if (isFault(error, ERROR_CODE.operatorNotPermitted) && (await api.call('status', {})).mesh === null) return {};
     throw error;
   });
   return { ...(await api.call('status', {})), ...departureResult.parse(result) };

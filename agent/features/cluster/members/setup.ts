@@ -5,6 +5,7 @@ import { answering } from '#agent/api/answering.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
 import { hasSystemd, NO_SYSTEMD_NOTE, perform, requireRoot, setupPlan } from '#agent/service/service.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -17,7 +18,7 @@ export async function setupSteps(invocation: Invocation, { signal }: VerbContext
     const { mesh } = await client.call('status', {}, { signal });
     return mayInstall && mesh === null && process.getuid?.() === 0 ? await setupPlan(true) : [];
   } catch (error) {
-    if (!mayInstall || !isFault(error, 'RN-AGENT-001')) throw error;
+    if (!mayInstall || !isFault(error, ERROR_CODE.agentNotRunning)) throw error;
     requireRoot();
     return await setupPlan(false);
   }

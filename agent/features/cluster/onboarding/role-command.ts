@@ -10,6 +10,7 @@ import type { ShownPlan } from '#agent/features/cluster/changes/public/wording.t
 import { selfCommand } from '#agent/platform/host/self-command.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -30,7 +31,7 @@ const START_MS_MAX = 3 * MINUTE;
 /** Null also if no agent runs here, or an older one. */
 export async function readRole(client: AgentClient, signal: AbortSignal): Promise<RoleView | null> {
   return client.call('onboarding.role', {}, { signal }).catch((error: unknown) => {
-    if (isFault(error, 'RN-AGENT-001') || isUnsupportedByPeer(error)) return null;
+    if (isFault(error, ERROR_CODE.agentNotRunning) || isUnsupportedByPeer(error)) return null;
     throw error;
   });
 }

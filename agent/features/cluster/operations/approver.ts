@@ -7,6 +7,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { requestView, type RunnerParts } from '#agent/platform/operations/attempt.ts';
 import type { Mandate } from '#agent/platform/operations/mandates.ts';
 import { follows } from '#agent/platform/operations/rules.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { decodeRequestEntry } from '#mesh/approvals/request.ts';
@@ -28,7 +29,7 @@ export async function approveSteps({ platform, records, mandates }: RunnerParts)
     const reason = `a step of operation ${id}, signed by ${mandate.principal.name}`;
     await node.answerRequest(view.id, true, reason).catch((error: unknown) => {
       // It is decided, or this voter has no say.
-      if (!isFault(error, 'RN-MESH-074')) throw error;
+      if (!isFault(error, ERROR_CODE.nodeCannotApprove)) throw error;
     });
   }
 }

@@ -2,10 +2,10 @@
 import { withoutJargon } from '#agent/features/cluster/status/public/plain.ts';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
-import { errors } from '#agent/platform/operations/errors.ts';
 import { type Operation, requestOf } from '#agent/platform/operations/records.ts';
 import { isAway } from '#agent/platform/operations/runner.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { nodeLock } from '#agent/platform/contract/operation.ts';
@@ -84,7 +84,7 @@ export function problemsOf(platform: Platform, operation: Operation): Problem[] 
   if (state === 'stopped') {
     const resume = remedy('repairs', `operations resume ${id}`, ['operations.resume', input]);
     const advice =
-      error?.code === errors['RN-OPERATION-003'].code
+      error?.code === ERROR_CODE.operationNotAuthorized
         ? advise`End it with ${cancel}, and start it again if it is still needed.`
         : advise`Once that is fixed, continue with ${resume}. Otherwise end it with ${cancel}.`;
     const cause = (error?.message ?? '').replace(/^stopped, /, '');

@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { DoctorReport, Finding } from './doctor/report.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -20,7 +21,7 @@ export async function runDoctorVerb(invocation: Invocation, { output, signal }: 
   try {
     report = await clientFor(invocation).call('doctor', { peers }, { signal, timeoutMs: DOCTOR_MS_MAX });
   } catch (error) {
-    if (!isFault(error, 'RN-AGENT-001')) throw error;
+    if (!isFault(error, ERROR_CODE.agentNotRunning)) throw error;
     const { doctorWithoutAgent } = await import('./doctor/without-agent.ts');
     report = await doctorWithoutAgent(peers);
   } finally {

@@ -1,5 +1,6 @@
 /** Fetches the members' health reports on demand, and caches them in memory. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type Instant, type Millis, SECOND } from '#core/time/time.ts';
@@ -119,9 +120,9 @@ export class HealthChecks {
       return { report };
     } catch (error) {
       if (isUnsupportedByPeer(error)) return { failure: 'older-version', detail: '' };
-      if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002'))
+      if (isFault(error, ERROR_CODE.peerTimeout) || isFault(error, ERROR_CODE.agentTimeout))
         return { failure: 'silent', detail: 'it did not answer in time' };
-      return { failure: isFault(error, 'RN-MESH-023') ? 'silent' : 'refused', detail: messageOf(error) };
+      return { failure: isFault(error, ERROR_CODE.noLinkToPeer) ? 'silent' : 'refused', detail: messageOf(error) };
     }
   }
 }

@@ -6,6 +6,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -128,7 +129,11 @@ async function download(
 async function upload(transfer: Transfer, from: string, to: string, context: VerbContext): Promise<Copy> {
   statSync(from);
   const isInto = await isFolderArchive(transfer(to)).catch(async (error: unknown) => {
-    if (!isFault(error, 'RN-APP-003') || to.endsWith('/') || !(await isFolderArchive(transfer(dirname(to)))))
+    if (
+      !isFault(error, ERROR_CODE.appFilesNotCopied) ||
+      to.endsWith('/') ||
+      !(await isFolderArchive(transfer(dirname(to))))
+    )
       throw error;
     return false;
   });

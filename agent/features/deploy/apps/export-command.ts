@@ -9,6 +9,7 @@ import { bytesOf, isWithin, SourceTree } from '#agent/features/deploy/services/p
 import { appName } from '#agent/features/deploy/services/public/compose/translation/app.ts';
 import type { AppSource, SourceFile } from '#agent/features/deploy/services/public/source.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -26,7 +27,8 @@ export async function exportApp(invocation: Invocation, context: VerbContext): P
   const view = await clientFor(invocation)
     .call('services.source', { name, withPrivate }, { signal, timeoutMs: 0 })
     .catch((error: unknown) => {
-      if (!isFault(error, 'RN-MESH-131') && !isFault(error, 'RN-SERVICE-002')) throw error;
+      if (!isFault(error, ERROR_CODE.operatorNotPermitted) && !isFault(error, ERROR_CODE.serviceDefinitionRefused))
+        throw error;
       throw new Fault(error, error.message, { next: `${error.next} --public leaves the private files out.` });
     });
   if (view === null)

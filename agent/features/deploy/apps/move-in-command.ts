@@ -11,6 +11,7 @@ import {
   planDeployment,
 } from '#agent/features/deploy/services/public/deploy.ts';
 import { selfCommand } from '#agent/platform/host/self-command.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -64,7 +65,7 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
     });
     // Docker may still hold a port that the app's name needs.
     const preview = await planDeployment(client, requestFor(source), context).catch((error: unknown) =>
-      isFault(error, 'RN-INGRESS-001') ? undefined : Promise.reject(error),
+      isFault(error, ERROR_CODE.ingressAddressUnusable) ? undefined : Promise.reject(error),
     );
     if (preview !== undefined) await confirmPlan(preview, invocation, context);
     try {

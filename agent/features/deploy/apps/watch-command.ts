@@ -10,8 +10,8 @@ import {
   type WatchedPath,
   watchedPaths,
 } from '#agent/features/deploy/services/public/compose/watched-files.ts';
-import { errors } from '#agent/features/deploy/services/public/errors.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -41,7 +41,7 @@ export async function watch(invocation: Invocation, context: VerbContext): Promi
   let stamps = stampFiles(watched);
   const deploy = (): Promise<unknown> => up(invocation, context, confirmed);
   await deploy().catch((error: unknown) => {
-    const isAppFailing = isFault(error) && error.code === errors['RN-SERVICE-003'].code;
+    const isAppFailing = isFault(error) && error.code === ERROR_CODE.serviceUnhealthy;
     if (!isAppFailing) throw error;
     output.complain(printable(messageOf(error)));
   });

@@ -1,6 +1,7 @@
 /** Writes large files without starving the disk, and resumes the download of a blob at the end of its file. */
 import { createReadStream, statSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Bytes } from './compression.ts';
 import { type Descriptor, verified } from './manifests.ts';
@@ -51,7 +52,7 @@ export async function completeBlob(
   try {
     await writePaced(path, verified(whole(), blob.digest, blob.size), onSize, keptBytes);
   } catch (error) {
-    if (!isFault(error, 'RN-IMAGE-006')) throw error;
+    if (!isFault(error, ERROR_CODE.invalidContainerImage)) throw error;
     await rm(path);
     if (keptBytes === 0) throw error;
     // A power cut may have damaged the earlier part.

@@ -4,6 +4,7 @@ import { mkdir, open, readdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -86,7 +87,7 @@ export class Downloads {
     try {
       await store.put(layer, createReadStream(file));
     } catch (error) {
-      if (!isFault(error, 'RN-IMAGE-006')) throw error;
+      if (!isFault(error, ERROR_CODE.invalidContainerImage)) throw error;
       await rm(file);
       if (!isResumed) throw error;
       // A power cut may have damaged the earlier part.

@@ -2,6 +2,7 @@
 import { resuming } from '#agent/platform/calls/resume.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
@@ -19,6 +20,6 @@ export function readBlob(platform: Platform, library: Library, blob: Blob, offse
       yield piece;
     }
   }
-  const isTransient = (error: unknown): boolean => hasBegun && isFault(error, 'RN-OBJECT-003');
+  const isTransient = (error: unknown): boolean => hasBegun && isFault(error, ERROR_CODE.noIntactCopy);
   return resuming(read, { offset, patienceMs: LIMITS.retryingMsMax, signal, isTransient });
 }

@@ -1,6 +1,7 @@
 /** The holder's side, for one epoch: it follows the plan, and stops the service for a move, a restore or an import. */
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isLiveLost, openLive, pathOf, prepare } from './contents.ts';
@@ -77,7 +78,7 @@ export class Holder {
       this.failure = undefined;
     } catch (error) {
       this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
-      const isDiskFailure = isFault(error, 'RN-VOLUME-003') || parts.pool.isDiskFull;
+      const isDiskFailure = isFault(error, ERROR_CODE.volumeDataUnavailable) || parts.pool.isDiskFull;
       if (isDiskFailure) this.replicator.brokenSince ??= sinceBoot();
       throw error;
     }

@@ -3,6 +3,7 @@
  * record switches to them. `finishImport` then moves them into place, also after a power cut.
  */
 import { dirname, join } from 'node:path';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { asidePathOf, finishImport, kindFor, pathOf, stagedFolderOf } from './contents.ts';
 import { unpackInto } from './folders.ts';
@@ -112,7 +113,7 @@ class Import {
     try {
       return await holder.snapshotOfStopped();
     } catch (error) {
-      if (isFault(error, 'RN-VOLUME-003')) return null;
+      if (isFault(error, ERROR_CODE.volumeDataUnavailable)) return null;
       throw error;
     }
   }

@@ -5,6 +5,7 @@ import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { UNDO_KEPT_MS } from '#agent/platform/definitions/undo-points.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { fenceOf, type ServiceFence, sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { POOL } from './disk/calls.ts';
 import { Copy } from './copy.ts';
@@ -353,7 +354,7 @@ export class LocalSet {
     const corrected = withCorrection(value, stated, last === stated.snapshot ? 0 : endedBy - stated.since);
     const written = await swapRecord(parts, service, { revision, value: corrected }).catch((error: unknown) => {
       // A leader of release 0.3 refuses this from an invited member. The stated loss then stays.
-      if (!isFault(error, 'RN-VOLUME-002')) throw error;
+      if (!isFault(error, ERROR_CODE.volumeChangeRefused)) throw error;
     });
     if (written === null) await this.#correctLoss(epoch);
   }

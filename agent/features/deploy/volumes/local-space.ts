@@ -1,4 +1,5 @@
 /** What the services feature learns about the space of this node's volumes. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { pathOf } from './contents.ts';
@@ -28,7 +29,7 @@ export function localSpace({ pool, platform }: Parts, local: LocalVolumes, sizes
           limitBytes: limitOf(set, volume),
         }));
       } catch (error) {
-        if (isFault(error, 'RN-VOLUME-003')) return []; // the disk is missing
+        if (isFault(error, ERROR_CODE.volumeDataUnavailable)) return []; // the disk is missing
         throw error;
       }
     },

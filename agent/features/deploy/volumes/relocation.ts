@@ -1,4 +1,5 @@
 /** The volumes' part in a move to another data disk. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { VolumeRelocation } from './contract.ts';
@@ -86,7 +87,7 @@ async function settleCopies(local: LocalVolumes): Promise<void> {
     if (set.currentPath === undefined) continue;
     // A holder that has lost a volume moves what it has.
     await holder?.snapshotOfStopped().catch((error: unknown) => {
-      if (!isFault(error, 'RN-VOLUME-003')) throw error;
+      if (!isFault(error, ERROR_CODE.volumeDataUnavailable)) throw error;
     });
   }
 }

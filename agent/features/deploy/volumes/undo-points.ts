@@ -4,6 +4,7 @@ import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { USE_ADMIN_KEY } from '#agent/platform/policy/touches.ts';
 import { isInSpan, withPoint } from '#agent/platform/definitions/undo-points.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -79,6 +80,6 @@ export async function editOnHolder(local: LocalVolumes, { service, edit }: Reque
 
 /** An import or a restore must be able to replace data that the holder has lost. */
 function nullIfLost(error: unknown): null {
-  if (!isFault(error, 'RN-VOLUME-003')) throw error;
+  if (!isFault(error, ERROR_CODE.volumeDataUnavailable)) throw error;
   return null;
 }

@@ -4,6 +4,7 @@ import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
 import { type Graph, stagesOf, stepOf, stepsOf, stepWords } from '#agent/features/work/workflows/public/plans/graph.ts';
 import { executePlan } from '#agent/features/work/workflows/public/execute-plan.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -33,7 +34,7 @@ export async function runStages(
   try {
     targets = stages.map((stage) => targetsOf(stage, mesh.status).map(({ name }) => name));
   } catch (error) {
-    if (isFault(error, 'RN-TASK-001'))
+    if (isFault(error, ERROR_CODE.noNodeMeetsRequirements))
       output.note(...[heading, ...stepLines(plan.steps), '  targets     no node matches'].map(printable));
     throw error;
   }

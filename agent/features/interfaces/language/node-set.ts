@@ -4,6 +4,7 @@ import { selectNodes } from '#agent/features/work/workflows/public/plans/select.
 import { planFault } from '#agent/features/work/workflows/public/plans/type-check.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -26,7 +27,7 @@ export async function withNodeNames(
   const fault = planFault([...set.steps, { kind: 'act', action: 'reboot', words: [] }], lexicon.verbs);
   if (fault !== undefined) return unclear(fault);
   const { names, unknown } = await nodesOf(set, lexicon, api).catch((error: unknown) => {
-    if (isFault(error, 'RN-TASK-001')) return { names: [], unknown: [] };
+    if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return { names: [], unknown: [] };
     throw error;
   });
   const words = `"${sentence.slice(set.start, set.end)}"`;

@@ -7,6 +7,7 @@ import { scheduledWorkflow } from '#agent/features/work/workflows/public/from-pl
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { answerOf, rowsOf } from './answer.ts';
@@ -176,7 +177,7 @@ function noMatch(stage: Graph, { status }: Mesh): string | undefined {
     targetsOf(stage, status);
     return undefined;
   } catch (error) {
-    if (!isFault(error, 'RN-TASK-001')) throw error;
+    if (!isFault(error, ERROR_CODE.noNodeMeetsRequirements)) throw error;
     const { needs } = queryOf(stage);
     return needs.length > 0 && queryOf(stage).on.length === 0
       ? `No node matches: none has ${listOf(needs)}.`

@@ -5,6 +5,7 @@ import { named } from '#agent/features/work/workflows/public/plans/verbs.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { AskedChange } from '#agent/platform/contract/vocabulary.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { planChanges } from './change-plan.ts';
 import type { Interpretation, SentencePlan } from './contract.ts';
@@ -117,7 +118,7 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
     try {
       return targetsOf(stage, status).map(({ name }) => name);
     } catch (error) {
-      if (isFault(error, 'RN-TASK-001')) return [];
+      if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return [];
       throw error;
     }
   };

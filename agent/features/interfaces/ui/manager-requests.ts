@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { effectsOfRequest } from '#agent/lib/requests/explain-request.ts';
 import { deviceOf, isPairedManager } from '#agent/platform/definitions/protected-services.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { UI_LIMITS } from './limits.ts';
@@ -14,7 +15,7 @@ export async function approveForManagers(platform: Platform): Promise<void> {
     if (view.phase !== 'open' || !(await isManagersRight(platform, view))) continue;
     await node.answerRequest(view.id, true, 'a manager may do this').catch((error: unknown) => {
       // It is decided, or was answered here already.
-      if (!isFault(error, 'RN-MESH-074')) throw error;
+      if (!isFault(error, ERROR_CODE.nodeCannotApprove)) throw error;
     });
   }
 }

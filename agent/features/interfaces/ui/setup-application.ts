@@ -5,6 +5,7 @@ import { html, raw } from 'hono/html';
 import type { Platform } from '#agent/platform/feature.ts';
 import { newToken } from '#agent/platform/http/guards.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { pageFiles } from './page-files.ts';
 import { hostNameOf } from './records.ts';
@@ -108,7 +109,7 @@ function visitorOf(c: Context<HttpEnv>): Visitor {
 }
 
 function notice(error: Error): Html {
-  const next = isFault(error) && error.code === 'RN-UI-020' ? error.next : '';
+  const next = isFault(error) && error.code === ERROR_CODE.cardSetupRefused ? error.next : '';
   return html`<div class="notice critical" role="alert">
     <p><strong>${error.message}</strong> ${next}</p>
   </div>`;

@@ -4,6 +4,7 @@ import { AUTHORITY_SECRET } from '#agent/features/deploy/ingress/public/https.ts
 import { ensureLocalAuthority } from '#agent/features/deploy/ingress/public/local-authority.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { Devices } from './devices.ts';
 import type { FirstPairing } from './first-pairing.ts';
@@ -54,7 +55,7 @@ export async function pairFirstAdmin(platform: Platform, pairing: FirstPairing):
       await callApproved('ui.enable', {});
     }
     const key = await receiveKey(api, code, AbortSignal.any([signal, ended])).catch((error: unknown) => {
-      const isExpected = ended.aborted || (isFault(error) && error.code === 'RN-UI-003');
+      const isExpected = ended.aborted || (isFault(error) && error.code === ERROR_CODE.browserNotPaired);
       if (!isExpected || signal.aborted) throw error;
       return undefined;
     });

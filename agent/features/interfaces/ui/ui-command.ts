@@ -8,6 +8,7 @@ import { hasToken, newToken } from '#agent/platform/http/guards.ts';
 import { serveHttp } from '#agent/platform/http/server.ts';
 import { isLoopback, securityNotes } from '#agent/platform/http/settings.ts';
 import { listenSettings } from '#agent/cli/listen-settings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -69,7 +70,7 @@ async function unlockKey({ client, context }: CommandSession): Promise<void> {
   try {
     await (await currentAdmin(client, context))?.unlock();
   } catch (error) {
-    if (!isFault(error, 'RN-MESH-130')) throw error;
+    if (!isFault(error, ERROR_CODE.operatorKeyUnavailable)) throw error;
     context.output.note(`The page cannot sign requests: ${error.message}. ${error.next}`);
   }
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { localClient } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 import { APT_FUNCTIONS } from '#core/node/shell/scripts.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -106,7 +107,7 @@ async function install(packages: readonly string[], { output, signal }: VerbCont
 async function checkSpeech(client: AgentClient, hasEngines: boolean, signal: AbortSignal): Promise<string> {
   const hasAgent = await (hasEngines ? client.call('voice.offer', {}, { signal }) : Promise.resolve()).then(
     () => true,
-    (error: unknown) => (isFault(error, 'RN-AGENT-001') ? false : Promise.reject(error)),
+    (error: unknown) => (isFault(error, ERROR_CODE.agentNotRunning) ? false : Promise.reject(error)),
   );
   const heard = hasAgent
     ? await recognizeSpeech(client, await synthesizeSpeech(client, SAMPLE, signal), GRAMMAR, 'en', signal)

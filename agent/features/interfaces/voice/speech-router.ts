@@ -1,6 +1,7 @@
 /** Runs speech engines on this node, and sends work to other nodes with failover. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { fromBytes, SAMPLES_PER_MS, toBytes } from './audio/pcm.ts';
 import { type Grammar, grammar as grammarSchema } from './common/grammar.ts';
@@ -147,7 +148,7 @@ export class SpeechRouter {
           this.#serverFaults.delete(server);
           return result;
         } catch (error) {
-          if (isFault(error, 'RN-VOICE-004')) this.#serverFaults.set(server, error);
+          if (isFault(error, ERROR_CODE.speechEngineFailed)) this.#serverFaults.set(server, error);
           if (builtIn === undefined || !isFault(error)) throw error;
         }
       }

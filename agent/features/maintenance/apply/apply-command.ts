@@ -19,6 +19,7 @@ import { reportRollout } from '#agent/features/deploy/services/public/rollout-pr
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { digestOf, salted } from '#agent/platform/operations/signature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -123,7 +124,7 @@ async function compare(
   const appPlans = new Map<string, DeploymentPlan | undefined>();
   for (const app of apps) {
     const plan = await planDeployment(client, app, context).catch((error: unknown) => {
-      if (!changesNodes || !isFault(error, 'RN-TASK-001')) throw error;
+      if (!changesNodes || !isFault(error, ERROR_CODE.noNodeMeetsRequirements)) throw error;
       return undefined;
     });
     appPlans.set(app.name, plan);

@@ -8,7 +8,8 @@ import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { reporterOf, type WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { StepContext } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault, isFaultAmong } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { errors } from './errors.ts';
@@ -158,9 +159,9 @@ async function untilNodesFit(what: string, { input, signal }: Context, work: () 
     try {
       return await work();
     } catch (error) {
-      if (!isFault(error) || !['RN-TASK-001', 'RN-WORKFLOW-001'].includes(error.code)) throw error;
+      if (!isFaultAmong(error, [ERROR_CODE.noNodeMeetsRequirements, ERROR_CODE.invalidWorkflow])) throw error;
       if (systemClock.mono() < deadline) continue;
-      if (error.code !== 'RN-TASK-001') throw error;
+      if (error.code !== ERROR_CODE.noNodeMeetsRequirements) throw error;
       throw new Fault('RN-TASK-001', error.message, {
         effect: `The changes before ${what} were applied; it and the later ones were not.`,
       });

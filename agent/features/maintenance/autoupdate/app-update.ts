@@ -2,6 +2,7 @@
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { RunResult } from './contract.ts';
 import { stopped } from './public/errors.ts';
@@ -82,7 +83,7 @@ export async function updateApp(
   );
   const started = await api
     .call('services.deploy', { name, target: { kind: 'update', pins, withCatalog }, ifRevision: view.revision })
-    .catch((error: unknown) => (isFault(error, 'RN-SERVICE-003') ? null : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error, ERROR_CODE.serviceUnhealthy) ? null : Promise.reject(error)));
   if (started === null) return { text: `${name} stays as it is: its newer images have failed in another update` };
   const { id } = started;
   const digests = due.map(({ digest }) => digest);
@@ -123,7 +124,7 @@ export async function reportLateFailures({ api, clock }: Platform, { apps }: Rec
     if (installed === undefined) continue;
     const history = await api
       .call('services.history', { name })
-      .catch((error: unknown) => (isFault(error, 'RN-SERVICE-001') ? [] : Promise.reject(error)));
+      .catch((error: unknown) => (isFault(error, ERROR_CODE.serviceNotFound) ? [] : Promise.reject(error)));
     const hasEndedAs = (wanted: (typeof history)[number]['outcome']): boolean =>
       history.some(({ version, outcome }) => version === installed.version && outcome === wanted);
     const key = `${name} ${installed.version}`;

@@ -8,6 +8,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { classOf } from '#agent/platform/peers/node-class.ts';
 import { MAINTENANCE_SKILL } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { HOUR, SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -146,8 +147,8 @@ async function askNode(platform: Platform, run: Run, step: RunStep, signal: Abor
 
 /** How long a node may keep responding with this error. */
 function retryMsOf({ code, message }: Fault): number {
-  if (code === 'RN-AUTOUPDATE-001' && !ANOTHER_IS_UPDATING.test(message)) return 0;
-  return code === 'RN-CLI-002' ? LIMITS.unexpectedErrorsMs : LIMITS.undoMsMax;
+  if (code === ERROR_CODE.unattendedUpdateStopped && !ANOTHER_IS_UPDATING.test(message)) return 0;
+  return code === ERROR_CODE.unexpectedError ? LIMITS.unexpectedErrorsMs : LIMITS.undoMsMax;
 }
 
 /** One sentence for each node whose step has ended well, in the order of the steps. */

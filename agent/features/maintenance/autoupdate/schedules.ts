@@ -4,6 +4,7 @@ import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -229,7 +230,7 @@ export class Schedules {
     const { name, description, nextAt } = await this.#platform.api
       .call('workflows.apply', { definition, dryRun })
       .catch((error: unknown) => {
-        if (!isFault(error, 'RN-WORKFLOW-001')) throw error;
+        if (!isFault(error, ERROR_CODE.invalidWorkflow)) throw error;
         throw new Fault('RN-CLI-001', error.message.replace('triggers.0.cron', '--cron'), {
           next: 'Give minute, hour, day, month and weekday, as in --cron "0 4 * * *".',
         });

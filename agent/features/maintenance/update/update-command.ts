@@ -6,6 +6,7 @@ import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.
 import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { REPORT_CHARACTERS_MAX } from '#agent/features/cluster/onboarding/public/limits.ts';
 import { isThisProgram } from '#agent/service/executable.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { fetchFirst } from './install/fetch.ts';
 import { bringRelease, keptRelease, releaseInUse } from './install/kept.ts';
@@ -16,7 +17,7 @@ import { askRelease, type Release, type ReleaseSource, unpackRelease } from './i
 import { RELEASE_KEY_PATH, trustedKeys } from './install/trusted-keys.ts';
 import { installRelease, refuseIncompatible } from './install/update.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, isFault, isFaultAmong } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -53,7 +54,10 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
     const signatureFile = invocation.text('signature') ?? `${file}.minisig`;
     return await install(await checked({ file, signatureFile }, fresh, invocation), executable, invocation, context);
   } catch (error) {
-    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun'))
+    if (
+      isFaultAmong(error, [ERROR_CODE.invalidReleaseSignature, ERROR_CODE.releaseForAnotherMachine]) &&
+      !invocation.flag('dryRun')
+    )
       await tellMesh(error, context);
     throw error;
   } finally {

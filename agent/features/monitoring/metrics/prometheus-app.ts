@@ -4,6 +4,7 @@ import { type Context, Hono } from 'hono';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 
 export function application({ api, members }: Platform): EndpointApplication {
@@ -15,7 +16,7 @@ export function application({ api, members }: Platform): EndpointApplication {
       return context.body(text, 200, { 'Content-Type': Registry.PROMETHEUS_CONTENT_TYPE });
     } catch (error) {
       if (!isFault(error)) throw error;
-      return context.text(`${error.message}\n`, isFault(error, 'RN-AGENT-019') ? 404 : 503);
+      return context.text(`${error.message}\n`, isFault(error, ERROR_CODE.unknownNode) ? 404 : 503);
     }
   };
   const handler = new Hono<HttpEnv>()

@@ -7,6 +7,7 @@ import { dependantWarnings } from '#agent/features/cluster/changes/public/node-p
 import { adoptionId, revocation, revocationResult } from '#agent/features/cluster/operations/public/revocation.ts';
 import { defineChange, type RunContext } from '#agent/platform/changes/change.ts';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { parsePublicKey } from '#mesh/driver/operator-key.ts';
@@ -92,7 +93,7 @@ async function revokeOnly(
     await callApproved('approvals.revoke-operator', operator);
   } catch (error) {
     // Revoking one's own key closes the connection. A refused login shows that it worked.
-    const isRefused = (refusal: unknown): boolean => isFault(refusal, 'RN-MESH-131');
+    const isRefused = (refusal: unknown): boolean => isFault(refusal, ERROR_CODE.operatorNotPermitted);
     if (!isOwn || !(await api.call('approvals.operators', {}).then(() => false, isRefused))) throw error;
   }
 }

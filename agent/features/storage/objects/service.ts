@@ -6,6 +6,7 @@ import { authorOf } from './public/author.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import { revertReport } from '#agent/platform/contract/revert.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -392,7 +393,7 @@ export function start(platform: Platform): Service<'objects'> {
 }
 
 function startProblem(error: unknown): Problem {
-  if (isFault(error, 'RN-OBJECT-010'))
+  if (isFault(error, ERROR_CODE.fileStoreDiskMissing))
     return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, next: error.next };
   return {
     code: 'OBJECT_DISK',

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MovePlan } from './contract.ts';
@@ -63,7 +64,7 @@ export class StoreLocation {
     try {
       return this.folder(id);
     } catch (error) {
-      if (isFault(error, 'RN-OBJECT-010')) return undefined;
+      if (isFault(error, ERROR_CODE.fileStoreDiskMissing)) return undefined;
       throw error;
     }
   }

@@ -4,6 +4,7 @@ import { join, posix, sep } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -26,7 +27,7 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   const typed = invocation.argument(1) ?? '.';
   const recursive = invocation.flag('recursive');
   const listed = await list(client, { node, path, recursive }, signal).catch((error: unknown) => {
-    throw isFault(error, 'RN-FILE-001') ? notServed(node, error.message) : error;
+    throw isFault(error, ERROR_CODE.fileNotServed) ? notServed(node, error.message) : error;
   });
   const skipped = listed.flatMap(({ kind, detail }) => (kind === 'skipped' ? [detail] : []));
   const entries = listed.filter(({ kind }) => kind !== 'skipped');
@@ -44,7 +45,7 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
         if (entry.kind === 'folder') await mkdir(targetOf(entry), { recursive: true }).catch(unusable);
         else files.push(await save(client, copyOf(entry), context));
       } catch (error) {
-        if (!isFault(error, 'RN-FILE-001') && !isFault(error, 'RN-FILE-003')) throw error;
+        if (!isFault(error, ERROR_CODE.fileNotServed) && !isFault(error, ERROR_CODE.fileTransferFailed)) throw error;
         skipped.push(error.message);
         output.note(printable(`skipped: ${error.message}`));
       }
@@ -79,7 +80,7 @@ async function list(
   try {
     for await (const entry of client.stream('files.list', input, { signal })) entries.push(entry);
   } catch (error) {
-    if (recursive || WILDCARD.test(path) || isFault(error, 'RN-FILE-001') || signal.aborted) throw error;
+    if (recursive || WILDCARD.test(path) || isFault(error, ERROR_CODE.fileNotServed) || signal.aborted) throw error;
     // Older agents cannot list files, but they can serve a single file.
     await new Retry().run(
       () => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }),

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { handOver } from '#core/node/block-pool.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -54,7 +55,7 @@ const MESSAGES = {
 } as const;
 
 /** The error codes that a peer returns in its response, so that the caller can throw the same code. */
-const REFUSALS = ['RN-FILE-001', 'RN-FILE-002'] as const;
+const REFUSALS = [ERROR_CODE.fileNotServed, ERROR_CODE.noSpaceForFile] as const;
 const TEXT_CHARACTERS_MAX = 500;
 const refused = z.strictObject({ refused: z.enum(REFUSALS), text: z.string().max(TEXT_CHARACTERS_MAX) });
 
@@ -216,7 +217,11 @@ export class Transfers {
         return answer;
       } catch (error) {
         // Either the request or the response was too large; each has its own error code.
-        if (!(isFault(error, 'RN-MESH-025') || isFault(error, 'RN-MESH-022')) || at >= SIZES.length - 1) throw error;
+        if (
+          !(isFault(error, ERROR_CODE.messageTooLarge) || isFault(error, ERROR_CODE.peerRefused)) ||
+          at >= SIZES.length - 1
+        )
+          throw error;
       }
     }
   }

@@ -1,5 +1,6 @@
 /** Asks several strikers the same question. Dissenting and late strikers lose rank, but only if a majority agrees. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Question, Verdict } from './contract.ts';
 import type { Directory } from './directory.ts';
@@ -38,7 +39,7 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
         return { striker, text, error: null };
       } catch (error) {
         if (late.signal.aborted) return { striker, text: null, error: 'too late' };
-        if (!isFault(error) || asked.signal.aborted || error.code === 'RN-FORGE-009') throw error;
+        if (!isFault(error) || asked.signal.aborted || error.code === ERROR_CODE.tokenLimitReached) throw error;
         return { striker, text: null, error: error.message };
       }
     }),

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type StrikerConfig, strikerConfig, type StrikerReport } from './contract.ts';
 import { errors } from './public/errors.ts';
@@ -64,7 +65,7 @@ export class LocalStrikers {
           next: 'To make it the default, give its name that ends in "cloud".',
         });
     }
-    if (trial.failure?.code === 'RN-FORGE-004' || trial.failure === undefined) {
+    if (trial.failure?.code === ERROR_CODE.modelLoading || trial.failure === undefined) {
       if (isDryRun) return trial.report;
       this.#save([...others, trial.config]);
       this.#strikers.get(config.name)?.stop();

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ModelReport } from './public/model-report.ts';
 import { errors } from './public/errors.ts';
@@ -147,7 +148,7 @@ export class Ollama {
   }
 
   async #explain(error: unknown, model: string, signal: AbortSignal): Promise<never> {
-    if (!isFault(error, 'RN-FORGE-003')) throw error;
+    if (!isFault(error, ERROR_CODE.promptTooLong)) throw error;
     await this.#readContexts(signal);
     throw this.#tooLong(model);
   }

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
@@ -301,12 +302,13 @@ export class Router {
 
   /** Records a failed attempt. Throws if another attempt cannot help. */
   #note(error: unknown, { striker, model }: Candidate, attempts: Attempts, { signal }: Routing): Fault {
-    if (!isFault(error) || signal.aborted || error.code === 'RN-FORGE-007') throw error;
+    if (!isFault(error) || signal.aborted || error.code === ERROR_CODE.invalidModelRequest) throw error;
     const fault =
       error.code.startsWith('RN-FORGE') || error.retry === 'never'
         ? error
         : new Fault(errors['RN-FORGE-006'], error.message);
-    if (fault.code === 'RN-FORGE-003') attempts.needs = { ...attempts.needs, refusedContext: model.contextTokens };
+    if (fault.code === ERROR_CODE.promptTooLong)
+      attempts.needs = { ...attempts.needs, refusedContext: model.contextTokens };
     if (attempts.failed.push(keyOf(striker)) >= LIMITS.attemptsMax) throw fault;
     this.totals.failovers += 1;
     return fault;

@@ -4,6 +4,7 @@ import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { fixedName } from '#agent/platform/contract/principal.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
@@ -73,7 +74,7 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
             .as(principal)
             .api.call('services.stop', { name: service })
             .catch((error: unknown) => {
-              if (!isFault(error, 'RN-SERVICE-001')) throw error;
+              if (!isFault(error, ERROR_CODE.serviceNotFound)) throw error;
             });
         await directory.refresh(true);
         return null;

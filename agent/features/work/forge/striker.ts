@@ -1,5 +1,6 @@
 /** One model server that is registered on this node: its health, its speed and its queue. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ModelReport } from './public/model-report.ts';
@@ -47,7 +48,11 @@ export class Striker {
     const { config } = this;
     const isStarting = this.#facts === undefined && (config.file !== undefined || this.#failure === undefined);
     const state =
-      isStarting || this.#failure?.code === 'RN-FORGE-004' ? 'loading' : this.#failure === undefined ? 'ready' : 'down';
+      isStarting || this.#failure?.code === ERROR_CODE.modelLoading
+        ? 'loading'
+        : this.#failure === undefined
+          ? 'ready'
+          : 'down';
     const models = this.#models();
     return {
       name: config.name,
@@ -124,7 +129,8 @@ export class Striker {
         if (result !== undefined) next = events.next();
       }
     } catch (error) {
-      if (!signal.aborted && (isFault(error, 'RN-FORGE-004') || isFault(error, 'RN-FORGE-006'))) await this.check();
+      if (!signal.aborted && (isFault(error, ERROR_CODE.modelLoading) || isFault(error, ERROR_CODE.modelServerFailed)))
+        await this.check();
       throw error;
     } finally {
       ticket.release();

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/codec/validate.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { batchesOf, Channel } from './channel.ts';
@@ -58,7 +59,7 @@ export class PoolClient {
     try {
       await abortable(batch.committed, signal);
     } catch (error) {
-      if (!isFault(error, 'RN-POOL-002') || batch.jobs.length === jobs.length) throw error;
+      if (!isFault(error, ERROR_CODE.poolRequestRefused) || batch.jobs.length === jobs.length) throw error;
       // The batch may have been refused for another caller's job, so this caller's jobs are sent again alone.
       const header = validate(submission, { pool, owner, options: { priority, retries, timeoutMs }, jobs: [] });
       for (const part of batchesOf(jobs, ([id, input]) => id.length + input.length))
@@ -79,7 +80,7 @@ export class PoolClient {
 
   async run(pool: string, job: JobRequest, options: SubmitOptions = {}): Promise<JobView> {
     for (;;) {
-      await this.#submitWhenPossible(pool, [job], options, ['RN-POOL-003', 'RN-POOL-004']);
+      await this.#submitWhenPossible(pool, [job], options, [ERROR_CODE.noPoolCoordinator, ERROR_CODE.poolsFull]);
       const result = await this.wait(pool, job.id, options.signal);
       // `unknown` means that the retention limit deleted the result before it was read, so the job is submitted again.
       if (result.state !== 'unknown') return result;
@@ -107,7 +108,7 @@ export class PoolClient {
       if (left <= LIMITS.runWindow) resume?.();
     };
     const submit = async (jobs: readonly JobRequest[]): Promise<void> => {
-      await this.#submitWhenPossible(pool, jobs, options, ['RN-POOL-004']);
+      await this.#submitWhenPossible(pool, jobs, options, [ERROR_CODE.poolsFull]);
       for (const job of jobs) {
         pending.set(job.id, job);
         this.#watcher.watch(jobKey(pool, job.id), onResult);

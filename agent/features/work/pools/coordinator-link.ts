@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -99,5 +100,10 @@ export class CoordinatorLink {
 }
 
 export function isTransient(error: unknown): boolean {
-  return isFault(error) && error.retry !== 'never' && error.code !== 'RN-POOL-004' && error.code !== STORE_ERRORS.quota;
+  return (
+    isFault(error) &&
+    error.retry !== 'never' &&
+    error.code !== ERROR_CODE.poolsFull &&
+    error.code !== STORE_ERRORS.quota
+  );
 }

@@ -9,6 +9,7 @@ import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { signalGroup } from '#agent/platform/sandbox/become.ts';
 import { withWatchdog } from '#agent/platform/sandbox/watchdog.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -64,7 +65,7 @@ async function holdSlot(
     if (running === undefined) throw error;
     if (running.isRunning) {
       running.kill('SIGKILL');
-      if (isFault(error, 'RN-POOL-006')) throw error;
+      if (isFault(error, ERROR_CODE.poolWaitFailed)) throw error;
       throw new Fault(
         errors['RN-POOL-006'],
         `the slot of ${name} was lost: ${cutOff.signal.aborted ? 'the agent stopped answering' : messageOf(error)}`,

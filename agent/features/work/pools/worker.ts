@@ -1,6 +1,7 @@
 /** A worker's side of the protocol. It runs in `robonet worker start` and inside the agent. */
 import { randomUUID } from 'node:crypto';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -123,7 +124,10 @@ export class Worker {
         this.#receive(message);
       }
     } catch (error) {
-      if (isFault(error) && (error.code === 'RN-POOL-002' || (error.exit === EXIT.notPermitted && !this.#wasConnected)))
+      if (
+        isFault(error) &&
+        (error.code === ERROR_CODE.poolRequestRefused || (error.exit === EXIT.notPermitted && !this.#wasConnected))
+      )
         throw error;
       if (this.#isConnected && !stopped.aborted && !this.#isDone()) notify?.({ kind: 'disconnected' });
       this.#isConnected = false;

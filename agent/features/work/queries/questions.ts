@@ -6,6 +6,7 @@ import { select } from '#agent/platform/peers/selection.ts';
 import type { Machine } from '#agent/platform/machine/machine.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -171,11 +172,11 @@ export class Questions {
       return { kind: 'answered', aid, name, ...(await Promise.race([late, answerOf(node)])) };
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (error.code === 'RN-MESH-021')
+      if (error.code === ERROR_CODE.peerTimeout)
         return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };
       // A remote refusal starts with the node's name.
       const why = error.message.startsWith(`${name}: `) ? error.message.slice(name.length + 2) : error.message;
-      return { kind: error.code === 'RN-MESH-023' ? 'silent' : 'failed', aid, name, why };
+      return { kind: error.code === ERROR_CODE.noLinkToPeer ? 'silent' : 'failed', aid, name, why };
     } finally {
       clearTimeout(timer);
     }
@@ -212,7 +213,7 @@ export class Questions {
     try {
       return await send({ subject });
     } catch (error) {
-      if (!isFault(error) || error.code === 'RN-MESH-021') throw error;
+      if (!isFault(error) || error.code === ERROR_CODE.peerTimeout) throw error;
       return send({}); // version 0.1 rejects the field
     }
   }

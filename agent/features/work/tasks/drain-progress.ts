@@ -6,6 +6,7 @@
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -130,7 +131,7 @@ export class Drain {
         try {
           await send(aid, this.#account).catch((error: unknown) => {
             // Earlier agents refuse a field that they do not know.
-            if (held === undefined || !isFault(error, 'RN-TASK-003')) throw error;
+            if (held === undefined || !isFault(error, ERROR_CODE.invalidTask)) throw error;
             return send(aid, withoutHeld);
           });
           this.#told.set(aid, text);

@@ -1,5 +1,6 @@
 /** Mirrors a remote task's output until the task ends, so that the result exists on two nodes and can be read here. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
@@ -76,7 +77,8 @@ export async function follow(
       if (!isFault(error)) throw error;
       if (peers.isClosed) return 'this node is stopping';
       // A link that opened while the peer was not trusted yet accepts only small responses until it reconnects.
-      if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
+      if (error.code === ERROR_CODE.peerRefused && bytesMax > LIMITS.pieceBytesNewcomer)
+        bytesMax = LIMITS.pieceBytesNewcomer;
       else if (systemClock.mono() - heardAt > LIMITS.silentMsMax)
         return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
       else await systemClock.sleep(PAUSE_MS);

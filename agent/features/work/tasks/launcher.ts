@@ -1,6 +1,7 @@
 /** Chooses a node for a task and starts the task there, locally or remotely. Queueing is left to the dispatcher. */
 import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
@@ -67,7 +68,7 @@ export class Launcher {
       try {
         await this.#server.start(order, node, task);
       } catch (error) {
-        if (isFault(error, 'RN-TASK-005')) return false;
+        if (isFault(error, ERROR_CODE.taskLimitReached)) return false;
         throw error;
       }
       void task.over.then(() => this.#copyElsewhere(order.id));

@@ -17,6 +17,7 @@ import { replay, waitWords } from './replay.ts';
 import { filesAt, given, interpreterOf, isNullDevice, type LocalFile, sendInput } from './public/task-input.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -225,7 +226,7 @@ async function submit(
   try {
     return await client.call('run', request, options);
   } catch (error) {
-    if (!isFault(error, 'RN-TASK-001') || request.on !== null) throw error;
+    if (!isFault(error, ERROR_CODE.noNodeMeetsRequirements) || request.on !== null) throw error;
     return client.call('run', { ...request, federated }, options).catch((second: unknown) => {
       throw isUnsupportedByPeer(second) ? error : second;
     });
@@ -265,7 +266,7 @@ async function watched(
   try {
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
-    if (!context.signal.aborted) throw isFault(error, 'RN-AGENT-001') ? agentLost(task, error) : error;
+    if (!context.signal.aborted) throw isFault(error, ERROR_CODE.agentNotRunning) ? agentLost(task, error) : error;
     const ended = await cancelNow(client, task);
     if (!isOver(ended))
       context.output.note(
@@ -324,7 +325,7 @@ export async function showTask(invocation: Invocation, context: VerbContext): Pr
   const { task } = await client
     .call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal })
     .catch((error: unknown) => {
-      if (!isFault(error, 'RN-AGENT-008')) throw error;
+      if (!isFault(error, ERROR_CODE.invalidRequest)) throw error;
       throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, {
         cause: error,
         next: '`robonet tasks` lists the tasks.',

@@ -8,6 +8,7 @@ import type { Party, Task, TaskEnd, TaskOrder } from './public/task.ts';
 import { HEAD_BYTES } from './public/transcript.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -203,7 +204,7 @@ export class SiteClient {
       try {
         return await this.#call(node, call);
       } catch (error) {
-        if (!isFault(error, 'RN-MESH-023')) throw error;
+        if (!isFault(error, ERROR_CODE.noLinkToPeer)) throw error;
       }
       await systemClock.sleep(RETRY_MS);
     }

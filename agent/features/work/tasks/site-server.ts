@@ -4,6 +4,7 @@ import { TASK_LIMITS as LIMITS } from './public/limits.ts';
 import { limitsOf } from './public/sites.ts';
 import type { Task } from './public/task.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { SiteView } from '#mesh/driver/federation.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -116,7 +117,7 @@ export class SiteServer {
       guest.running.delete(id);
       guest.starts.delete(id);
       if (!isFault(error)) throw error;
-      return error.code === 'RN-TASK-005' ? 'busy' : 'no-node';
+      return error.code === ERROR_CODE.taskLimitReached ? 'busy' : 'no-node';
     }
   }
 
@@ -133,7 +134,7 @@ export class SiteServer {
       }
       return task;
     } catch (error) {
-      if (isFault(error, 'RN-TASK-006')) return undefined;
+      if (isFault(error, ERROR_CODE.taskNotFound)) return undefined;
       throw error;
     }
   }

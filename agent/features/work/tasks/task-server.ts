@@ -1,6 +1,7 @@
 /** Handles other members' requests about tasks. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
@@ -78,7 +79,7 @@ export class TaskServer {
         try {
           return { task: (await starting).view };
         } catch (error) {
-          if (isFault(error, 'RN-TASK-005')) return { task: null };
+          if (isFault(error, ERROR_CODE.taskLimitReached)) return { task: null };
           throw error;
         } finally {
           this.#starting.delete(order.id);

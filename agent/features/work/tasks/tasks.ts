@@ -7,6 +7,7 @@ import { factsOf, select } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import type { Spans } from '#agent/platform/health/telemetry.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -210,7 +211,7 @@ export class Tasks {
       fitting(this.#peers.status(), wish, '');
       return undefined;
     } catch (error) {
-      if (!isFault(error, 'RN-TASK-001')) throw error;
+      if (!isFault(error, ERROR_CODE.noNodeMeetsRequirements)) throw error;
       return federated && this.#sites?.choose(federated, order, wish.needs);
     }
   }
@@ -288,7 +289,7 @@ export class Tasks {
         refusals.push(error);
       }
     }
-    const isFull = refusals.some(({ code }) => code === 'RN-TASK-005');
+    const isFull = refusals.some(({ code }) => code === ERROR_CODE.taskLimitReached);
     throw new Fault(isFull ? 'RN-TASK-005' : 'RN-TASK-002', refusals.map(({ message }) => message).join('; '));
   }
 

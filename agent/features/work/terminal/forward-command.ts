@@ -8,6 +8,7 @@ import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { publishedPorts } from '#agent/platform/workloads/container-spec.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -71,7 +72,7 @@ async function listen(
       } catch (error) {
         reset();
         // Any other error means that the local client has disconnected.
-        if (isFault(error) && error.code !== 'RN-CLI-003') output.complain(printable(error.message));
+        if (isFault(error) && error.code !== ERROR_CODE.interrupted) output.complain(printable(error.message));
         throw error;
       }
     };

@@ -9,6 +9,7 @@ import type { CallOptions } from '#agent/platform/contract/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -147,7 +148,7 @@ export class Attempts {
     if ((request.activity.run ?? request.activity.skill) === undefined)
       return followRequest(this.#platform, { request: handle, skipped: [] }, stop);
     return finishTask(this.#platform, handle, request, stop).catch((error: unknown) => {
-      if (isFault(error, 'RN-TASK-006')) return this.#interrupted();
+      if (isFault(error, ERROR_CODE.taskNotFound)) return this.#interrupted();
       throw error;
     });
   }

@@ -1,6 +1,7 @@
 /** The coordinator's side of an attempt that runs on a node: chooses the node, then follows the attempt there. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { AttemptRequest } from './contract.ts';
@@ -159,8 +160,9 @@ export class Dispatcher {
         .map(({ aid }) => aid)
         .filter((aid) => !usesFiles || members.find(aid).access?.rights.work === true);
     } catch (error) {
-      if (isFederated && isFault(error, 'RN-MESH-023')) return error.message;
-      if (isFault(error, 'RN-TASK-001') || isFault(error, 'RN-TASK-002')) return error.message;
+      if (isFederated && isFault(error, ERROR_CODE.noLinkToPeer)) return error.message;
+      if (isFault(error, ERROR_CODE.noNodeMeetsRequirements) || isFault(error, ERROR_CODE.noNodeAcceptsTask))
+        return error.message;
       throw error;
     }
   }
@@ -192,7 +194,7 @@ export class Dispatcher {
             return outcome.interrupted === true && activity.repeatable === true ? { ...outcome, lost: true } : outcome;
           note = null;
         } catch (error) {
-          if (!isFault(error) || error.code === 'RN-AGENT-008' || signal.aborted) throw error;
+          if (!isFault(error) || error.code === ERROR_CODE.invalidRequest || signal.aborted) throw error;
           note = `${name} is unreachable: ${error.message}`;
         }
       else if (activity.repeatable === true && activity.on === undefined && systemClock.mono() - onlineAt > LOST_MS)

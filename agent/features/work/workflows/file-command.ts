@@ -4,6 +4,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { TerminalOptions } from '#agent/features/cluster/changes/public/terminal.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -31,7 +32,7 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
   const problems = await clientFor(invocation)
     .call('workflows.check', { definition: workflow, inputs: inputsOf(invocation) }, { signal })
     .catch((error: unknown) => {
-      if (!isFault(error, 'RN-AGENT-001')) throw error;
+      if (!isFault(error, ERROR_CODE.agentNotRunning)) throw error;
       return null;
     });
   refuse(problems ?? []);

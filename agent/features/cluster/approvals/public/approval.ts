@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
@@ -145,8 +146,8 @@ export async function signIfAdmin(client: AgentClient, request: string, context:
     });
     return admin;
   } catch (error) {
-    if (isFault(error, 'RN-CLI-003')) await withdraw(client, request, null, context);
-    if (!isFault(error, 'RN-MESH-130')) throw error;
+    if (isFault(error, ERROR_CODE.interrupted)) await withdraw(client, request, null, context);
+    if (!isFault(error, ERROR_CODE.operatorKeyUnavailable)) throw error;
     context.output.note(`Not signing: ${error.message}.`);
     return null;
   }

@@ -1,6 +1,7 @@
 /** Signs requests with the invoking user's operator key. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ClientContext } from '#agent/platform/contract/work-context.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -27,7 +28,7 @@ export async function currentAdmin(client: AgentClient, { output, env }: ClientC
     );
     return operator?.role === 'admin' ? { name: operator.name, unlock: () => operatorSigner(env) } : null;
   } catch (error) {
-    if (isFault(error, 'RN-MESH-130')) output.note(`Not signing: ${error.message}.`);
+    if (isFault(error, ERROR_CODE.operatorKeyUnavailable)) output.note(`Not signing: ${error.message}.`);
     else if (!predatesOperators(error)) throw error;
     return null;
   }
@@ -42,7 +43,7 @@ export async function nameOfCaller(client: AgentClient, context: ClientContext):
 
 /** The running agent lacks the method, or the mesh is still at version 1. */
 export function predatesOperators(error: unknown): boolean {
-  return isUnsupportedByPeer(error) || isFault(error, 'RN-MESH-110');
+  return isUnsupportedByPeer(error) || isFault(error, ERROR_CODE.meshVersionTooOld);
 }
 
 /** `isIntended` sees the order that the signature would cover, and a summary that does not rely on the agent. */

@@ -3,11 +3,20 @@ import * as z from 'zod';
 import { FAILURE_SHOWN_MS, REPORTS_SHOWN } from '#agent/features/cluster/onboarding/public/limits.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { jsonOf } from '#core/bytes/json.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { printable } from '#core/terminal/table.ts';
 
 const REPORT_CHARACTERS_MAX = 500;
 /** The machine did not accept the key, or is in another mesh, so it may not be the owner's. */
-const NOT_OURS = /^RN-PROV-0(?:0[1-6]|17)$/;
+const NOT_OURS: ReadonlySet<string> = new Set([
+  ERROR_CODE.hostUnreachable,
+  ERROR_CODE.hostKeyChanged,
+  ERROR_CODE.hostKeyUnknown,
+  ERROR_CODE.knownHostsUnreadable,
+  ERROR_CODE.hostKeyRevoked,
+  ERROR_CODE.loginRefused,
+  ERROR_CODE.hostInAnotherMesh,
+]);
 
 const failure = z.object({ code: z.string(), message: z.string() });
 const watchEvent = z.object({
@@ -59,7 +68,7 @@ export class WatchLog {
       subject: address,
       text,
       next:
-        code === 'RN-PROV-011'
+        code === ERROR_CODE.sudoPasswordRefused
           ? 'Run `robonet colonize on` again, and add --ask-sudo-password to its options.'
           : 'Fix the cause on that machine. It is tried again by itself; `robonet colonize` shows the attempts.',
     }));
@@ -70,7 +79,7 @@ export class WatchLog {
     const { error, result, fingerprint } = outcome;
     if (result === 'joined' && fingerprint != null) this.joined.add(fingerprint);
     if (error === undefined) this.#failures.delete(address);
-    else if (!NOT_OURS.test(error.code)) {
+    else if (!NOT_OURS.has(error.code)) {
       const text = `the new machine ${name ?? address} has not joined: ${error.message}`;
       this.#failures.set(address, { text: printable(text).slice(0, REPORT_CHARACTERS_MAX), code: error.code, at: now });
     }

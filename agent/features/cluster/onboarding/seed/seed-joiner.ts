@@ -5,6 +5,7 @@
 import { hostname } from 'node:os';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { type FaultCode, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { SECOND, type Millis } from '#core/time/time.ts';
@@ -18,9 +19,14 @@ const LOOK_MS: Millis = 2 * SECOND;
 const AGAIN_MS: Millis = 20 * SECOND;
 
 /** Permanent refusals of an invitation. */
-const SPENT: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-006', 'RN-MESH-007', 'RN-MESH-008', 'RN-MESH-009']);
+const SPENT: ReadonlySet<string> = new Set<FaultCode>([
+  ERROR_CODE.invitationMalformed,
+  ERROR_CODE.invitationNotAccepted,
+  ERROR_CODE.invitationExpired,
+  ERROR_CODE.invitationUsed,
+]);
 /** A person denied the request, or the identity is barred, so the node stops asking. */
-const FINAL: ReadonlySet<string> = new Set<FaultCode>(['RN-MESH-013', 'RN-MESH-034']);
+const FINAL: ReadonlySet<string> = new Set<FaultCode>([ERROR_CODE.joinDenied, ERROR_CODE.removedFromMesh]);
 
 export interface SeedJoinerOptions {
   readonly node: Pick<MeshNode, 'ownStatus' | 'join'>;
@@ -80,7 +86,7 @@ export class SeedJoiner {
           next = requestInstead(next);
           continue;
         }
-        if (error.code === 'RN-MESH-010' && next.peers.length > 0) {
+        if (error.code === ERROR_CODE.differentMeshAnswered && next.peers.length > 0) {
           // Addresses may be reassigned before a card is used. The seed's addresses remain as hints in the configuration, and an invitation carries its own.
           this.#say(`a different mesh responded than the one in its seed (${error.message.split(': ')[0] ?? ''})`);
           next = { ...next, peers: [] };

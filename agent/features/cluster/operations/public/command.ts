@@ -5,6 +5,7 @@ import { currentAdmin } from '#agent/features/cluster/approvals/public/signing.t
 import type { Call, OperationEvent, OperateOptions, OperationKind } from '#agent/platform/contract/operation.ts';
 import { follows } from '#agent/platform/operations/rules.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -48,7 +49,7 @@ export async function awaitOutcome(
 export async function signerOf(client: AgentClient, context: VerbContext): Promise<Signer | undefined> {
   const admin = await currentAdmin(client, context);
   return admin?.unlock().catch((error: unknown) => {
-    if (!isFault(error, 'RN-MESH-130')) throw error;
+    if (!isFault(error, ERROR_CODE.operatorKeyUnavailable)) throw error;
     context.output.note(`Not signing: ${error.message}.`);
     return undefined;
   });

@@ -1,6 +1,7 @@
 /** Changes of the voters as steps of an operation. Each can be repeated. */
 import type { StepContext } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
@@ -36,7 +37,8 @@ async function change(
   try {
     await request();
   } catch (error) {
-    if (!isFault(error, 'RN-MESH-027') || !(await settles(context, isDone, 5 * SECOND))) throw error;
+    if (!isFault(error, ERROR_CODE.membershipChangeImpossible) || !(await settles(context, isDone, 5 * SECOND)))
+      throw error;
   }
   await settles(context, isDone);
 }

@@ -11,6 +11,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep, StateItem } from '#agent/platform/contract/backup.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { localPathsOf } from '../placement/devices.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { copyOf, mapContainers, parseBlobId, type SavedService } from '../records/saved-service.ts';
 import { planOverrides } from './overrides.ts';
@@ -109,7 +110,8 @@ async function readSource(
     const source = validate(appSource, JSON.parse(await readPrivate(id)));
     return { ...source, on: source.on?.map(nodeFor) };
   } catch (error) {
-    if (!isFault(error, 'RN-BACKUP-009') && !isFault(error, 'RN-OBJECT-008')) throw error;
+    if (!isFault(error, ERROR_CODE.wrongRecoveryKey) && !isFault(error, ERROR_CODE.fileStoreBackupUnusable))
+      throw error;
     notes.push(`without its Compose files: ${error.message}`);
     return undefined;
   }

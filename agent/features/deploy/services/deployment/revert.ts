@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { versionOf } from '../public/versions.ts';
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { revertReport, type RevertReport, type RevertRequest } from '#agent/platform/contract/revert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { awaitHealth } from '../status/await-health.ts';
 import type { Changes } from '../status/changes.ts';
@@ -66,7 +67,7 @@ export class Revert {
       await work();
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (error.code === 'RN-SERVICE-004') this.#skips.push({ name, reason: error.message });
+      if (error.code === ERROR_CODE.serviceProtected) this.#skips.push({ name, reason: error.message });
       else this.#failures.set(name, error.message);
     }
   }

@@ -6,6 +6,7 @@ import type { App } from '../public/compose/translation/app.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { Reader } from '#agent/lib/secrets/schemas.ts';
 import type { AppSource, SourceFile } from '../public/source.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { saveSource, sealLabel, type StoredSource } from '../records/stored-source.ts';
@@ -100,7 +101,7 @@ async function trustedKeys(draft: Draft, hosts: readonly NodeView[]): Promise<re
     const nodes = await possibleReaders(draft, hosts);
     return nodes.length === 0 ? [] : await keysOf(draft, nodes);
   } catch (error) {
-    if (!isFault(error, 'RN-SECRET-002')) throw error;
+    if (!isFault(error, ERROR_CODE.secretNotReadable)) throw error;
     const text = `The mesh gets no copy of .env, and no edits in writable folders: ${error.message}.`;
     draft.effects.push({ kind: 'source', level: 'notice', subject: draft.name, text });
     return [];

@@ -5,6 +5,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
@@ -50,7 +51,7 @@ export async function followDeployment(
       assert(deployment !== null, 'a deployment with an id has a state');
       const { phase, request, error, progress } = deployment;
       const isPreparing = phase === 'preparing' || phase === 'approval';
-      const isRefused = error !== null && error.code !== 'RN-SERVICE-003';
+      const isRefused = error !== null && error.code !== ERROR_CODE.serviceUnhealthy;
       if (isDetached && !isPreparing && !isRefused) return undefined;
       const news = progress.filter((line) => !shown.has(line));
       for (const line of news) {

@@ -2,6 +2,7 @@
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 
@@ -16,7 +17,7 @@ export async function stopService(
   try {
     return (await client.call('services.stop', { name }, options)).unconfirmed;
   } catch (error) {
-    if (!isFault(error, 'RN-SERVICE-004')) throw error;
+    if (!isFault(error, ERROR_CODE.serviceProtected)) throw error;
   }
   context.output.note(`${name} is protected, so stopping it needs approval.`);
   const { request, nodes } = await client.call('services.request-stop', { name }, options);

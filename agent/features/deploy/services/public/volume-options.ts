@@ -1,6 +1,7 @@
 /** `--volume`, and what a deployment says about its volumes. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { describeCopies } from '#agent/features/deploy/volumes/public/describe-copies.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -48,7 +49,7 @@ export async function reportVolumes(
 ): Promise<void> {
   const views = await client
     .call('volumes.list', { volume: service }, { signal })
-    .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
   for (const each of views.filter((view) => view.service === service)) {
     const where =
       each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
@@ -34,7 +35,7 @@ interface Download {
 }
 
 /** A wrong architecture and a full disk. Waiting mends neither. */
-const LASTING_FAULTS = ['RN-IMAGE-002', 'RN-IMAGE-007'];
+const LASTING_FAULTS: readonly string[] = [ERROR_CODE.imageForAnotherArchitecture, ERROR_CODE.noSpaceForImage];
 
 const needsOf = (spec: ServiceSpec): unknown => [imagesOf(spec), bundlesOf(spec), Object.keys(spec.volumes ?? {})];
 

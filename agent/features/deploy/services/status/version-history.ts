@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SnapshotView } from '#agent/features/deploy/volumes/contract.ts';
 import { versionOf } from '../public/versions.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VersionView } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -22,7 +23,7 @@ export async function snapshotsOf(
   }
   return platform.api
     .call('volumes.snapshots', { volume: name })
-    .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
 }
 
 /** The data as that version last left it. */

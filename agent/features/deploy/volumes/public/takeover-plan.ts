@@ -1,4 +1,5 @@
 /** Going on without a dead node. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
@@ -25,7 +26,7 @@ export async function planTakeover(api: ApiCaller, lost: string): Promise<Plan> 
   const needsRepair = (quorumMargin(status) ?? 0) < 0 && !onlyResumes;
   const refuseElsewhere = (error: unknown): never => {
     // The caller's role does not allow a repair.
-    if (!isFault(error, 'RN-MESH-131')) throw error;
+    if (!isFault(error, ERROR_CODE.operatorNotPermitted)) throw error;
     throw refused(
       'the mesh has no quorum, and only a node itself can repair that',
       `Log in to ${status.self.name}, and run this command there.`,

@@ -2,6 +2,7 @@
 import { compareTargets, doneRequests, packageRollout } from '#agent/features/work/actions/public/rollouts.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Action, Preview } from '#agent/platform/contract/panel.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Chosen, chosenNodes, isOnline, namesOf, offlineWarnings, plannedNodes } from './chosen-nodes.ts';
@@ -44,7 +45,7 @@ async function planUpdate(api: ApiCaller, chosen: readonly NodeView[]): Promise<
       const { targets } = await api.call('act', { action: 'update-packages', on: [node.aid], dryRun: true });
       return { node, isAble: true, text: `${node.name}: ${targets[0]?.text ?? ''}` };
     } catch (error) {
-      if (!isFault(error, 'RN-ACT-001')) throw error;
+      if (!isFault(error, ERROR_CODE.commandUnsupportedByNode)) throw error;
       return { node, isAble: false, text: error.message };
     }
   };

@@ -13,8 +13,9 @@ import { patient, rethrowLocal } from '#agent/features/storage/objects/public/tr
 import { validate } from '#agent/platform/codec/validate.ts';
 import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault, isFault, isFaultAmong } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -132,9 +133,13 @@ async function restoreInMesh(command: Command): Promise<number | undefined> {
   const client = clientFor(invocation);
   const keys = await keysOf(invocation, context);
   const giveUp = (error: unknown): undefined => {
-    const isFinal =
-      !isFault(error) || ['RN-CLI-001', 'RN-CLI-003', 'RN-OBJECT-001', 'RN-VOLUME-002'].includes(error.code);
-    if (isFinal) throw error;
+    const isFinal = isFaultAmong(error, [
+      ERROR_CODE.invalidCommandLine,
+      ERROR_CODE.interrupted,
+      ERROR_CODE.storedFileNotFound,
+      ERROR_CODE.volumeChangeRefused,
+    ]);
+    if (isFinal || !isFault(error)) throw error;
     context.output.note(printable(`no node can run this restore (${error.message}); trying from this computer`));
   };
   const runner = await findRunner(command, keys).catch(giveUp);

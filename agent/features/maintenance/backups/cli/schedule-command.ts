@@ -8,6 +8,7 @@ import type { Outcome } from '#agent/platform/changes/change.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import type { Api, InputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -155,7 +156,7 @@ async function isRunning({ node, path, invocation, context }: Scheduled): Promis
 async function hasEnded(scheduled: Scheduled): Promise<boolean> {
   const runner = scheduled.node ?? 'the node';
   return !(await isRunning(scheduled).catch((cause: unknown) => {
-    if (!isFault(cause, 'RN-MESH-023')) throw cause;
+    if (!isFault(cause, ERROR_CODE.noLinkToPeer)) throw cause;
     throw new Fault('RN-MESH-023', `the link to ${runner} was lost during its run`, {
       cause,
       effect: 'The run may be unfinished. Earlier generations, and what it has copied, can be restored.',

@@ -1,5 +1,6 @@
 /** Finds and checks the credentials for a scheduled remote target on this computer. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -25,7 +26,7 @@ export async function checkedCredentials(
     );
   // Wrong credentials must not replace working ones. Without rclone here, the first run is the check.
   const target = await openTarget(address.text, keys, access).catch((error: unknown) =>
-    isFault(error, 'RN-BACKUP-006') ? undefined : Promise.reject(error),
+    isFault(error, ERROR_CODE.rcloneUnavailable) ? undefined : Promise.reject(error),
   );
   await target?.folder.storage.close();
   return credentials;

@@ -3,6 +3,7 @@ import { resultOf, startOperation } from '#agent/features/cluster/operations/pub
 import { signerOf, waitFor } from '#agent/features/cluster/operations/public/command.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { faultFromReport, ignoreFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -13,7 +14,11 @@ import { addressOf } from '../storage/address.ts';
 import { isTargetFault } from '../storage/errors.ts';
 
 /** The node may not use the credentials, has no rclone, or lost its process. */
-const OF_THE_NODE = ['RN-MESH-131', 'RN-BACKUP-006', 'RN-BACKUP-012'];
+const OF_THE_NODE: readonly string[] = [
+  ERROR_CODE.operatorNotPermitted,
+  ERROR_CODE.rcloneUnavailable,
+  ERROR_CODE.backupFailed,
+];
 
 /** Undefined if this computer must run it. Null if the run was good, and its report was lost. */
 export async function backUpOnNode(

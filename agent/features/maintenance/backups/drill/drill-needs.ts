@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { seal } from '#agent/lib/secrets/envelope.ts';
 import { type DrillCopy, drillLabel } from '#agent/features/deploy/services/public/drill-copy.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { SavedState } from '../format/saved-state.ts';
 import { keyOf, type SavedItem, titleOf, withNeeds } from '../state/manifest.ts';
@@ -33,7 +34,9 @@ export async function checkNeeds(app: SavedItem, sources: Sources): Promise<Need
   if (absent !== undefined) throw new Error(`the backup lacks the ${absent}`);
   for (const item of items)
     await (item.kind === 'image' ? checkImage : checkBlobs)(item, sources).catch((error: unknown) => {
-      throw isFault(error, 'RN-OBJECT-008') ? new Error(`${titleOf(item)}: ${error.message}`) : error;
+      throw isFault(error, ERROR_CODE.fileStoreBackupUnusable)
+        ? new Error(`${titleOf(item)}: ${error.message}`)
+        : error;
     });
 
   const lacksImage = items.some(({ kind, blobs }) => kind === 'image' && blobs.length === 0);

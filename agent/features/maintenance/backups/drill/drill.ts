@@ -6,6 +6,7 @@ import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
 import { serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -84,7 +85,7 @@ export async function drillApps(
       // None of these says anything about the backup.
       if (
         isTargetFault(error) ||
-        isFault(error, 'RN-BACKUP-009') ||
+        isFault(error, ERROR_CODE.wrongRecoveryKey) ||
         (isFault(error) && error.exit === EXIT.notPermitted)
       )
         throw error;

@@ -1,6 +1,7 @@
 /** Generations whose entries are snapshots of restic, or the chunks of streams in order. Equal chunks share a file. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -332,7 +333,7 @@ export class ChunkSeries {
         this.#verifiedBytes += entry.size;
         return true;
       },
-      (error: unknown) => (isFault(error, 'RN-OBJECT-008') ? false : Promise.reject(error)),
+      (error: unknown) => (isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? false : Promise.reject(error)),
     );
   }
 }

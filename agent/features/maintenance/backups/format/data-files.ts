@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import type { StoreKey } from '#agent/features/storage/objects/public/store-key.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { type Entry, snapshotOf } from '../model/generations.ts';
 import { isId } from '../restic/format.ts';
@@ -155,7 +156,7 @@ export class DataFiles {
   #isIntact(part: Part): Promise<boolean> {
     return Array.fromAsync(this.#open(part), ({ length }) => length).then(
       () => true,
-      (error: unknown) => (isFault(error, 'RN-OBJECT-008') ? false : Promise.reject(error)),
+      (error: unknown) => (isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? false : Promise.reject(error)),
     );
   }
 

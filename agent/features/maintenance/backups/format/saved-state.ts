@@ -3,6 +3,7 @@ import { json } from 'node:stream/consumers';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
 import type { Envelope } from '#agent/lib/secrets/schemas.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { contentOf, verifyContent } from './chunk-series.ts';
@@ -29,7 +30,7 @@ export async function readManifest(folder: BackupFolder, entries: readonly Entry
 export function intactManifestOf(folder: BackupFolder, { entries }: Generation): Promise<Manifest | undefined> {
   const own = entries.filter(({ name }) => name === MANIFEST);
   return readManifest(folder, own).catch((error: unknown) =>
-    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+    isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? undefined : Promise.reject(error),
   );
 }
 
@@ -77,7 +78,7 @@ export class SavedState {
       try {
         return new SavedState(folder, generation, await readManifest(folder, ofManifest));
       } catch (error) {
-        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        if (!isFault(error, ERROR_CODE.fileStoreBackupUnusable)) throw error;
         skip(generation.number, 'damaged');
         until = (generation.time ?? 0) - 1;
       }

@@ -1,6 +1,7 @@
 /** The entries of a series that are restic's snapshots, during one run. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -78,7 +79,7 @@ export class Snapshots {
           })
         : cause;
       // An archive beside the snapshots would need the space a second time.
-      if (!isFault(error, 'RN-BACKUP-020') || earlier !== undefined) throw error;
+      if (!isFault(error, ERROR_CODE.resticUnavailable) || earlier !== undefined) throw error;
       const text = `${error.message}, so ${files.path} is read whole, without exclusions, and cannot be browsed`;
       this.withoutRestic ??= { cause: text, next: error.next };
       this.#context.output.note(printable(`${text}. ${error.next}`));
@@ -146,7 +147,7 @@ export class Snapshots {
       try {
         if (!isUnchanged && (await repository.isWhole(tree))) return await this.#runRestic(files, earlier, earlier);
       } catch (error) {
-        const isFromDamage = isFault(error, 'RN-BACKUP-021') && !(await isWhole());
+        const isFromDamage = isFault(error, ERROR_CODE.resticFailed) && !(await isWhole());
         if (!isFromDamage) throw error;
       }
     }

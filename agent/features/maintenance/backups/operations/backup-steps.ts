@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { Next } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps, StepContext } from '#agent/platform/feature.ts';
 import { isTransient } from '#agent/platform/operations/rules.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -61,7 +62,7 @@ async function copy(task: BackupTask, owner: WorkerSpec['owner'], context: Conte
   const { platform, signal, emit } = context;
   try {
     return await runOnce(task, owner, context).catch(async (error: unknown) => {
-      if (!isFault(error, 'RN-BACKUP-003')) throw error;
+      if (!isFault(error, ERROR_CODE.backupFolderBusy)) throw error;
       // It may be the lock of this run's own process from before a power cut.
       emit({ kind: 'note', text: `${error.message}; waiting` });
       await platform.clock.sleep(isRemoteAddress(task.input.target, true) ? LEASE_MS : UNLOCK_MS, { signal });
@@ -104,7 +105,12 @@ async function runSchedule(context: StepContext<ScheduledRunInput, ScheduledChec
 
   const { drills } = await copy({ kind: 'backup', input, bytesPerSecond }, owner, { ...context, principal }).catch(
     async (error: unknown) => {
-      if (isFault(error) && error.code !== 'RN-BACKUP-003' && !context.signal.aborted && !hasRecorded('lastFailure')) {
+      if (
+        isFault(error) &&
+        error.code !== ERROR_CODE.backupFolderBusy &&
+        !context.signal.aborted &&
+        !hasRecorded('lastFailure')
+      ) {
         const failure = { cause: error.message, next: error.next };
         await registry.record(schedule, { failure }, true, principal).catch(ignoreFault);
       }

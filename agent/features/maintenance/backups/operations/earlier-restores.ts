@@ -2,7 +2,8 @@
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { isFault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { isFaultAmong } from '#core/errors/fault.ts';
 import type { Parts } from './parts.ts';
 import { restoreKind } from '../public/restore-kind.ts';
 import { readSealed, type StoredPlan } from './restore-plans.ts';
@@ -58,7 +59,7 @@ export class EarlierRestores {
       await operations.start({ kind: restoreKind.name, input: plans.orderOf(plan) }, job.by);
       return undefined;
     } catch (error) {
-      const isFinal = isFault(error) && ['RN-MESH-131', 'RN-BACKUP-003'].includes(error.code);
+      const isFinal = isFaultAmong(error, [ERROR_CODE.operatorNotPermitted, ERROR_CODE.backupFolderBusy]);
       if (isFinal) return error.message;
       throw error;
     }

@@ -5,6 +5,7 @@ import { parseRecoveryFile, recoveryLines } from '#agent/features/storage/object
 import type { Call } from '#agent/platform/contract/operation.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Followed, OperationView } from '#agent/platform/operations/view.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -82,7 +83,7 @@ export async function startRestoreHere(
   // If its author is no longer an admin, the caller takes it over.
   await operations
     .resume(open.operation.id)
-    .catch((error: unknown) => (isFault(error, 'RN-OPERATION-003') ? start() : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error, ERROR_CODE.operationNotAuthorized) ? start() : Promise.reject(error)));
 }
 
 /** Begins with the plan, and with the lines that no client has read. */

@@ -5,6 +5,7 @@ import { SESSION_MS } from '#agent/platform/authority/session.ts';
 import type { Api, ApiCaller, InputOf } from '#agent/platform/contract/contract.ts';
 import type { ActionContext } from '#agent/platform/contract/panel.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, faultFromReport, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -15,7 +16,11 @@ import { DAMAGED, errors, isTargetFault } from '../storage/errors.ts';
 
 const RECONNECT_MS = 2 * MINUTE;
 /** The restore is gone, a request was not the planned one, or the browser that signs has left. */
-const FINAL_ERRORS = ['RN-BACKUP-011', 'RN-MESH-134', 'RN-UI-002'];
+const FINAL_ERRORS: readonly string[] = [
+  ERROR_CODE.restoreUnfinished,
+  ERROR_CODE.requestDiffersFromCommand,
+  ERROR_CODE.pageOutOfDate,
+];
 
 const GOES_ON = {
   effect: 'The restore goes on while its node runs.',
@@ -70,7 +75,7 @@ async function startSigned(api: ApiCaller, { order, operators }: RestoreSummary,
     await startOperation(api, restoreKind, { ...order, operators }, {}, signer);
     return true;
   } catch (error) {
-    if (isFault(error, 'RN-AGENT-008')) return false;
+    if (isFault(error, ERROR_CODE.invalidRequest)) return false;
     throw error;
   }
 }

@@ -4,6 +4,7 @@ import { UNCHANGED } from '#agent/features/cluster/config/public/await-change.ts
 import { errors as configErrors } from '#agent/features/cluster/config/public/errors.ts';
 import { defineChange, type Outcome, type RunContext } from '#agent/platform/changes/change.ts';
 import { describeOnlyCopies } from '#agent/platform/workloads/holdings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { planReplacement, type ReplacementPlan } from './replacement-plan.ts';
@@ -63,7 +64,7 @@ export function outcomeOf(
 ): Outcome<object> {
   const skipped = failures.map(({ text }) => text);
   // Scripts for release 0.3 expect this error and its exit code.
-  if (failures.some(({ code }) => code === 'RN-CONFIG-003'))
+  if (failures.some(({ code }) => code === ERROR_CODE.configRolloutReverted))
     throw new Fault(configErrors['RN-CONFIG-003'], printable(skipped.join(' ')));
   return {
     message: skipped.length > 0 ? '' : `${board.name} has its place back, and starts its apps.`,

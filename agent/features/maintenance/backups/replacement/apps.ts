@@ -2,6 +2,7 @@
 import { dataPathsOf } from '#agent/features/deploy/services/public/host-data.ts';
 import { refused } from '#agent/features/deploy/volumes/public/errors.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { ignoreFault, isFault } from '#core/errors/fault.ts';
 import { digestOf, type PlannedApp, type Replacement } from '../public/replacement.ts';
 import { type App, appsOf, nodeSetsOf, repinned } from '../public/replacement-apps.ts';
@@ -73,7 +74,7 @@ async function recover({ input, platform: { api } }: Context, service: string): 
   const { aid: on, formerAid, dataDisk } = input.board;
   const [found] = await api
     .call('volumes.recover', { service, on, dryRun: true })
-    .catch((error: unknown) => (isFault(error, 'RN-VOLUME-001') ? [] : Promise.reject(error)));
+    .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
   const isOwn = found?.folder.includes(`/${formerAid.slice(-12)}/`) === true;
   if (isOwn) await api.call('volumes.recover', { service, on });
   else if (dataDisk !== undefined && (await api.call('disks.list', { node: on })).path === null)

@@ -1,6 +1,7 @@
 /** Chooses the generations that a restore reads, and finds out whether something newer exists. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
 import { chooseGeneration, type Chosen } from '../format/choose-generation.ts';
@@ -10,7 +11,7 @@ import { type SavedItem, SERVICE } from '../state/manifest.ts';
 import { namesSet, serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
 const unlessDamaged = (error: unknown): Promise<never> | undefined =>
-  isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error);
+  isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? undefined : Promise.reject(error);
 
 /** The newest generation up to the time that has the app or its `secret`, or else the newest. Damage is listed in `failed`. */
 export async function chooseState(
@@ -21,7 +22,7 @@ export async function chooseState(
   secret?: string,
 ): Promise<SavedState | undefined> {
   const newest = await SavedState.open(folder, asOf, failed).catch((error: unknown) => {
-    if (!isFault(error, 'RN-OBJECT-008')) throw error;
+    if (!isFault(error, ERROR_CODE.fileStoreBackupUnusable)) throw error;
     failed.push({ name: 'apps and settings', error: error.message });
     return undefined;
   });

@@ -12,6 +12,7 @@ import { validate } from '#agent/platform/codec/validate.ts';
 import type { Restore, RestoreStep } from '#agent/platform/contract/backup.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -297,7 +298,7 @@ function requireNeeds({ needs }: SavedItem, lost: readonly SavedItem[]): void {
 function failureOf(item: SavedItem, error: unknown, { signal }: WorkContext): RestorePlan['failed'][number] {
   signal.throwIfAborted();
   if (isTargetFault(error)) throw error;
-  const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
+  const next = isFault(error, ERROR_CODE.volumeChangeRefused) ? `. ${error.next}` : '';
   return { name: titleOf(item), error: messageOf(error) + next };
 }
 

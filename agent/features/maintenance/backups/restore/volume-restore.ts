@@ -5,6 +5,7 @@ import { errors } from '#agent/features/storage/objects/public/errors.ts';
 import { localFault, patient, type TransferReport } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { joinParts } from '#agent/platform/codec/parts-stream.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -347,7 +348,7 @@ export class VolumeRestore {
       const present = (path: string): AsyncIterable<Uint8Array> =>
         this.#client.stream('volumes.export', { volume, path }, { signal });
       await this.#reader.verify(volume, entries, mayBeRunning ? present : undefined).catch((error: unknown) => {
-        if (isFault(error, 'RN-OBJECT-008')) this.damaged.push(volume);
+        if (isFault(error, ERROR_CODE.fileStoreBackupUnusable)) this.damaged.push(volume);
         throw error;
       });
       if (isDryRun) this.#failed.push(...this.#reader.losses(volume));
@@ -368,8 +369,8 @@ export class VolumeRestore {
       await work();
     } catch (error) {
       this.#context.signal.throwIfAborted();
-      if (isTargetFault(error) || isFault(error, 'RN-CLI-001')) throw error;
-      const next = isFault(error, 'RN-VOLUME-002') ? `. ${error.next}` : '';
+      if (isTargetFault(error) || isFault(error, ERROR_CODE.invalidCommandLine)) throw error;
+      const next = isFault(error, ERROR_CODE.volumeChangeRefused) ? `. ${error.next}` : '';
       for (const name of [names].flat()) this.#failed.push({ name, error: messageOf(localFault(error)) + next });
     }
   }

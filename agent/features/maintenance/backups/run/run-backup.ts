@@ -12,6 +12,7 @@ import {
   type TransferReport,
 } from '#agent/features/storage/objects/public/transfer.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
 import type { BackupFolder } from '../format/backup-folder.ts';
@@ -265,7 +266,7 @@ export class BackupRun {
           advance(piece.length);
         }
       } catch (error) {
-        if (!isFault(error, 'RN-OBJECT-008')) this.#rethrow(error);
+        if (!isFault(error, ERROR_CODE.fileStoreBackupUnusable)) this.#rethrow(error);
         await folder.data.setAside(entry).catch((cause: unknown) => this.#rethrow(cause));
         present.delete(entry.version);
       }
@@ -286,7 +287,8 @@ export class BackupRun {
         await this.#copy(object, present, advance);
         return object;
       } catch (error) {
-        if (!isFault(error, 'RN-OBJECT-001') || (await this.#unknownToStore([object])).length > 0) throw error;
+        if (!isFault(error, ERROR_CODE.storedFileNotFound) || (await this.#unknownToStore([object])).length > 0)
+          throw error;
         purged.add(object.name);
         return undefined;
       }

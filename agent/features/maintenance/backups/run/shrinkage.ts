@@ -1,4 +1,5 @@
 /** Finds out whether a volume or host path has lost most of its data between two copies. It reads only the folders that differ. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { type Entry, snapshotOf, totalBytes } from '../model/generations.ts';
 import type { Loss } from '../model/holds.ts';
@@ -38,7 +39,7 @@ export async function shrinkageOf(
       return await comparison.judge(await trees.root(earlierTree), await trees.root(laterTree), totalBytes(after));
     }
   } catch (error) {
-    if (!isFault(error, 'RN-OBJECT-008')) throw error;
+    if (!isFault(error, ERROR_CODE.fileStoreBackupUnusable)) throw error;
   }
   const lostBytes = totalBytes(before) - totalBytes(after);
   return lostBytes > totalBytes(after) && lostBytes >= LIMITS.lostBytesMin ? { cause: 'bytes' } : undefined;

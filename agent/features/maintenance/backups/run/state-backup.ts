@@ -3,6 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import { serviceOfSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import type { OptionalPart } from '#agent/platform/contract/backup.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -167,7 +168,7 @@ export class StateBackup {
     const earlier =
       entries &&
       (await readManifest(backup.mesh(), entries).catch(async (error: unknown) => {
-        if (!isFault(error, 'RN-OBJECT-008')) throw error;
+        if (!isFault(error, ERROR_CODE.fileStoreBackupUnusable)) throw error;
         await series.setDamagedAside(entries);
         return undefined;
       }));
@@ -199,8 +200,8 @@ export class StateBackup {
         if (!isFault(error) || isTargetFault(error)) throw error;
         failed.push({
           name: titleOf(item),
-          error: messageOf(error) + (isFault(error, 'RN-BACKUP-020') ? ` (${error.next})` : ''),
-          next: isFault(error, 'RN-SERVICE-002') ? hostPathAdvice(item) : undefined,
+          error: messageOf(error) + (isFault(error, ERROR_CODE.resticUnavailable) ? ` (${error.next})` : ''),
+          next: isFault(error, ERROR_CODE.serviceDefinitionRefused) ? hostPathAdvice(item) : undefined,
         });
         const [earlier = item] = this.#carryOver((other) => keyOf(other) === keyOf(item));
         // With an earlier copy of a host path, the present definition is whole, and it matches the volumes.

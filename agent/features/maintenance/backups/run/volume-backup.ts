@@ -6,6 +6,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { patient } from '#agent/features/storage/objects/public/transfer.ts';
 import { withProgress } from '#agent/features/deploy/volumes/public/archive.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -22,7 +23,7 @@ import { ifUnsupported, isUnsupportedByPeer } from '#agent/platform/calls/older-
 export const LOCAL = 'local';
 
 /** A call has timed out, or its node is out of reach. */
-const UNANSWERED = ['RN-MESH-021', 'RN-MESH-023'];
+const UNANSWERED: readonly string[] = [ERROR_CODE.peerTimeout, ERROR_CODE.noLinkToPeer];
 
 export interface VolumeResult extends SeriesResult {
   /** The sets of global apps, and of nodes that may be away, that were skipped. */

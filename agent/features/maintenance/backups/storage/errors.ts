@@ -1,5 +1,6 @@
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { defineErrors, Fault, isFault } from '#core/errors/fault.ts';
+import { defineErrors, Fault, isFaultAmong } from '#core/errors/fault.ts';
 
 export const errors = defineErrors({
   'RN-BACKUP-001': {
@@ -139,7 +140,11 @@ export const backupGone = (path: string): Fault =>
 
 /** A failure of the whole target ends a run, because it would repeat for every file. */
 export function isTargetFault(error: unknown): boolean {
-  return isFault(error) && ['RN-BACKUP-005', 'RN-BACKUP-007', 'RN-BACKUP-008'].includes(error.code);
+  return isFaultAmong(error, [
+    ERROR_CODE.backupCredentialsRefused,
+    ERROR_CODE.backupTargetUnreachable,
+    ERROR_CODE.backupTargetFull,
+  ]);
 }
 
 /** Begins the failure of a host path that a restore has left as it is. */

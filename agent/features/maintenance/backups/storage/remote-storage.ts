@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import * as z from 'zod';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { backoffMs } from '#core/time/backoff.ts';
 import { installRclone } from './programs.ts';
@@ -131,7 +132,7 @@ export class RemoteStorage implements Storage {
 
   async #waitOrThrow(error: unknown, attempt: number, attempts = ATTEMPTS): Promise<void> {
     const isLast = attempt >= (this.#hasResponded ? attempts : FEW_ATTEMPTS) || this.#rclone.hasEnded;
-    if (isLast || !isFault(error, 'RN-BACKUP-007')) throw error;
+    if (isLast || !isFault(error, ERROR_CODE.backupTargetUnreachable)) throw error;
     await systemClock.sleep(backoffMs(attempt - 1, { firstMs: FIRST_WAIT_MS }));
   }
 

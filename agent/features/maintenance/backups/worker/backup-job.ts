@@ -6,6 +6,7 @@ import type { OptionalPart } from '#agent/platform/contract/backup.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/public/errors.ts';
 import { counted } from '#agent/platform/contract/answers.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -75,7 +76,8 @@ export async function backUp(input: BackupInput, context: BackupContext): Promis
     return await (addressOf(input.target) === undefined ? run(signal) : withLock(client, place.path, signal, run));
   } catch (cause) {
     const error = diskFault(cause, input.target);
-    const isFailure = !signal.aborted && !isFault(error, 'RN-BACKUP-003') && !isFault(error, 'RN-AGENT-001');
+    const isFailure =
+      !signal.aborted && !isFault(error, ERROR_CODE.backupFolderBusy) && !isFault(error, ERROR_CODE.agentNotRunning);
     const next = isFault(error) ? error.next : 'Run the backup again.';
     if (isFailure) await record(place, { failure: { cause: messageOf(error), next } }, context);
     throw error;
@@ -213,7 +215,7 @@ async function hasRotatedKey(client: AgentClient): Promise<boolean> {
 /** A mesh that returns after its backup was restored elsewhere would make its old data the newest generation. */
 async function refuseIfReplaced(folder: BackupFolder, client: AgentClient): Promise<void> {
   const saved = await SavedState.open(folder, undefined, []).catch((error: unknown) =>
-    isFault(error, 'RN-OBJECT-008') ? undefined : Promise.reject(error),
+    isFault(error, ERROR_CODE.fileStoreBackupUnusable) ? undefined : Promise.reject(error),
   );
   const writers = saved?.manifest.lineage ?? [];
   if (writers.length <= 1) return;

@@ -5,6 +5,7 @@
 import { closeSync, createReadStream, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { openForAppend, removeFile, writeAll } from '#core/node/disk.ts';
 import { signedDigestOf } from '#core/node/minisign.ts';
@@ -79,7 +80,7 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
         `the download from ${printable(some.map(({ name }) => name).join(', '))} does not match its signature`,
       );
     } catch (error) {
-      if (!isFault(error, 'RN-AGENT-028') || signal.aborted || some === holders) throw error;
+      if (!isFault(error, ERROR_CODE.releaseDownloadFailed) || signal.aborted || some === holders) throw error;
       fault = error;
     }
     note(messageOf(fault));

@@ -7,6 +7,7 @@ import { resuming } from '#agent/platform/calls/resume.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
 import { concat } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { keptRelease, readKept } from './kept.ts';
@@ -106,7 +107,7 @@ export class ReleaseExchange {
       return await this.#pieces(aid, digest, offset, size);
     } catch (error) {
       // A link opened while the peer was a newcomer accepts only small responses.
-      if (!isFault(error, 'RN-MESH-022') || size === TASK_LIMITS.pieceBytesNewcomer) throw error;
+      if (!isFault(error, ERROR_CODE.peerRefused) || size === TASK_LIMITS.pieceBytesNewcomer) throw error;
       return this.#pieces(aid, digest, offset, TASK_LIMITS.pieceBytesNewcomer);
     }
   }

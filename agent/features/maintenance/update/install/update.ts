@@ -10,6 +10,7 @@ import { STATE_DIRECTORY } from '#agent/platform/host/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { appendToFile } from '#core/node/disk.ts';
@@ -111,7 +112,7 @@ export async function statusOf(client: AgentClient, signal: AbortSignal): Promis
   try {
     return await client.call('status', {}, { signal });
   } catch (error) {
-    if (isFault(error, 'RN-AGENT-001')) return undefined;
+    if (isFault(error, ERROR_CODE.agentNotRunning)) return undefined;
     throw error;
   }
 }

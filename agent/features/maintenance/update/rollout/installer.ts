@@ -3,7 +3,8 @@ import * as z from 'zod';
 import { isOnline, quorumSurvives } from '#agent/features/cluster/members/public/rollout/rule.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { Fault, isFaultAmong } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { nextBackoffMs } from '#core/time/backoff.ts';
@@ -126,8 +127,12 @@ export class Installer {
     } catch (error) {
       this.#isExiting = false;
       signal.throwIfAborted();
-      const isFinal =
-        isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024', 'RN-AGENT-026', 'RN-AGENT-027'].includes(error.code);
+      const isFinal = isFaultAmong(error, [
+        ERROR_CODE.invalidReleaseSignature,
+        ERROR_CODE.releaseForAnotherMachine,
+        ERROR_CODE.noReleaseSigningKey,
+        ERROR_CODE.cannotSelfUpdate,
+      ]);
       const { delayMs } = this.#retry;
       this.#retry = { at: clock.mono() + delayMs, delayMs: nextBackoffMs(delayMs, 6 * HOUR) };
       if (this.#state?.rollout === state.rollout)

@@ -1,4 +1,5 @@
 /** What this node knows about the storage nodes, itself included, and the way to call them. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Environment, Member } from './environment.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
@@ -180,7 +181,7 @@ export class Cluster {
       this.peer(node).denial = undefined;
       return response;
     } catch (error) {
-      this.peer(node).denial = isFault(error, 'RN-MESH-030') ? error.message : undefined;
+      this.peer(node).denial = isFault(error, ERROR_CODE.nodeNotPermitted) ? error.message : undefined;
       if (isSelf) this.#env.onError(error);
       else this.peer(node).absentSince ??= this.#env.elapsed();
       return undefined;

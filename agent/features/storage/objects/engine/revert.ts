@@ -1,5 +1,6 @@
 /** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
-import { isFault } from '#core/errors/fault.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
+import { isFaultAmong } from '#core/errors/fault.ts';
 import type { Entry } from '#agent/features/storage/objects/public/catalog-entry.ts';
 import { BUCKET_SETTINGS } from '#agent/features/storage/objects/public/store-types.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
@@ -110,7 +111,7 @@ export async function revert(writer: Writer, { reversals, skips }: RevertPlan, a
       else await writer.copy(name, [restore], { ...options, etag: restore.etag, metadata: restore.metadata });
       done.reversals.push(reversal);
     } catch (error) {
-      if (!isFault(error) || !['RN-OBJECT-001', 'RN-OBJECT-003'].includes(error.code)) throw error;
+      if (!isFaultAmong(error, [ERROR_CODE.storedFileNotFound, ERROR_CODE.noIntactCopy])) throw error;
       done.skips.push({ name, reason: error.message });
     }
   });

@@ -1,5 +1,6 @@
 /** Runs a command over many objects, with a progress bar and one report. */
 import { systemClock } from '#agent/platform/time/clock.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { WorkContext } from '#agent/platform/contract/work-context.ts';
@@ -12,13 +13,13 @@ const FILES_AT_ONCE = 4;
 const REDRAW_MS = 200;
 const BAR_WIDTH = 24;
 /** Errors that concern one object. Any other ends the command. */
-const OF_ONE_OBJECT = [
-  'RN-OBJECT-001',
-  'RN-OBJECT-003',
-  'RN-OBJECT-005',
-  'RN-OBJECT-006',
-  'RN-OBJECT-008',
-  'RN-AGENT-008',
+const OF_ONE_OBJECT: readonly string[] = [
+  ERROR_CODE.storedFileNotFound,
+  ERROR_CODE.noIntactCopy,
+  ERROR_CODE.invalidFileStoreRequest,
+  ERROR_CODE.localFileUnusable,
+  ERROR_CODE.fileStoreBackupUnusable,
+  ERROR_CODE.invalidRequest,
 ];
 
 /** For calls that wait for other nodes, which have their own deadlines. */

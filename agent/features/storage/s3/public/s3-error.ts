@@ -1,4 +1,5 @@
 /** S3's own error codes. */
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 
 const STATUS = {
@@ -64,9 +65,9 @@ export function toS3Error(error: unknown): S3Error {
   if (error instanceof S3Error) return error;
   if (!isFault(error)) throw error;
   const code =
-    error.code === 'RN-OBJECT-001'
+    error.code === ERROR_CODE.storedFileNotFound
       ? 'NoSuchKey'
-      : error.code === 'RN-OBJECT-005'
+      : error.code === ERROR_CODE.invalidFileStoreRequest
         ? 'InvalidRequest'
         : 'ServiceUnavailable';
   return new S3Error(code, `${error.message} (${error.code})`);

@@ -5,6 +5,7 @@ import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 import type { Outcome, Runner } from '#agent/platform/changes/change.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
@@ -71,7 +72,7 @@ export async function performAction(wanted: Wanted, plan: ActAnswer, runner: Run
     command = await api.call('request', { request });
   } catch (error) {
     // If this machine is the last target, its agent stops during the action, which is no error.
-    if (!isFault(error, 'RN-AGENT-001') || on.at(-1) !== self.aid) throw error;
+    if (!isFault(error, ERROR_CODE.agentNotRunning) || on.at(-1) !== self.aid) throw error;
     const message = `Running on ${self.name} now. See the result with \`robonet audit ${shortId({ id: request })}\`.`;
     return { message, ...(command !== undefined && { result: { action, command, stays: [] } }) };
   }

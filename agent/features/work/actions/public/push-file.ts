@@ -6,6 +6,7 @@ import { progress, unusable } from '#agent/features/work/files/public/command-su
 import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/public/limits.ts';
 import { Retry } from '#agent/features/work/files/public/retry.ts';
 import { carryOut, preview, sayPlan, showPlan } from './run-action.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -80,7 +81,8 @@ export async function withPlannedPush<Result>(
             next: 'Run `robonet update --everywhere`.',
           });
         // Agents of every version use this text to report that the target is a folder.
-        if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
+        if (!isFault(error, ERROR_CODE.commandUnsupportedByNode) || !error.message.includes(`${path} is no file`))
+          throw error;
         request = requestFor(inside);
         return preview(client, request, context);
       })
@@ -100,7 +102,7 @@ export async function withPlannedPush<Result>(
  * does not.
  */
 function rethrowWithNextStep(error: unknown): never {
-  if (!isFault(error, 'RN-ACT-001')) throw error;
+  if (!isFault(error, ERROR_CODE.commandUnsupportedByNode)) throw error;
   const [, node, folder] = /(\S+): there is no folder ([^;]+)/.exec(error.message) ?? [];
   let { next } = error;
   if (node !== undefined && folder !== undefined)

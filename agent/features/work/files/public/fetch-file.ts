@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
@@ -62,7 +63,7 @@ export async function save(
       output.passOn('stdout', chunk);
       return output.drained(signal);
     }).catch((error: unknown) => {
-      const isCutOff = hasWritten && isFault(error, 'RN-FILE-003');
+      const isCutOff = hasWritten && isFault(error, ERROR_CODE.fileTransferFailed);
       throw isCutOff ? new Fault('RN-FILE-003', error.message, { effect: 'The output is incomplete.' }) : error;
     });
     return { to, size };

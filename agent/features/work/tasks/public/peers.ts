@@ -1,6 +1,7 @@
 /** Typed requests about tasks to other nodes. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { StreamClient } from '#agent/platform/calls/streams.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -106,7 +107,7 @@ export function mostTrusted(nodes: readonly NodeView[]): readonly NodeView[] {
 
 /** Returns whether an error leaves it unknown if the request arrived: a timeout or a missing link. */
 export function isUnanswered(error: unknown): boolean {
-  return isFault(error, 'RN-MESH-021') || isFault(error, 'RN-MESH-023');
+  return isFault(error, ERROR_CODE.peerTimeout) || isFault(error, ERROR_CODE.noLinkToPeer);
 }
 
 /** An error handler that turns a member's failure or refusal into null, and rethrows other errors. */

@@ -11,6 +11,7 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { nodeLock, type OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
 import { describeOnlyCopies, lossOf } from '#agent/platform/workloads/holdings.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -62,7 +63,7 @@ export async function planMarking(api: ApiCaller, { aid: node, name, liveness }:
     });
   await api.call('members.set-remote', { node, remote: true, dryRun: true }).catch((error: unknown) => {
     // A refusal because the node is a voter is ignored: the operation removes its vote first.
-    if (!isFault(error, 'RN-MESH-027')) throw error;
+    if (!isFault(error, ERROR_CODE.membershipChangeImpossible)) throw error;
   });
   const { losses } = await api.call('approvals.losses', {
     method: 'members.set-remote',

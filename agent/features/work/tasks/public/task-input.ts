@@ -5,6 +5,7 @@ import { basename } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
 import type { GivenFile } from './task.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -93,7 +94,7 @@ export async function sendInput(
   } catch (error) {
     // A lost node or agent is reported in the task's outcome. After a local read error the task is cancelled, because
     // it would wait for input until its timeout.
-    if (!isFault(error, 'RN-TASK-003')) return;
+    if (!isFault(error, ERROR_CODE.invalidTask)) return;
     complain(error.message);
     await client.call('task-cancel', { task }).catch(() => undefined);
   }

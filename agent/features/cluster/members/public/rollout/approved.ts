@@ -4,9 +4,9 @@
  */
 import * as z from 'zod';
 import type { OperationSteps, Platform } from '#agent/platform/feature.ts';
-import { errors } from '#agent/platform/operations/errors.ts';
 import type { OperationView } from '#agent/platform/operations/view.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ROLLOUT_LIMITS as LIMITS } from './limits.ts';
 import { decide, type Rollout, rolloutSteps } from './steps.ts';
@@ -80,7 +80,7 @@ async function startOperation<Input extends Named>(
     return await operations.start({ kind: name, input }, platform.authority.ofAgent(name.slice(0, name.indexOf('.'))));
   } catch (error) {
     // Another node may have started it at the same moment.
-    const isLocked = isFault(error, errors['RN-OPERATION-001'].code);
+    const isLocked = isFault(error, ERROR_CODE.anotherOperationRunning);
     const twin = isLocked ? await runningOperation(platform, rollout, input) : undefined;
     if (twin === undefined) throw error;
     return twin;

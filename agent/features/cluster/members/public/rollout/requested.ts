@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { Call, OperationKind } from '#agent/platform/contract/operation.ts';
 import type { OperationSteps } from '#agent/platform/feature.ts';
 import { isOftenAway } from '#agent/platform/peers/absence.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { listOf, type Participant, type RolloutPolicy } from './rule.ts';
 import { rolloutSteps } from './steps.ts';
@@ -93,6 +94,6 @@ const requested = z.object({ request: z.string().nullable() });
 
 /** A hold has begun since the node was asked. The next step finds it, and passes the node over. */
 function ignoreHold(error: unknown): undefined {
-  if (isFault(error, 'RN-ACT-006')) return undefined;
+  if (isFault(error, ERROR_CODE.holdKept)) return undefined;
   throw error;
 }

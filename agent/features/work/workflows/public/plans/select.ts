@@ -1,5 +1,6 @@
 /** Resolves the `query` step of a plan against the current members. */
 import { findMember, membersOf, select } from '#agent/platform/peers/selection.ts';
+import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import type { QueryStep, Selector } from './graph.ts';
@@ -18,7 +19,7 @@ export function selectNodes(
     try {
       return select(status, { needs: selector.needs.join(','), on: selector.on });
     } catch (error) {
-      if (isFault(error, 'RN-TASK-001')) return [];
+      if (isFault(error, ERROR_CODE.noNodeMeetsRequirements)) return [];
       throw error;
     }
   };
