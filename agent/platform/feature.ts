@@ -24,7 +24,7 @@ import type {
 } from './contract/contract.ts';
 import type { PolicyContext, Touch } from './contract/effects.ts';
 import type { Policy } from './policy/policy.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StartLoop } from './control/loops.ts';
 import type { DataDisk, DataMover } from './state/data-disk.ts';
@@ -279,7 +279,7 @@ type ListersOf<Name extends keyof Contracts, Declaration, Item> = Listers<Sectio
 /** What each call touches, for the methods that declare `touches: 'computed'`. */
 export type Touches<Name extends keyof Contracts> = ListersOf<Name, { readonly touches: 'computed' }, Touch>;
 /** What each call would lose, for the methods that declare `loses`. */
-export type Losses<Name extends keyof Contracts> = ListersOf<Name, { readonly loses: object }, Loss>;
+export type Losses<Name extends keyof Contracts> = ListersOf<Name, { readonly loses: object }, DataLoss>;
 
 /** A running feature, with a handler for everything its contract declares. */
 export type Service<Name extends keyof Contracts> = ServiceHooks &
@@ -297,7 +297,7 @@ export interface AnyService extends ServiceHooks {
   readonly streams?: Readonly<Record<string, (input: never, context: never) => unknown>>;
   readonly operations?: Readonly<Record<string, (input: never, context: OperationContext) => unknown>>;
   readonly touches?: Readonly<Record<string, Lister<never, Touch>>>;
-  readonly losses?: Readonly<Record<string, Lister<never, Loss>>>;
+  readonly losses?: Readonly<Record<string, Lister<never, DataLoss>>>;
   readonly provides?: unknown;
 }
 
@@ -346,7 +346,7 @@ export interface Platform extends AgentEnvironment {
   /** Throws unless the principal's role allows this API method. */
   checkRole(method: string, principal: Principal): Promise<void>;
   /** What a call of the API would lose, without making it. Throws if the caller may not make it. */
-  lossesOf(method: string, input: unknown, context: PolicyContext): Promise<readonly Loss[]>;
+  lossesOf(method: string, input: unknown, context: PolicyContext): Promise<readonly DataLoss[]>;
   /** The same platform, whose `api`, `rpc` and `streams` act for this principal. Without it they act as the feature itself, which may call everything. */
   as(principal: Principal): Platform;
   /** For calling what that feature declares, such as its `backup`. */

@@ -13,7 +13,7 @@ import { refusalOfWrite } from '#agent/platform/policy/safeguards.ts';
 import { touchOf } from '#agent/platform/policy/touches.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { requestingAs } from '#mesh/driver/requester.ts';
 import type { CallRecorder } from './call-recorder.ts';
 import { hasRevealed } from '#agent/platform/policy/reveals.ts';
@@ -88,7 +88,12 @@ export class Dispatcher {
   }
 
   /** What an admitted call would lose. Throws if the caller may not make it. */
-  async lossesOf(method: Method, service: AnyService, input: unknown, context: CallContext): Promise<readonly Loss[]> {
+  async lossesOf(
+    method: Method,
+    service: AnyService,
+    input: unknown,
+    context: CallContext,
+  ): Promise<readonly DataLoss[]> {
     await this.#checkTouches(method, service, input as Input, context);
     return method.spec.loses === undefined ? [] : listLosses(method, service, input as Input, context);
   }
@@ -174,7 +179,7 @@ async function listLosses(
   service: AnyService,
   input: Input,
   context: CallContext,
-): Promise<readonly Loss[]> {
+): Promise<readonly DataLoss[]> {
   const list = service.losses?.[name];
   assert(list !== undefined, 'a service lists the losses that its contract declares');
   return list(input as never, context);

@@ -46,7 +46,7 @@ import { outsideCall } from '#agent/platform/control/call-scope.ts';
 import { SELF_REVERTING_FEATURES } from '#agent/platform/policy/safeguards.ts';
 import { Policy } from '#agent/platform/policy/policy.ts';
 import { authorize, principalFor } from '#agent/platform/policy/roles.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { type CallContext, Dispatcher, type Method } from './dispatcher.ts';
 import { isPairedManager, isProtected, isReserved } from '#agent/platform/definitions/protected-services.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -312,7 +312,7 @@ export class FeatureHost {
     authorize(principalFor(principal, name), route.spec);
   }
 
-  async #lossesOf(name: string, input: unknown, { principal, signal }: PolicyContext): Promise<readonly Loss[]> {
+  async #lossesOf(name: string, input: unknown, { principal, signal }: PolicyContext): Promise<readonly DataLoss[]> {
     const declared = await findDeclaration(this.#environment.features, 'api', name);
     if (declared === undefined) throw new Fault('RN-AGENT-008', `no method ${name}`);
     const method = { section: 'api', name, spec: declared.spec } as const;

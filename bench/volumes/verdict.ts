@@ -1,5 +1,5 @@
 /** Compares what a client was told during a fault with what the database holds after it. Pure. */
-import type { Loss } from '#agent/features/deploy/volumes/records.ts';
+import type { LostWrites } from '#agent/features/deploy/volumes/records.ts';
 import type { Commit } from './database.ts';
 import type { Violation } from './figures.ts';
 
@@ -10,7 +10,7 @@ export interface Evidence {
   readonly rows: ReadonlySet<number>;
   readonly isIntact: boolean;
   /** The failovers that `status` has reported since. An overloaded machine can add one to that of the fault. */
-  readonly losses: readonly Loss[];
+  readonly losses: readonly LostWrites[];
   /** Further failovers, which lost nothing. */
   readonly lossless?: number;
 }

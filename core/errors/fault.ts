@@ -5,7 +5,7 @@
 import { catalogue } from '#core/errors/catalogue.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { FaultEntry } from '#core/errors/fault-entry.ts';
-import { type Loss, parseLosses } from '#core/errors/loss.ts';
+import { type DataLoss, parseLosses } from '#core/errors/loss.ts';
 
 export type FaultCode = keyof typeof catalogue;
 
@@ -37,7 +37,7 @@ export class Fault extends Error {
   readonly next: string;
   readonly exit: ExitCode;
   /** The data that the call would lose. Set when the call was refused because it did not accept these losses. */
-  declare readonly losses?: readonly Loss[];
+  declare readonly losses?: readonly DataLoss[];
 
   /**
    * @param message what went wrong, subject first, with the numbers ("frame of 9 437 184 bytes exceeds the limit of …")
@@ -52,7 +52,7 @@ export class Fault extends Error {
       next?: string;
       retry?: FaultEntry['retry'];
       cause?: unknown;
-      losses?: readonly Loss[] | undefined;
+      losses?: readonly DataLoss[] | undefined;
     } = {},
   ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });

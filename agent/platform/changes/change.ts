@@ -1,7 +1,7 @@
 /** How a feature declares a change that a person can ask for (docs/internals/changes.md). */
 import type * as z from 'zod';
 import type { DeclaredError } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import type { Signer } from '#mesh/driver/operator/signer.ts';
 import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Consequence } from '../health/consequence.ts';
@@ -20,7 +20,7 @@ export interface Plan<Resolved = unknown> {
   /** A sentence for each part of the request that will be left undone. With any, the command does not exit with 0. */
   readonly skipped?: readonly string[] | undefined;
   /** Data that may exist nowhere else. Confirming the plan accepts its loss. */
-  readonly losses?: readonly Loss[] | undefined;
+  readonly losses?: readonly DataLoss[] | undefined;
   /** Describes `losses` in place of the default text, without a full stop. */
   readonly lossText?: string | undefined;
   /** How to keep that data, as whole sentences. */

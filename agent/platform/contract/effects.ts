@@ -1,7 +1,7 @@
 /** What a method declares to the policy (docs/internals/authority.md#the-policy). */
 import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Principal } from './principal.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 
 /** What a call reaches that its role or access alone does not allow. Each `action` completes "only an admin may". */
 export type Touch =
@@ -39,7 +39,7 @@ export type Touch =
       /** In place of the advice to use an admin's key. */
       readonly next?: string | undefined;
       /** If they are why it needs an admin. The refusal lists them. */
-      readonly losses?: readonly Loss[];
+      readonly losses?: readonly DataLoss[];
     };
 
 export type TouchRule =

@@ -1,7 +1,7 @@
 /** The problems that `robonet status` shows for lost files. */
 import { advise, remedy } from './remedy.ts';
 import type { Problem } from './health.ts';
-import type { Loss } from '../state/state.ts';
+import type { StateFileLoss } from '../state/state.ts';
 
 /** By file or by feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {
@@ -24,7 +24,7 @@ const ENDPOINT_ADVICE = [
   'Enable the endpoint again.',
 ] as const;
 
-export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeName: string): Problem {
+export function lossProblem({ feature, name, kind, isRebuilding }: StateFileLoss, nodeName: string): Problem {
   const found = `the file ${name} of ${feature} was ${kind === 'absent' ? 'missing' : `damaged, and is kept as ${name}.damaged-N`}`;
   const common = { severity: 'warning', subject: `${feature}/${name}` } as const;
   if (isRebuilding)

@@ -1,7 +1,7 @@
 /** Judges what a call would lose. Pure. */
 import type { LossRule } from '../contract/effects.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { printable } from '#core/terminal/table.ts';
 
 type Input = Readonly<Record<string, unknown>>;
@@ -11,7 +11,7 @@ export function acceptsEveryLoss({ acceptedBy }: LossRule, input: Input): boolea
 }
 
 /** Undefined if the input accepts each loss. The refusal lists them all, so that its ids make the next call pass. */
-export function lossRefusal(rule: LossRule, input: Input, losses: readonly Loss[]): Fault | undefined {
+export function lossRefusal(rule: LossRule, input: Input, losses: readonly DataLoss[]): Fault | undefined {
   const accepted = (input['acceptLosses'] ?? []) as readonly string[];
   const unaccepted = losses.filter(({ id }) => !accepted.includes(id));
   if (unaccepted.length === 0) return undefined;

@@ -19,7 +19,7 @@ export interface FeatureState {
 }
 
 /** A file that was found damaged or missing. */
-export interface Loss {
+export interface StateFileLoss {
   readonly feature: string;
   readonly name: string;
   readonly kind: 'damaged' | 'absent';
@@ -103,16 +103,16 @@ export class StateRegistry {
     return losses.map(({ feature, name }) => `${feature}/${name}`);
   }
 
-  losses(): Loss[] {
+  losses(): StateFileLoss[] {
     const folder = join(this.#directory, MARKERS_FOLDER);
-    return this.#markers().flatMap((marker): Loss[] => {
+    return this.#markers().flatMap((marker): StateFileLoss[] => {
       const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];
       if (feature === undefined || name === undefined) return [];
       return [
         {
           feature,
           name: decodeURIComponent(name),
-          kind: kind as Loss['kind'],
+          kind: kind as StateFileLoss['kind'],
           isRebuilding: rebuilding !== undefined,
           marker: join(folder, marker),
         },

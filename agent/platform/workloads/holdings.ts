@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { printable } from '#core/terminal/table.ts';
 import type { Holding, WorkloadIdentity, WorkloadKind } from './workloads.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 
 export const holdingSchema = z.object({
   kind: z.string(),
@@ -47,11 +47,11 @@ export function mayBeOnlyCopy({ kind, folder }: Pick<Holding, 'kind' | 'folder'>
   return ['volume', 'objects', 'unknown'].includes(kind) || folder !== undefined;
 }
 
-export function lossOf({ kind, name, text }: Holding, node: string): Loss {
+export function lossOf({ kind, name, text }: Holding, node: string): DataLoss {
   return { id: `${kind}:${name}@${node}`, text };
 }
 
-export function onlyCopiesAmong(holdings: readonly Holding[], node: string): readonly Loss[] {
+export function onlyCopiesAmong(holdings: readonly Holding[], node: string): readonly DataLoss[] {
   return holdings.filter(mayBeOnlyCopy).map((holding) => lossOf(holding, node));
 }
 

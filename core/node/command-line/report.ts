@@ -3,7 +3,7 @@ import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 
 /**
  * An error as it is sent to clients of the local socket and to other nodes. `--json` prints the same object without
@@ -17,7 +17,7 @@ export interface ErrorReport {
   readonly next: string;
   readonly retry: string;
   readonly exit: ExitCode;
-  readonly losses?: readonly Loss[];
+  readonly losses?: readonly DataLoss[];
 }
 
 /** The reportable fields of any error. */

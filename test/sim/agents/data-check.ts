@@ -1,5 +1,5 @@
 /** Clients that write to every app, and the checks of what they find there. */
-import type { Loss } from '#agent/features/deploy/volumes/records.ts';
+import type { LostWrites } from '#agent/features/deploy/volumes/records.ts';
 import { type App, HEAD_FILE, type Write, writesMissingFrom } from './app.ts';
 import type { FaultLog } from './fault-log.ts';
 import type { History } from './history.ts';
@@ -49,8 +49,8 @@ export class DataCheck {
   async checkStated(app: App, machine: SimMachine, lost: readonly Write[]): Promise<void> {
     const [view] = (await machine.api('volumes.list', { volume: app.name }).catch(() => undefined)) ?? [];
     if (view === undefined) return;
-    const losses: Loss[] = [...view.earlierLosses, view.loss].filter(Boolean);
-    const covers = ({ since, maxMs, until = since + maxMs }: Loss, { wall }: Write): boolean =>
+    const losses: LostWrites[] = [...view.earlierLosses, view.loss].filter(Boolean);
+    const covers = ({ since, maxMs, until = since + maxMs }: LostWrites, { wall }: Write): boolean =>
       this.#world.faults.hasClockJumped || (wall >= since - SLACK_MS && wall <= (until ?? Infinity) + SLACK_MS);
     const unstated = lost.filter((write) => !losses.some((loss) => covers(loss, write)));
     if (unstated.length === 0) return;

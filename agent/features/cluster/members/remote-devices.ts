@@ -5,7 +5,7 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { pendingInvitationKey, remoteInvitationKey } from '#mesh/admission/remote.ts';
 import type { Invitation, InviteOptions, NodeView } from '#mesh/node/state/views.ts';
 import { errors } from './public/errors.ts';
@@ -74,7 +74,7 @@ export async function lossesOfMark(
   platform: Platform,
   { node, remote }: Change,
   signal: AbortSignal,
-): Promise<readonly Loss[]> {
+): Promise<readonly DataLoss[]> {
   const member = platform.members.find(node);
   if (!remote || isRemote(member)) return [];
   const own = (await ownAppsOf(platform, member)).map(({ name }) => name);

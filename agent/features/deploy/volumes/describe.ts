@@ -2,7 +2,7 @@
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeSpace, VolumeView } from './contract.ts';
-import type { Loss, VolumeSet } from './records.ts';
+import type { LostWrites, VolumeSet } from './records.ts';
 import type { SnapshotRange } from './snapshot-space.ts';
 import { parseSnapshot, type Retention } from './snapshots.ts';
 
@@ -15,11 +15,14 @@ export function describeState({ state, detail, pinned }: VolumeView): string {
 }
 
 /** Oldest first. */
-export function lossesOf({ loss, earlierLosses = [] }: Pick<VolumeSet, 'earlierLosses' | 'loss'>): readonly Loss[] {
+export function lossesOf({
+  loss,
+  earlierLosses = [],
+}: Pick<VolumeSet, 'earlierLosses' | 'loss'>): readonly LostWrites[] {
   return loss === null ? [] : [...earlierLosses, loss];
 }
 
-export function describeLoss({ node, since, maxMs, until }: Loss): string {
+export function describeLoss({ node, since, maxMs, until }: LostWrites): string {
   if (until === null) return `lacks any changes made on ${node} after ${formatTimestamp(since)} by its clock`;
   if (until !== undefined)
     return `lacks the changes made on ${node} between ${formatTimestamp(since)} and ${formatTimestamp(until)} by its clock`;

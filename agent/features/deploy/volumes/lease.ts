@@ -2,7 +2,7 @@
 import { assert } from '#core/errors/assert.ts';
 import { bindingDuringWrite, bindingOf, type DeviceBinding, DeviceLease, isBoundToDevices } from './device-lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import type { Loss, VolumeSet } from './records.ts';
+import type { LostWrites, VolumeSet } from './records.ts';
 
 export interface Versioned {
   readonly value: VolumeSet;
@@ -42,7 +42,7 @@ export function takenOver(set: VolumeSet, to: string, base: string | null): Volu
 }
 
 /** An undismissed loss stays beside the new one, for as many takeovers as there are snapshots of unreplicated changes. */
-export function withLoss(set: VolumeSet, loss: Loss): VolumeSet {
+export function withLoss(set: VolumeSet, loss: LostWrites): VolumeSet {
   return set.loss === null
     ? { ...set, loss }
     : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };

@@ -25,7 +25,7 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import { substituteOf } from './node-set-holders.ts';
 import { canReplicate, isDiskHung, isOnline, memberOf, nameOf, type Parts } from './parts.ts';
-import { isEmpty, type Loss, type VolumeSet } from './records.ts';
+import { isEmpty, type LostWrites, type VolumeSet } from './records.ts';
 import { whyPinned } from './views.ts';
 import { isBoundToDevices } from './device-lease.ts';
 import { usableCopies } from './placement.ts';
@@ -39,7 +39,7 @@ import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
 interface ServiceLoss {
   readonly service: string;
-  readonly loss: Loss;
+  readonly loss: LostWrites;
 }
 
 /** btrfs refuses writes before its free space is zero. */
@@ -146,7 +146,7 @@ export class Problems {
   }
 
   /** The losses `ofNode` share a line, and one command dismisses them. */
-  #lost(service: string, loss: Loss, ofNode: readonly ServiceLoss[]): Problem {
+  #lost(service: string, loss: LostWrites, ofNode: readonly ServiceLoss[]): Problem {
     const parts = this.#parts;
     const node = nameOf(parts, loss.node);
     const byService = Map.groupBy(ofNode, (each) => each.service);

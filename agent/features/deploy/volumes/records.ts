@@ -58,7 +58,8 @@ export const loss = z.object({
       'only for a pinned holder: its last change, or null until it reports that; maxMs then assumes that it was off',
     ),
 });
-export type Loss = z.infer<typeof loss>;
+/** The writes to a volume that a takeover may have left behind on its previous holder. */
+export type LostWrites = z.infer<typeof loss>;
 
 const periods = z.int().min(0).max(LIMITS.retainedSnapshotsMax);
 export const retention = z.object({ tenMinutely: periods, hourly: periods, daily: periods, weekly: periods });

@@ -8,7 +8,7 @@ import { nextForOrphaned, notFound, refused } from './public/errors.ts';
 import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, memberOf, nameOf, type Parts, reportOf, servicePlanOf } from './parts.ts';
-import { type Loss, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
+import { type LostWrites, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
 import {
   compareSnapshots,
   contradictionOf,
@@ -124,7 +124,7 @@ export class Requests {
     return { ...result, undo };
   }
 
-  async #withdraw(key: string, loss: Loss): Promise<void> {
+  async #withdraw(key: string, loss: LostWrites): Promise<void> {
     for (;;) {
       const { record, revision } = await this.#current(key);
       const writes = [{ kind: 'put', key, value: withCorrection(record, loss, 0) }] as const;

@@ -6,7 +6,7 @@ import { SECOND } from '#core/time/time.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, withLoss } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { type Loss, type VolumeSet, withFork } from './records.ts';
+import { type LostWrites, type VolumeSet, withFork } from './records.ts';
 import { historyOf, isAbandoned, parseSnapshot } from './snapshots.ts';
 
 /** The changes that `node` made as the holder of `epoch`, if such a takeover has left them behind. */
@@ -15,7 +15,7 @@ export function divergenceOf(
   node: string,
   epoch: number,
   snapshots: readonly string[],
-): Loss | undefined {
+): LostWrites | undefined {
   const { forks = [] } = record.waitMs > 0 ? withFork(record) : record;
   const forced = forks.filter((fork) => fork.epoch - parseSnapshot(fork.base).epoch >= LIMITS.forcedEpochStep);
   const history = historyOf(snapshots);
@@ -31,41 +31,42 @@ export function divergenceOf(
 }
 
 /** For changes after the last snapshot, which the write budget of a card may have kept waiting. */
-export function withLastWindow(loss: Loss, wall: number): Loss {
+export function withLastWindow(loss: LostWrites, wall: number): LostWrites {
   const known = loss.since + loss.maxMs;
   const until = Math.max(known, Math.min(wall, known + LIMITS.windowMsMax));
   return { ...loss, until, maxMs: until - loss.since };
 }
 
 /** Replaces the takeover's own estimate. If that was dismissed, the loss is reported again. */
-export function withDivergence(record: VolumeSet, loss: Loss): VolumeSet {
-  const isReplaced = ({ node, until }: Loss): boolean => node === loss.node && (until === null || until === loss.until);
+export function withDivergence(record: VolumeSet, loss: LostWrites): VolumeSet {
+  const isReplaced = ({ node, until }: LostWrites): boolean =>
+    node === loss.node && (until === null || until === loss.until);
   const others = lossesOf(record).filter((each) => !isReplaced(each));
   return withLoss(withLosses(record, others), loss);
 }
 
-function withLosses(record: VolumeSet, losses: readonly Loss[]): VolumeSet {
+function withLosses(record: VolumeSet, losses: readonly LostWrites[]): VolumeSet {
   return { ...record, loss: losses.at(-1) ?? null, earlierLosses: losses.slice(0, -1) };
 }
 
 /** What was stated when `node` was replaced as the holder of `epoch`, unless that was dismissed. */
-export function lossOfEpoch(record: VolumeSet, node: string, epoch: number): Loss | undefined {
+export function lossOfEpoch(record: VolumeSet, node: string, epoch: number): LostWrites | undefined {
   return lossesOf(record).find(
     (loss) => loss.node === node && loss.snapshot !== undefined && parseSnapshot(loss.snapshot).epoch === epoch,
   );
 }
 
 /** The loss whose changes are all in this snapshot of `node`. */
-export function lossKeptIn(record: VolumeSet, node: string, snapshot: string): Loss | undefined {
+export function lossKeptIn(record: VolumeSet, node: string, snapshot: string): LostWrites | undefined {
   const { label, epoch, at } = parseSnapshot(snapshot);
   if (label !== 'unreplicated') return undefined;
-  const spansIt = ({ since, until }: Loss): boolean => until != null && since <= at && at <= until;
+  const spansIt = ({ since, until }: LostWrites): boolean => until != null && since <= at && at <= until;
   return lossOfEpoch(record, node, epoch) ?? lossesOf(record).find((loss) => loss.node === node && spansIt(loss));
 }
 
 /** Shortens a stated loss to `maxMs`, and withdraws it for 0. */
-export function withCorrection(record: VolumeSet, stated: Loss, maxMs: number): VolumeSet {
-  const correct = (loss: Loss): readonly Loss[] => {
+export function withCorrection(record: VolumeSet, stated: LostWrites, maxMs: number): VolumeSet {
+  const correct = (loss: LostWrites): readonly LostWrites[] => {
     if (loss.node !== stated.node || loss.since !== stated.since) return [loss];
     return maxMs === 0 ? [] : [{ ...loss, maxMs: Math.min(loss.maxMs, maxMs) }];
   };
@@ -75,7 +76,7 @@ export function withCorrection(record: VolumeSet, stated: Loss, maxMs: number): 
 /** A takeover that a standby has decided by itself. */
 export interface Succession {
   readonly epoch: number;
-  readonly loss: Loss;
+  readonly loss: LostWrites;
   /** The former holder's last snapshot, once the successor has it. Null if it could not be fetched. */
   lastChanges?: string | null | undefined;
 }

@@ -14,7 +14,7 @@ import {
   snapshotsByNode,
   servicePlanOf,
 } from './parts.ts';
-import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';
+import { isEmpty, KEYS, type LostWrites, removal, type VolumeSet, volumesOfKind } from './records.ts';
 import { compareSnapshots, isAbandoned, newestOf, parseSnapshot } from './snapshots.ts';
 import { hasVotersForFailover, usableCopies } from './placement.ts';
 import { isRecent } from './choices.ts';
@@ -178,7 +178,7 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
   const absence = memberOf(parts, record.holder) === undefined ? 'is no longer a member' : 'does not respond';
   const trouble = own === undefined ? `${holder} ${absence}` : own.failure;
   const activity = record.waitMs > 0 ? "the former holder's lease is ending" : (own?.activity ?? null);
-  const named = (loss: Loss): Loss => ({ ...loss, node: nameOf(parts, loss.node) });
+  const named = (loss: LostWrites): LostWrites => ({ ...loss, node: nameOf(parts, loss.node) });
   return names.map((name) => ({
     service,
     name,

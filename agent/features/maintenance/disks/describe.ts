@@ -1,6 +1,6 @@
 import { describePaths } from '#agent/features/deploy/volumes/public/describe-paths.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Loss, Progress } from './public/schemas.ts';
+import type { DiskMoveLoss, Progress } from './public/schemas.ts';
 
 export function describeMove({ to, step, bytes, copiedBytes, failure }: Progress): string {
   if (step === 'cleaning')
@@ -11,8 +11,11 @@ export function describeMove({ to, step, bytes, copiedBytes, failure }: Progress
 }
 
 /** `list` words the names; by default it gives the first few. */
-export function describeLoss({ kind, service = '', names, count }: Loss, list = describePaths(names, count)): string {
-  const outcomes: Record<Loss['kind'], string> = {
+export function describeLoss(
+  { kind, service = '', names, count }: DiskMoveLoss,
+  list = describePaths(names, count),
+): string {
+  const outcomes: Record<DiskMoveLoss['kind'], string> = {
     file: `no other copy had these files of ${service}, in which zeros now stand for the unreadable parts: ${list}`,
     salvaged: `these snapshots of ${service} lack a file, and have an empty NAME.unreadable in its place: ${list}`,
     'left-out': `these snapshots of ${service} are gone from this node: ${list}`,
@@ -23,7 +26,7 @@ export function describeLoss({ kind, service = '', names, count }: Loss, list = 
 }
 
 /** With all names that are known. */
-export function describeLossFully(loss: Loss): string {
+export function describeLossFully(loss: DiskMoveLoss): string {
   const others = loss.count - loss.names.length;
   return describeLoss(loss, loss.names.join(', ') + (others > 0 ? ` and ${String(others)} more` : ''));
 }

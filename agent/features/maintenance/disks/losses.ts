@@ -6,7 +6,7 @@ import type { Problem } from '#agent/platform/health/health.ts';
 import { advise } from '#agent/platform/health/remedy.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { describeLoss } from './describe.ts';
-import { type Loss, loss } from './public/schemas.ts';
+import { type DiskMoveLoss, loss } from './public/schemas.ts';
 
 const CODE = 'DATA_DISK_LOSS';
 /** For each kind and service. Further ones are only counted. */
@@ -20,7 +20,7 @@ const stored = z.object({
 type Stored = z.infer<typeof stored>;
 type StoredLoss = Stored['losses'][number];
 
-export interface LostItem extends Pick<Loss, 'kind' | 'service'> {
+export interface LostItem extends Pick<DiskMoveLoss, 'kind' | 'service'> {
   readonly name: string;
 }
 
@@ -36,7 +36,7 @@ export class Losses {
     this.#stored = known ?? { losses: [] };
   }
 
-  list(): Loss[] {
+  list(): DiskMoveLoss[] {
     return this.#open().map(({ move: _move, ...rest }) => rest);
   }
 

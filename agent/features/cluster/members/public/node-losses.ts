@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { onlyCopiesAmong } from '#agent/platform/workloads/holdings.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { nameKey } from '#mesh/admission/names.ts';
 import { aidText, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -51,7 +51,7 @@ export async function lossesWithNode(
   platform: Platform,
   reference: string,
   options: Options,
-): Promise<readonly Loss[]> {
+): Promise<readonly DataLoss[]> {
   const member = memberCalled(platform, reference);
   if (member === undefined) return [];
   return onlyCopiesAmong(await holdingsOfNode(platform, member.aid, options), member.aid);

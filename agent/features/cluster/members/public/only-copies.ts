@@ -4,7 +4,7 @@ import { mayBeOnlyCopy, onlyCopiesAmong } from '#agent/platform/workloads/holdin
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { ifUnsupported } from '#agent/platform/calls/older-agents.ts';
 
 /** The part of a call's input that accepts its losses. It is empty for an older agent, which refuses none. */
@@ -13,7 +13,7 @@ export interface Acceptance {
 }
 
 export interface ListedLosses {
-  readonly losses: readonly Loss[];
+  readonly losses: readonly DataLoss[];
   readonly acceptance: Acceptance;
 }
 

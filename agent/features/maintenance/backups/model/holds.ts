@@ -15,7 +15,8 @@ export const loss = z.object({
   heldFrom: z.number().describe('the date of the generation that has the data'),
   isRoutine: z.boolean().describe('it was emptied and refilled shortly before, as a cache is'),
 });
-export type Loss = z.infer<typeof loss>;
+/** Data that an earlier backup has, and that has since disappeared from the volume or host path. */
+export type SourceLoss = z.infer<typeof loss>;
 
 export const hold = loss.extend({
   /** Of the folder `mesh`. It keeps its generation of volumes too. Null once the owner has given the data up. */
@@ -66,12 +67,12 @@ export function hasExpired({ elapsedMs, isRefilled }: Hold, elapsedNowMs: Millis
 }
 
 /** The losses whose data is still gone, and is held. */
-export function openLosses(holds: readonly Hold[]): Loss[] {
+export function openLosses(holds: readonly Hold[]): SourceLoss[] {
   return holds.filter((each) => each.generation !== null && !each.isRefilled).map((each) => loss.parse(each));
 }
 
 /** A routine loss is reported only if the data stays away. */
-export function isReported({ at, isRoutine }: Loss, now: Millis): boolean {
+export function isReported({ at, isRoutine }: SourceLoss, now: Millis): boolean {
   if (!isRoutine) return now - at < LIMITS.lossReportedMs;
   return now - at >= LIMITS.refillMsMax && now - at < LIMITS.refillMsMax + LIMITS.lossReportedMs;
 }

@@ -8,7 +8,7 @@ import { confirmationWrite, definitionWrite } from '#agent/features/deploy/servi
 import { appOfSecret } from '#agent/features/security/secrets/public/app-secrets.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { Loss } from '#core/errors/loss.ts';
+import type { DataLoss } from '#core/errors/loss.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Board, digestOf, type Replacement } from './replacement.ts';
@@ -22,7 +22,7 @@ export interface ReplacementPlan {
   /** Undefined once it is no member. */
   readonly former: NodeView | undefined;
   /** What only the former identity may have. */
-  readonly losses: readonly Loss[];
+  readonly losses: readonly DataLoss[];
   /** Only a backup may still have the private values of an app. */
   readonly needsKey: boolean;
   /** Each completes "Would …". */

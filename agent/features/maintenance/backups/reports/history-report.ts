@@ -9,7 +9,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, type Millis, SECOND } from '#core/time/time.ts';
 import { type Destination, scheduleOptions } from '../model/schemas.ts';
 import { DEFAULT_PERIODS, describePolicy } from '../model/history.ts';
-import { isReported, type Loss } from '../model/holds.ts';
+import { isReported, type SourceLoss } from '../model/holds.ts';
 import { ANY_NODE } from '../model/keys.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { labelOf, shellWord, titleOf } from './report.ts';
@@ -35,11 +35,15 @@ export function historyProblems(
   return problems.filter(({ code, risks = [] }) => !risks.every((risk) => accepted(code).includes(risk)));
 }
 
-const lossesOf = ({ lastGood, lastFailure }: Destination): readonly Loss[] =>
+const lossesOf = ({ lastGood, lastFailure }: Destination): readonly SourceLoss[] =>
   lastFailure?.losses ?? lastGood?.losses ?? [];
 
 /** Those of a run that the run before it has not reported. */
-export function newLosses(losses: readonly Loss[], before: Destination | null | undefined, now: Millis): Loss[] {
+export function newLosses(
+  losses: readonly SourceLoss[],
+  before: Destination | null | undefined,
+  now: Millis,
+): SourceLoss[] {
   const lastRunAt = (before?.lastFailure ?? before?.lastGood)?.at ?? 0;
   const reported = (before == null ? [] : lossesOf(before))
     .filter((loss) => isReported(loss, lastRunAt))
@@ -47,9 +51,9 @@ export function newLosses(losses: readonly Loss[], before: Destination | null | 
   return losses.filter((loss) => isReported(loss, now) && !reported.includes(keyOfLoss(loss)));
 }
 
-const keyOfLoss = ({ path, at }: Loss): string => `${path} ${at}`;
+const keyOfLoss = ({ path, at }: SourceLoss): string => `${path} ${at}`;
 
-export function describeLoss({ path, cause, below, bytesBefore, bytesAfter, heldFrom }: Loss): string {
+export function describeLoss({ path, cause, below, bytesBefore, bytesAfter, heldFrom }: SourceLoss): string {
   const what = {
     bytes: `${path} has shrunk from ${formatBytes(bytesBefore)} to ${formatBytes(bytesAfter)}`,
     files: `${path} has lost most of its files`,
@@ -59,7 +63,7 @@ export function describeLoss({ path, cause, below, bytesBefore, bytesAfter, held
   return `${what}; the backup keeps its copy of ${new Date(heldFrom).toISOString().slice(0, 10)}`;
 }
 
-function lossProblem(loss: Loss, backup: Destination): Problem {
+function lossProblem(loss: SourceLoss, backup: Destination): Problem {
   const { path, heldFrom } = loss;
   const asOf = new Date(Math.ceil(heldFrom / SECOND) * SECOND).toISOString().replace('.000', '');
   const words = `backup ls ${shellWord(path)} --from ${shellWord(backup.path)} --as-of ${asOf}`;

@@ -2,11 +2,11 @@
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { type Entry, snapshotOf, totalBytes } from '../model/generations.ts';
-import type { Loss } from '../model/holds.ts';
+import type { SourceLoss } from '../model/holds.ts';
 import { BACKUP_LIMITS as LIMITS } from '../model/limits.ts';
 import { nameOf, type TreeNode } from '../restic/format.ts';
 
-export type Shrinkage = Pick<Loss, 'cause' | 'below'>;
+export type Shrinkage = Pick<SourceLoss, 'cause' | 'below'>;
 
 export interface Trees {
   root(tree: string): Promise<TreeNode>;

@@ -15,7 +15,7 @@ import { patternsWithin } from '../model/exclusions.ts';
 import { isTargetFault } from '../storage/errors.ts';
 import { type Entry, totalBytes } from '../model/generations.ts';
 import { stampOf } from '../model/history.ts';
-import { type Hold, type Loss, openLosses } from '../model/holds.ts';
+import { type Hold, type SourceLoss, openLosses } from '../model/holds.ts';
 import type { Head } from '../format/inventory.ts';
 import { copiesOf, holdsAfter } from './loss-watch.ts';
 import { reachOf } from '../format/reach.ts';
@@ -51,7 +51,7 @@ export interface StateResult extends SeriesResult {
   readonly lacksSecrets: boolean;
   /** The public recovery key. Null if nothing is sealed. */
   readonly sealedTo: string | null;
-  readonly losses: readonly Loss[];
+  readonly losses: readonly SourceLoss[];
   /** By app, the date of its oldest generation. */
   readonly reach: Readonly<Record<string, number>>;
   /** The backup keeps its earlier copy of each. */
@@ -110,7 +110,7 @@ function leftOutBy(last: LastRestore | null, volumes: VolumeResult | undefined):
   return leftOut;
 }
 
-function withLeftOut(item: SavedItem, losses: readonly Loss[], leftOut: ReadonlyMap<string, string>): SavedItem {
+function withLeftOut(item: SavedItem, losses: readonly SourceLoss[], leftOut: ReadonlyMap<string, string>): SavedItem {
   const texts = losses
     .filter(({ cause, path }) => cause === 'restore' && item.kind === SERVICE && leftOut.get(path) === item.name)
     .map(

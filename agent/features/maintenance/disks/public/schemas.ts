@@ -56,7 +56,7 @@ export const useRequest = z.strictObject({
 export const controlRequest = z.strictObject({ action: z.enum(['resume', 'cancel']) });
 
 export type Device = Immutable<z.output<typeof device>>;
-export type Loss = Immutable<z.output<typeof loss>>;
+export type DiskMoveLoss = Immutable<z.output<typeof loss>>;
 export type Progress = z.output<typeof progress>;
 export type NodeDisks = Immutable<z.output<typeof nodeDisks>>;
 export type UseRequest = z.output<typeof useRequest>;
