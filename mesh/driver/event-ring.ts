@@ -57,7 +57,7 @@ export class EventRing {
 
   /** Returns the latest `limit` events, newest first. */
   recent(limit: number): readonly EventRecord[] {
-    return this.#recent.slice(-limit).reverse();
+    return this.#recent.slice(Math.max(0, this.#recent.length - limit)).reverse();
   }
 
   /** Call back for each new event until the returned function is called. */

@@ -82,8 +82,6 @@ export const SESSION_LIMITS = {
   sessionMsMax: DAY,
   /** The most handshakes that are remembered by ephemeral key to detect replays; the oldest is forgotten. */
   handshakesRememberedMax: 2_048,
-  /** Time after ACCEPT within which a link must be resumed (VOID). */
-  resumeMsMax: 10 * SECOND,
 } as const;
 
 export const GATE_LIMITS = {

@@ -66,8 +66,6 @@ export const SWARM_LIMITS = {
   oldKeysMax: 256,
   /** The interval at which a node signs a root hash over the chain heads of all its links. */
   statementRootMs: 10 * MINUTE,
-  /** Time for a peer to send a voter's key log after it sends an entry signed with an unknown key. */
-  voterKeyMsMax: 3 * SECOND,
   /** The time after which a change that has not been applied is reported as having an unknown outcome. */
   decisionMsMax: 10 * SECOND,
   /** Interval for resending approvals and outcomes that are not in the log yet. */

@@ -48,7 +48,7 @@ export async function passBarrier(
       const expected = undecided[0]?.value.parties;
       if (expected !== parties)
         throw new Fault(errors['RN-POOL-002'], `barrier ${name} waits for ${String(expected)} parties`, {
-          next: 'Give the same --parties everywhere.',
+          next: 'Give the same number of parties on every node that waits at this barrier.',
         });
       const round = undecided.filter(({ value }) => value.parties === parties).slice(0, parties);
       if (own === round[parties - 1] || systemClock.mono() > deadline)

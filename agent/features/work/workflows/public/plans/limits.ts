@@ -12,8 +12,6 @@ export const SCHEDULE_LIMITS = {
   daysAhead: 8,
   /** The extra time that a node gets to answer a scheduled query. */
   slackMs: 3 * SECOND,
-  /** The most characters of a schedule's sentence that a request to the voters shows. */
-  reasonCharactersMax: 160,
   /** The most characters of a schedule's sentence. */
   sentenceCharactersMax: 500,
   /** The most characters kept of the result of a schedule's run. */
