@@ -1,7 +1,7 @@
 /**
- * `npm run build`: the executables of both programs for both architectures, with checksums, a bill of materials and licence notices.
- * `--only agent-x64[,…]` for a quick turn; `--packages` adds Debian packages of what is built, `--laptop` both programs for laptops on other
- * systems; `--out DIR` builds elsewhere.
+ * `npm run build`: builds the executables of both programs for both architectures, with checksums, a bill of materials
+ * and licence notices. `--only agent-x64[,…]` builds only some, `--packages` adds their Debian packages, `--laptop`
+ * adds both programs for macOS and Windows, and `--out DIR` sets the output folder.
  */
 import { basename, resolve } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,7 +1,7 @@
 /**
- * `npm run fuzz`: looks for inputs that break a promise of a target, guided by which code they reach. `--target NAME[,NAME]`
- * (all of them), `--seconds N` summed over the targets (20), `--seed S` (printed), `--save` (put what was learnt into the corpus), `--list`.
- * Without `--save` nothing is written. Exit 1 when something was found, 64 for a wrong option.
+ * `npm run fuzz`: searches, guided by code coverage, for inputs that violate a fuzz target's properties. Options:
+ * `--target NAME[,NAME]` (default: all), `--seconds N` in total (default: 20), `--seed S` (printed), `--list`, and
+ * `--save` to update the corpus. Without `--save` nothing is written. Exits 1 on a finding, and 64 for a wrong option.
  */
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -85,7 +85,10 @@ function describe({ target, runs, accepted, reached, kept, finding }: FuzzReport
   return finding === null ? line : `${line}\n  FOUND ${finding.what}\n  input ${hex(finding.input)}`;
 }
 
-/** What once broke something stays for ever; the rest is what this search found worth keeping. */
+/**
+ * Rewrites a target's corpus. Inputs that ever caused a failure always stay; the other entries are replaced by those
+ * that this search kept.
+ */
 function save({ target, kept, finding }: FuzzReport): void {
   const stories = readCorpus(target).filter(({ story }) => story !== null);
   const fresh: CorpusEntry[] = finding === null ? [] : [{ input: finding.input, story: finding.what }];

@@ -1,6 +1,7 @@
 /**
- * `npm run test:images`: builds both images with the product's own command and starts them in virtual computers on the virtual LAN; the container, too.
- * What takes long is kept: the Debian systems in `~/.cache/robonet/images`, the executables in `dist/`.
+ * `npm run test:images`: builds both system images with `provision image`, and boots them in virtual machines on the
+ * virtual LAN. It also tests the container image. Slow results are cached: the Debian systems in
+ * `~/.cache/robonet/images`, the executables in `dist/`.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
@@ -32,7 +33,9 @@ const root = resolve(import.meta.dirname, '..');
 const output = join(root, 'dist', 'images');
 const STAGE_OPTIONS = { all: true, niceness: 0 };
 
-/** A test file runs one emulated machine at a time, which needs a processor and up to 2 GiB. */
+/**
+ * How many test files run at once. Each runs one emulated machine at a time, which needs a processor and up to 2 GiB.
+ */
 const FILES_AT_ONCE = Math.min(availableParallelism(), 4);
 
 const USAGE = `usage: npm run test:images [-- --only KIND[,KIND…]] [--resume] [--time-limit TIME]
@@ -48,7 +51,10 @@ Examples:
   npm run test:images -- --resume --time-limit 2h
 `;
 
-/** What systemd does at its start, for machines without one: the kernel is told of the emulators that are installed. */
+/**
+ * Registers the installed arm64 emulator with the kernel (binfmt_misc), as systemd does at boot on machines that have
+ * it.
+ */
 async function tellKernelOfEmulators(run: TestRun): Promise<void> {
   const registered = '/proc/sys/fs/binfmt_misc';
   if (!existsSync(join(registered, 'status')))
@@ -61,7 +67,7 @@ async function buildImage(run: TestRun, recipe: string): Promise<void> {
   const provision = join(root, 'dist', `provision-linux-${process.arch}`);
   const words = ['image', recipe, '--no-pack', '--out', output];
   const isBuilt = await run.step(`image ${recipe}`, () => run.checked(provision, words));
-  // Its tests must not start an earlier or unfinished image.
+  // Delete the image after a failed build, so that its tests do not boot an earlier or unfinished image.
   if (!isBuilt) await rm(join(output, `robonet-${recipe}.img`), { force: true });
 }
 

@@ -1,7 +1,7 @@
 /**
- * `node scripts/lab-shell.ts -- COMMAND…` runs a command inside a throw-away namespace in which a virtual LAN may be
- * built (own network, mounts, processes, IPC). When the command ends, or this process dies in whatever way, every host,
- * mount, link and namespace made inside is gone: the kernel does the cleaning. Exit code and terminal pass through.
+ * `node scripts/lab-shell.ts -- COMMAND…` runs a command in temporary network, mount, process and IPC namespaces, in
+ * which it can build a virtual LAN. When the command ends, or this process dies, the kernel removes every host, mount,
+ * link and namespace made inside. The exit code and the terminal pass through.
  */
 import { spawn } from 'node:child_process';
 import { cloudInitTree, engineTrees, piOsTree, speechTree, wineTree } from '#test/lan/lab/base-tree.ts';
@@ -11,7 +11,7 @@ import { realProgramImages } from '#test/lan/real-programs/images.ts';
 import { networkManagerPackages, podmanPackages } from '#test/lan/stage/podman-packages.ts';
 import { windowsNode } from '#test/lan/stage/windows-node.ts';
 
-/** What the use cases need first, because there is no package mirror inside. */
+/** The downloads that the use-case tests need. They run first, because the virtual LAN has no package mirror. */
 const DOWNLOADS = [
   cloudInitTree,
   piOsTree,

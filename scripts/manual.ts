@@ -1,4 +1,4 @@
-/** `npm run manual`. */
+/** `npm run manual`: builds the manual as a searchable site in dist/manual. */
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '#core/node/command-line/report.ts';

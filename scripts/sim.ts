@@ -1,6 +1,7 @@
 /**
- * `npm run sim`: random traces of power cuts, restored and copied disks, forked memories and partitions, over real nodes in
- * one process, and a report by class. A trace follows from its seed; one that fails prints the command that repeats it.
+ * `npm run sim`: runs real nodes in one process through random traces of power cuts, restored and copied disks, forked
+ * memory and partitions, and reports by class of trace. A seed determines a trace, and a failing trace prints the
+ * command that repeats it.
  */
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -87,7 +88,10 @@ interface Wish {
   readonly json: boolean;
 }
 
-/** Worlds that are measured, with the most nodes, or meshes, that each takes, and what runs it. */
+/**
+ * The simulations that take measurements, each with its largest number of nodes or meshes and the function that runs
+ * it.
+ */
 const MEASURED = {
   membership: { nodesMax: MEMBERSHIP_NODES_MAX, run: runMembershipWorld },
   federation: { nodesMax: FEDERATION_MESHES_MAX, run: runFederation },
@@ -95,7 +99,7 @@ const MEASURED = {
 type MeasuredWorld = keyof typeof MEASURED;
 const MEASURED_NAMES = ['membership', 'federation'] as const satisfies readonly MeasuredWorld[];
 
-/** One world of another kind. */
+/** The options for one run of the membership or federation simulation. */
 interface WorldWish {
   readonly world: MeasuredWorld;
   readonly seed: string;
@@ -103,7 +107,7 @@ interface WorldWish {
   readonly json: boolean;
 }
 
-// Whoever reads only the beginning (`| head`) has seen enough.
+// Exit quietly when the reader closes the pipe, as `| head` does.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(process.exitCode ?? EXIT.ok);
@@ -112,7 +116,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** What is wanted, or what is wrong with the words. */
+/** Parses the command line into the options of a run, a request for help, or an error message. */
 function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'help' | { readonly wrong: string } {
   const values = readFlags(words, FLAGS);
   if (isWrong(values)) return values;
@@ -163,7 +167,7 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
   };
 }
 
-/** What several runs amount to together. */
+/** Prints the combined report of the checkpoint files of `--sum`, and returns the exit code. */
 function sumUp(wish: Wish): number {
   const report = new Report();
   for (const path of wish.sum) report.include(new Report(readCheckpoint(path).report));
@@ -277,7 +281,7 @@ else if (worldOf(words) === 'consensus') process.exitCode = runConsensusWorld(wo
 else if (worldOf(words) === 'approvals') process.exitCode = runApprovalsWorld(words, print, say);
 else main(words);
 
-/** Which world the words name; that of whole nodes where they name none. */
+/** Returns the value of `--world`, or `nodes` if the option is absent. */
 function worldOf(given: readonly string[]): string {
   const at = given.findIndex((word) => word === '--world' || word.startsWith('--world='));
   return at === -1 ? 'nodes' : (given[at]?.split('=')[1] ?? given[at + 1] ?? '');

@@ -1,7 +1,7 @@
 /**
- * `npm start`: the product's main job on this one machine. Builds the executables, lays out a virtual LAN of blank
- * machines in a throw-away namespace, and colonizes it with the real programs and their real screens. Whatever happens,
- * nothing is left behind: the namespace takes the whole LAN with it.
+ * `npm start`: demonstrates the product on one machine. It builds the executables, creates a virtual LAN of blank
+ * machines in a temporary namespace, and provisions them with the real programs. The LAN disappears with the namespace,
+ * however the run ends.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';

@@ -37,7 +37,10 @@ function changedSince(commit: string): string[] {
   return changed.filter((path) => path !== '');
 }
 
-/** Types and lint take minutes for the whole project, so they cover only the changed files and those that import them. */
+/**
+ * Returns the static checks for a change. Types and lint take minutes for the whole project, so they cover only the
+ * changed files and the files that import them.
+ */
 function checksFor(checkout: Checkout, changed: readonly string[]): Check[] {
   const near = [...new Set([...changed, ...directUsersOf(checkout, changed)])];
   const code = near.filter((path) => checkout.codeOf(path) !== '');

@@ -16,9 +16,14 @@ import { TestRun } from '#scripts/quality/test-run.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const TEST_STAGES: readonly StageName[] = ['check', 'sim', 'build', 'bin', 'lan', 'unit'];
-/** `test:images` runs the stages `debian-12` and `npm`, with the tests of the other ways to install. */
+/**
+ * The stages of `npm run test:all`. `test:images` runs the stages `debian-12` and `npm`, with the tests of the other
+ * ways to install.
+ */
 const ALL_STAGES: readonly StageName[] = [...TEST_STAGES, 'fuzz'];
-/** These do not depend on real time. They run at the lowest priority, while the other stages wait for timers. */
+/**
+ * The stages that do not depend on real time. They run at the lowest priority, while the other stages wait for timers.
+ */
 const BACKGROUND_STAGES: readonly StageName[] = ['check', 'sim'];
 const NEED_BUILD: readonly StageName[] = ['bin', 'lan', 'debian-12', 'npm'];
 

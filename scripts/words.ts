@@ -1,15 +1,15 @@
-/** The words behind a script's name: its options, or what is wrong with them, with what was probably meant. */
+/** Parses a script's command-line options, and suggests the likely spelling of a wrong option. */
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 import { nearest } from '#core/terminal/suggest.ts';
 
-/** What is wrong, for a line on stderr; the script says it and exits with 64. */
+/** A usage error. The script prints its message to stderr and exits with 64. */
 export interface Wrong {
   readonly wrong: string;
 }
 
 type Values<Flags extends ParseArgsOptionsConfig> = ReturnType<typeof parseArgs<{ options: Flags }>>['values'];
 
-/** The values of the options. */
+/** Parses the options, and returns their values or a usage error. */
 export function readFlags<const Flags extends ParseArgsOptionsConfig>(
   words: readonly string[],
   flags: Flags,
@@ -26,17 +26,17 @@ export function readFlags<const Flags extends ParseArgsOptionsConfig>(
   }
 }
 
-/** Whether reading came to nothing. */
+/** Whether a parsing result is a usage error. */
 export function isWrong(read: object): read is Wrong {
   return 'wrong' in read && typeof read.wrong === 'string';
 }
 
-/** A whole number from 1. */
+/** Parses a positive whole number. Returns undefined for any other text. */
 export function count(text: string): number | undefined {
   return /^[1-9][0-9]{0,8}$/.test(text) ? Number(text) : undefined;
 }
 
-/** A word that is none of those there are. */
+/** Returns the usage error for a value that is not in `known`, with the nearest known value or else the whole list. */
 export function unknownWord(what: string, word: string, known: readonly string[]): Wrong {
   const meant = nearest(word, known);
   return {

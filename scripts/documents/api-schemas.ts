@@ -41,7 +41,10 @@ export const inputSettings: Settings = {
   },
 };
 
-/** Only types and required fields. Objects are open, because a newer agent may add fields. */
+/**
+ * The settings for converting an output schema to JSON Schema. They keep only types and required fields, and leave
+ * objects open, because a newer agent may add fields.
+ */
 export const outputSettings: Settings = {
   io: 'output',
   unrepresentable: 'any',

@@ -12,7 +12,10 @@ export const documentSchemas: Readonly<Record<string, z.ZodType>> = {
   ...documents,
 };
 
-/** What is wrong with a printed document, with its place; `undefined` where it is as documented. */
+/**
+ * Validates a document that `--json` printed against its schema. Returns what is wrong and where, or undefined if it is
+ * valid.
+ */
 export function documentFault(document: unknown): string | undefined {
   const type = z.looseObject({ type: z.string() }).safeParse(document);
   const schema = type.success

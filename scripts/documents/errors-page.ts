@@ -28,7 +28,7 @@ const retries: Readonly<Record<FaultEntry['retry'], string>> = {
   now: 'worth trying again at once',
 };
 
-/** The whole page. */
+/** Returns the Markdown of docs/reference/errors.md. */
 export function errorsPage(faults: Readonly<Record<string, FaultEntry>> = declaredErrors): string {
   const entries = Object.entries(faults).sort(([a], [b]) => (a < b ? -1 : 1));
   return [

@@ -17,7 +17,7 @@ interface Shape {
   readonly additionalProperties?: Shape | boolean;
 }
 
-/** The whole page. */
+/** Returns the Markdown of docs/reference/json.md. */
 export function jsonPage(): string {
   return [
     '# JSON',

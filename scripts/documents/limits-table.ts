@@ -1,6 +1,6 @@
 /**
- * The table of every named limit, made from the doc comments in the `limits.ts` files. It reads the sources as text, so that a limit without a sentence
- * about it shows.
+ * Builds the table of every named limit from the doc comments in the `limits.ts` files. It reads the sources as text,
+ * so that a limit without a comment is noticed.
  */
 import type { SourceTree } from '#scripts/tidy/source-tree.ts';
 import { GENERATED } from './markdown.ts';
@@ -10,7 +10,7 @@ export interface Limit {
   readonly folder: string;
   readonly name: string;
   readonly value: string;
-  /** What it limits and what happens there; empty when the source does not say. */
+  /** The limit's doc comment; empty if it has none. */
   readonly meaning: string;
 }
 

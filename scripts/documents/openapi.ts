@@ -12,7 +12,7 @@ import { apiMethods, type DescribedMethod, inputSettings, outputSettings } from 
 const SCHEMAS = '#/components/schemas/';
 const JSON_TYPE = 'application/json';
 
-/** Schemas that several methods return get one name. */
+/** The schemas that several methods return, by the name under which they are published once. */
 const SHARED = {
   MeshNode: node,
   Mesh: mesh,
@@ -35,7 +35,7 @@ const envelope = (field: string, name: string) => ({
   },
 });
 
-/** `kv.put` has `KvPutInput` and `KvPutOutput`. */
+/** Returns the name of a method's schema, such as `KvPutInput` or `KvPutOutput` for `kv.put`. */
 export function schemaName(method: string, side: 'Input' | 'Output'): string {
   return `${method.replaceAll(/(?:^|[.-])(\w)/g, (_, letter: string) => letter.toUpperCase())}${side}`;
 }
@@ -61,7 +61,8 @@ function convert(
   const aliases = new Map<string, object>();
   for (const [id, schema] of named) {
     const earlier = registry.get(schema)?.id;
-    // Any other schema is copied, or each use of a common one, such as a string, would take this name.
+    // Only object outputs are shared. Other schemas are copied; otherwise every use of a common schema, such as a
+    // string, would take this name.
     const isShareable =
       settings.io === 'output' && schema instanceof z.ZodObject && Object.keys(schema.shape).length > 0;
     if (earlier === undefined) registry.add(isShareable ? schema : schema.clone(schema.def), { id });
@@ -117,7 +118,10 @@ function openApiDocument(): object {
   };
 }
 
-/** One line for each path and each schema; indented throughout, it would have 50,000. */
+/**
+ * Returns the text of openapi.json, with one line for each path and each schema. Fully indented, it would have 50,000
+ * lines.
+ */
 export function openApiText(): string {
   const textOf = (value: object, indent: string): string => {
     const lines = Object.entries(value).map(([key, field]: [string, object]) => {

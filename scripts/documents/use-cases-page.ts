@@ -30,7 +30,9 @@ const INTRODUCTION = [
 interface Test {
   readonly path: string;
   readonly title: string;
-  /** A gap without an id holds for every use case in the title. */
+  /**
+   * What the test's `Not shown` comments list as untested. A gap without an id applies to every use case in the title.
+   */
   readonly gaps: readonly { readonly id: string | undefined; readonly text: string }[];
 }
 

@@ -1,4 +1,7 @@
-/** A CycloneDX 1.5 document. `npm sbom` cannot make it: bundled libraries and build tools are all development dependencies. */
+/**
+ * Builds the bill of materials as a CycloneDX 1.5 document. `npm sbom` cannot, because bundled libraries and build
+ * tools are all development dependencies.
+ */
 import * as z from 'zod';
 
 const lockfileSchema = z.object({

@@ -1,6 +1,6 @@
 /**
- * One TypeScript program becomes CommonJS texts: one, or one for each part that is loaded by itself. They depend on the sources and the lockfile
- * alone: no time, no path, no commit, so that equal sources give equal executables in any folder.
+ * Bundles a TypeScript program to CommonJS, as one file or as pieces that are loaded on demand. The output depends only
+ * on the sources and the lockfile, not on time, path or commit, so equal sources give equal executables in any folder.
  */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -13,17 +13,20 @@ import { trim } from '#scripts/executable/trim.ts';
 /** A bundled program. */
 export interface Bundle {
   readonly text: string;
-  /** What `version` shows and what the executable is named after in reports. */
+  /**
+   * The build ID, a hash of the bundled text. The `version` command prints it, and reports identify the executable by
+   * it.
+   */
   readonly build: string;
   readonly version: string;
-  /** Folders under node_modules whose files went in, for the notices and the bill of materials. */
+  /** The bundled package folders under node_modules, for the licence notices and the bill of materials. */
   readonly packages: readonly string[];
 }
 
-// The build id is a hash of the text that contains it, so a word of the same length stands in for it first.
+// The build ID is a hash of the text that contains it, so this placeholder of the same length is bundled first.
 const standIn = 'build-id-xxx';
 
-/** How one piece names another. */
+/** Matches the path by which one piece of the bundle imports another. */
 const mention = /"\.\/((?:main|[A-Z0-9]{8})\.js)"/g;
 
 /** When it splits code, esbuild gives a CommonJS package only a default export. Node also gives it the named ones. */
@@ -69,8 +72,8 @@ export async function bundle(root: string, entry: string): Promise<Bundle> {
 }
 
 /**
- * The same program in pieces, file name → text: what only `await import(…)` reaches is compiled when it is needed (scripts/executable/start.ts), which
- * the engine would otherwise do with all of it at every start. `main.js` comes first.
+ * Bundles the program in pieces, and returns their texts by file name, `main.js` first. Code that only `await
+ * import(…)` reaches is then compiled on first use (scripts/executable/start.ts), instead of at every start.
  */
 export async function pieces(
   root: string,
@@ -108,10 +111,13 @@ export async function pieces(
   return renamed(new Map(texts));
 }
 
-/** The bundler's names depend on where the packages lie on this machine; `1.js`, `2.js` in the order in which they are mentioned do not. */
+/**
+ * Renames the pieces to `1.js`, `2.js`, … in the order in which they are imported. The bundler's own names depend on
+ * where the packages are on this machine.
+ */
 function renamed(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const names = new Map([['main.js', 'main.js']]);
-  // A map that grows while it is walked: each piece adds the ones it mentions first.
+  // The loop also visits the names that it adds to the map.
   for (const name of names.keys()) {
     for (const [, mentioned = ''] of (texts.get(name) ?? '').matchAll(mention))
       if (!names.has(mentioned)) names.set(mentioned, `${names.size}.js`);

@@ -1,14 +1,11 @@
-/**
- * SHA256SUMS beside the outputs, in the form that `sha256sum --check` reads.
- */
+/** Writes SHA256SUMS beside the build's outputs, in the format that `sha256sum --check` reads. */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Made } from '#scripts/executable/stamp.ts';
 
-/** Write the hashes of these outputs; the lines of outputs that were not made this time stay. */
+/** Writes the hashes of these outputs to SHA256SUMS, and keeps the lines of other outputs that still exist. */
 export async function writeSums(folder: string, made: readonly Made[]): Promise<void> {
-  // A partial build keeps the lines of what it did not make.
   const sums = new Map((await earlierSums(folder)).filter(([name]) => existsSync(join(folder, name))));
   for (const file of made) sums.set(basename(file.path), file.sha256);
   const lines = [...sums].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, sha256]) => `${sha256}  ${name}\n`);

@@ -1,13 +1,13 @@
 /**
- * `node --random-seed=1 scripts/executable/compile.ts FOLDER`: compiles every piece of a program in FOLDER as scripts/executable/start.ts will, and puts
- * the result beside it as `NAME.compiled`. The engine takes it only from the very same Node for the same processor, and ignores it otherwise; the seed
- * makes equal texts give equal results.
+ * `node --random-seed=1 scripts/executable/compile.ts FOLDER`: compiles every piece of a program in FOLDER as
+ * scripts/executable/start.ts will, and writes the code cache beside it as `NAME.compiled`. V8 accepts a cache only
+ * from the same Node on the same processor, and ignores it otherwise. The seed makes the output reproducible.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 
-/** As in scripts/executable/start.ts. */
+/** The parameters of a CommonJS module function. They must match those in scripts/executable/start.ts. */
 const parameters = ['exports', 'require', 'module', '__filename', '__dirname'];
 const [folder = '.'] = process.argv.slice(2);
 for (const name of readdirSync(folder).sort()) {

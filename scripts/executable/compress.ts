@@ -6,7 +6,7 @@ import { constants, crc32, deflateRaw, zstdCompress } from 'node:zlib';
 
 const GZIP_BLOCK_BYTES = 2 ** 20;
 const ZSTD_BLOCK_BYTES = 2 ** 23;
-/** No name and no time, so the output depends on the content alone. */
+/** A gzip header without a file name or time, so that the output depends only on the content. */
 const GZIP_HEADER = Buffer.from('1f8b0800000000000003', 'hex');
 const FINAL_EMPTY_BLOCK = Buffer.from('0300', 'hex');
 
@@ -37,7 +37,10 @@ export async function compressBlocks(
   return blocks;
 }
 
-/** An ordinary single-member gzip file, as `pigz --independent` writes it. The default level is within 1 % of level 9 at a fifth of its time. */
+/**
+ * Compresses `data` to an ordinary single-member gzip file, as `pigz --independent` writes it, reusing unchanged blocks
+ * from `cache`. The default level is within 1 % of level 9 at a fifth of its time.
+ */
 export async function gzipIncrementally(data: Buffer, cache: string): Promise<Buffer> {
   const blocks = await compressBlocks(data, GZIP_BLOCK_BYTES, cache, (block) =>
     promisify(deflateRaw)(block, { finishFlush: constants.Z_SYNC_FLUSH }),
@@ -48,7 +51,10 @@ export async function gzipIncrementally(data: Buffer, cache: string): Promise<Bu
   return Buffer.concat([GZIP_HEADER, ...blocks, FINAL_EMPTY_BLOCK, trailer]);
 }
 
-/** Concatenated zstd frames, which `zstd -d` unpacks as one file with at most 8 MiB of window. */
+/**
+ * Compresses `data` to concatenated zstd frames, reusing unchanged blocks from `cache`. `zstd -d` unpacks them as one
+ * file with a window of at most 8 MiB.
+ */
 export async function zstdIncrementally(data: Buffer, level: number, cache: string): Promise<Buffer> {
   const params = { [constants.ZSTD_c_compressionLevel]: level };
   return Buffer.concat(

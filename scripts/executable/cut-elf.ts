@@ -1,10 +1,11 @@
 /**
- * Takes a range of bytes that nothing reads out of an ELF executable with fixed addresses. Everything else keeps its address: the segment that held the
- * range becomes two, and what lies behind it in the file moves up. The table of segments, which grows by one, goes to the beginning of the range.
- * This comes after injection: the injector lays out the table anew.
+ * Removes an unused range of bytes from an ELF executable with fixed addresses. Everything else keeps its address: the
+ * segment that held the range is split in two, and later data moves up in the file. The program header table, which
+ * gains an entry, moves to the start of the range. This must run after injection, because the injector rewrites that
+ * table.
  */
 
-/** Cuts begin and end at the largest page size of Linux on arm64, so that the result loads on every kernel. */
+/** The alignment of a cut. It is the largest page size of Linux on arm64, so that the result loads on every kernel. */
 const PAGE_BYTES = 65_536;
 const ENTRY_BYTES = 56;
 const TYPE_LOAD = 1;
@@ -12,7 +13,10 @@ const TYPE_TABLE = 6;
 const FIXED_ADDRESSES = 2;
 const SECTION_WITHOUT_BYTES = 8;
 
-/** The executable without the whole pages between two places in the file, all of which belong to one loaded segment. */
+/**
+ * Returns the executable without the whole pages between the file offsets `from` and `to`, which must lie in one loaded
+ * segment.
+ */
 export function cutElf(elf: Buffer, from: number, to: number): Buffer {
   if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46 || elf[4] !== 2 || elf.readUInt16LE(16) !== FIXED_ADDRESSES)
     throw new Error('the input is not a 64-bit ELF executable with fixed addresses');
@@ -31,7 +35,7 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
   const first = old.find((entry) => entry.readUInt32LE(0) === TYPE_LOAD);
   if (holder === undefined || first === undefined) throw new Error('the range lies in no loaded segment');
   const base = number(first, 16) - number(first, 8);
-  // Kernels before 5.18 expect the table at its place in the file, counted from where the file begins in memory.
+  // Kernels before 5.18 compute the program header table's address as the load address plus its file offset.
   if (number(holder, 16) - number(holder, 8) !== base)
     throw new Error('the table of segments would not be found there');
 
@@ -52,7 +56,10 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
   return result;
 }
 
-/** What lies before the cut, and what lies behind it, each at its old address. */
+/**
+ * Splits a segment's program header into one for the part before the cut and one for the part after it. Both keep their
+ * addresses.
+ */
 function split(entry: Buffer, begin: number, end: number): readonly Buffer[] {
   const before = Buffer.from(entry);
   const behind = Buffer.from(entry);
@@ -79,7 +86,9 @@ function tableEntry(
   return entry;
 }
 
-/** Only tools read the section table: it follows, and the section that was cut ends where the cut begins. */
+/**
+ * Adjusts the section table, which only tools read, to the cut. The section that was cut now ends where the cut begins.
+ */
 function moveSections(
   elf: Buffer,
   cut: { readonly begin: number; readonly end: number; readonly moved: (at: number) => number },

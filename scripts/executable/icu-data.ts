@@ -1,16 +1,18 @@
 /**
- * Node carries the words, calendars and currencies of seven hundred languages (ICU's data package, 33 MB): more than a quarter of every executable, on every
- * card and in every push. Our programs speak English. This keeps what the engine needs for any language (normalisation, word and character breaks,
- * time zones, number formats) and the English names. For another language `Intl` answers in the system's own or in bare numbers: our texts do not use it.
+ * Shrinks Node's ICU data, which covers seven hundred languages in 33 MB, more than a quarter of every executable. The
+ * programs use only English, so this keeps the English names and what V8 needs for any language (normalisation, word
+ * and character breaks, time zones, number formats). For another language, `Intl` falls back to the system's language
+ * or to bare numbers; no message relies on it.
  *
- * The package, as ICU's `icupkg` and `udatamem` know it: a header, a table of contents (count; name offset and data offset of each item, sorted by name), the
- * names, the items. All offsets count from the table. The length of the last item stands nowhere.
+ * The package format, as in ICU's `icupkg` and `udatamem`: a header, a table of contents (a count, then each item's
+ * name offset and data offset, sorted by name), the names, and the items. All offsets count from the table. The length
+ * of the last item is not stored.
  */
 
-/** Where the package lies in a file, as far as its end is known. */
+/** The position of the ICU data package in a file. */
 export interface DataPackage {
   readonly start: number;
-  /** Where the last item begins: behind that, nothing is touched. */
+  /** The offset of the package's last item. Its length is not stored, so nothing from here on is changed. */
   readonly end: number;
 }
 
@@ -21,7 +23,7 @@ interface Item {
 }
 
 const FORMAT = 'CmnD';
-/** From the start of the header to the name of its format. */
+/** The offset of the format name in the package's header. */
 const FORMAT_AT = 12;
 const MAGIC = 0x27da;
 const ENTRY_BYTES = 8;
@@ -43,7 +45,10 @@ export function findDataPackage(file: Buffer): DataPackage {
   return { start, end: last.at };
 }
 
-/** The same package with these items only. The last one cannot be kept. */
+/**
+ * Returns a copy of the ICU data package with only the items that `isKept` selects. The last item cannot be kept,
+ * because its length is unknown.
+ */
 export function slimDataPackage(file: Buffer, { start }: DataPackage, isKept: (name: string) => boolean): Buffer {
   const items = itemsOf(file, start);
   const kept = items.filter(({ name }) => isKept(name));
@@ -65,10 +70,11 @@ export function slimDataPackage(file: Buffer, { start }: DataPackage, isKept: (n
   return Buffer.concat([header, table, ...data]);
 }
 
-/** What our programs need: everything that belongs to no language, and English. */
+/** Whether the programs need an ICU item: they need English, and data that belongs to no language. */
 export function isNeeded(name: string): boolean {
   const [, folder, file = ''] = /^icudt\w+\/(?:(\w+)\/)?(.+)$/.exec(name) ?? [];
-  // Converters of old encodings, transliteration, spelled-out numbers, names of characters, dictionaries for languages without spaces.
+  // Drop converters of old encodings, transliteration, spelled-out numbers, character names, and dictionaries for
+  // languages without spaces.
   if (/\.(cnv|dict|spp|cfu)$/.test(file) || file === 'unames.icu' || folder === 'translit' || folder === 'rbnf')
     return false;
   const [, language] = /^([a-z]{2,3})(_\w+)?\.res$/.exec(file) ?? [];

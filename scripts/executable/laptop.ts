@@ -1,7 +1,8 @@
 /**
- * `provision` and the `robonet` client for laptops that run another system, made by pkg in its SEA mode (docs/internals/decisions/0001). pkg would download Node from a site of its own; here its
- * cache is filled beforehand with bases from npm whose hashes are pinned in laptop-bases.json. They carry no agents inside: `agents.json` and the two
- * `.gz` files have to lie beside them.
+ * Builds `provision` and the `robonet` client for macOS and Windows, with pkg in its SEA mode
+ * (docs/internals/decisions/0001). pkg would download Node from its own site, so its cache is filled first with Node
+ * binaries from npm, whose hashes are pinned in laptop-bases.json. These executables embed no agents: `agents.json` and
+ * the two `.gz` files must be beside them.
  */
 import { execFile } from 'node:child_process';
 import { copyFile, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -27,7 +28,7 @@ const laptopBases = z.record(
 );
 const manifestWithTargets = z.looseObject({ pkg: z.strictObject({ targets: z.array(z.string()).min(1) }) });
 
-/** The file formats of the systems, by the first bytes. */
+/** The executable format of each operating system, with the magic number in its first two bytes. */
 const formats: Readonly<Record<string, { readonly name: string; readonly magic: number }>> = {
   win: { name: 'PE', magic: 0x4d5a },
   macos: { name: 'Mach-O', magic: 0xcffa },
@@ -88,7 +89,8 @@ export function checkFormat(file: Buffer, target: string, name: string): void {
     throw new Error(`${name} is not a ${format.name} file: it starts with 0x${file.readUInt16BE(0).toString(16)}`);
 }
 
-// pkg's cache as pkg 6.23 lays it out: an empty archive, the extracted program, and ".ok" marks that say both were verified. They were: by npm's hash.
+// Fills pkg's cache in the layout of pkg 6.23: an empty archive, the extracted program, and ".ok" files that mark both
+// as verified. npm's hash has verified the program.
 async function seedCache(target: string, base: NodePackage, progress: (line: string) => void): Promise<void> {
   const [range = '', system = '', processor = ''] = target.split('-');
   const isWindows = system === 'win';

@@ -14,7 +14,7 @@ export async function writeMaterials(options: MaterialsOptions): Promise<void> {
   await writeFile(join(options.output, 'sbom.cdx.json'), `${JSON.stringify(bill, undefined, 2)}\n`);
 }
 
-/** Returns the package folders that the notices cover. */
+/** Writes THIRD-PARTY-NOTICES.txt for both programs, and returns the package folders that it covers. */
 export async function writeNotices(options: MaterialsOptions): Promise<readonly string[]> {
   const { root, output } = options;
   const bundles = await Promise.all([bundle(root, options.agentEntry), bundle(root, options.provisionEntry)]);
@@ -24,7 +24,7 @@ export async function writeNotices(options: MaterialsOptions): Promise<readonly 
   return folders;
 }
 
-/** `folders` are those of packages, relative to `root`. */
+/** Writes THIRD-PARTY-NOTICES.txt to `output`, for the package folders given relative to `root`. */
 export async function writeNoticesOf(root: string, folders: readonly string[], output: string): Promise<void> {
   const notices = await Promise.all(folders.map((folder) => notice(root, folder)));
   await writeFile(join(output, 'THIRD-PARTY-NOTICES.txt'), notices.join(`\n${'-'.repeat(80)}\n\n`));

@@ -1,6 +1,7 @@
 /**
- * Does an ELF executable load correctly on kernels with 4, 16 and 64 KiB pages? Raspberry Pi 5 boots a 16 KiB kernel: where two segments with
- * different rights share a page, the later mapping takes rights from the earlier one, and a write to it ends the process.
+ * Checks that an ELF executable loads correctly on kernels with 4, 16 and 64 KiB pages. A Raspberry Pi 5 boots a 16 KiB
+ * kernel. Where two segments with different permissions share a page, the later mapping overrides the earlier, and a
+ * write to that page kills the process.
  */
 
 /** The page sizes of Linux on arm64. */

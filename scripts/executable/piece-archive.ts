@@ -3,7 +3,10 @@
  * start.ts reads only those that it runs.
  */
 
-/** By `./name`: the distance of the piece from the end of the file, the length of its text, and that of the code cache that follows the text. */
+/**
+ * Locates each piece of the program by `./name`: its distance from the end of the file, the length of its text, and the
+ * length of the code cache that follows the text, all in bytes.
+ */
 export type PieceIndex = Readonly<Record<string, readonly [number, number, number]>>;
 
 export function archivePieces(

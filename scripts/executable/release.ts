@@ -1,6 +1,6 @@
 /**
- * From sources to executables: which outputs there are, what each is made from, and in which order. Everything is skipped that was made from
- * the same inputs before.
+ * Builds the executables and their compressed copies from the sources. An output whose inputs have not changed is not
+ * built again.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -22,32 +22,35 @@ import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 /** The processors we build for. */
 export type Architecture = 'x64' | 'arm64';
 
-/** All of them; both are built on either. */
+/** The processor architectures that are built. A machine of either can build both. */
 export const architectures: readonly Architecture[] = ['x64', 'arm64'];
 
-/** What can be asked for by name. */
+/** The executables that `--only` can select. */
 export const unitNames = ['agent-x64', 'agent-arm64', 'provision-x64', 'provision-arm64'] as const;
 
 /** One executable for one architecture. */
 export type UnitName = (typeof unitNames)[number];
 
-/** What to build, from where, to where. */
+/** The options of a build: the project's root, the output folder, and the executables to make. */
 export interface ReleaseOptions {
   readonly root: string;
   readonly output: string;
   readonly units: readonly UnitName[];
-  /** Compress the agents as far as possible, at about a minute of CPU each. */
+  /** Whether to compress the agents as far as possible, at about a minute of CPU each. */
   readonly release: boolean;
-  /** The main files; others than the product's own serve development of the build itself. */
+  /**
+   * The entry files of the two programs. Other files than the product's are given only when working on the build
+   * itself.
+   */
   readonly agentEntry: string;
   readonly provisionEntry: string;
   readonly progress: (line: string) => void;
 }
 
-/** A JavaScript heap beyond this, in MiB, is a fault of the agent on a small board, not a need (it idles at about 12). */
+/** The agent's JavaScript heap limit in MiB. It idles at about 12, so reaching this limit indicates a bug. */
 const agentHeapMebibytesMax = 192;
 
-/** Build what is asked for; returns every output, made now or before. */
+/** Builds the requested executables. Returns every output, whether it was built now or was up to date. */
 export async function buildRelease(options: ReleaseOptions): Promise<readonly Made[]> {
   await mkdir(options.output, { recursive: true });
   const recipe = await recipeHash(options.root);
@@ -87,7 +90,7 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
         .map(({ path }): [string, string] => [basename(path), path]),
     ]);
     const provision: Program = { pieces: await pieces(options.root, options.provisionEntry, provisionBundle), assets };
-    // One after the other: each holds several copies of 200 MB while it is injected.
+    // Build these in sequence, because each injection holds several copies of 200 MB.
     for (const architecture of provisionArchitectures) {
       made.push(await executable(options, recipe, provision, `provision-linux-${architecture}`, architecture));
     }
@@ -124,7 +127,8 @@ async function executable(
   });
 }
 
-// The blob's format belongs to one exact Node version: the generator is the base of this machine's own architecture.
+// Returns the Node binary that generates the SEA blob. The blob's format depends on the exact Node version, so this is
+// the pinned Node for this machine's architecture.
 async function generatorFor(options: ReleaseOptions, target: NodePackage): Promise<string> {
   const host = await pinnedNodePackage(options.root, process.arch === 'arm64' ? 'arm64' : 'x64');
   if (host.version !== target.version) {
@@ -135,7 +139,7 @@ async function generatorFor(options: ReleaseOptions, target: NodePackage): Promi
   return process.version === `v${host.version}` ? process.execPath : await nodeBase(host, options.progress);
 }
 
-/** A compressed file whose bytes depend on the content alone (no name, no time). */
+/** Writes a compressed copy of an output. It holds no name or time, so its bytes depend only on the content. */
 async function compressed(
   raw: Made,
   extension: string,
@@ -181,7 +185,7 @@ async function agentIndex(
   });
 }
 
-/** The recipes of images as one document, so that `provision image` needs nothing but itself. */
+/** Writes the system image recipes as one JSON file to embed, so that `provision image` needs no other files. */
 async function recipesAsset(options: ReleaseOptions): Promise<Made> {
   const text = `${JSON.stringify(Object.fromEntries(readRecipeTree(join(options.root, 'images'))), undefined, 1)}\n`;
   const path = join(options.output, RECIPES_ASSET);
@@ -199,7 +203,7 @@ async function checkPages(path: string): Promise<void> {
   throw new Error(`${path} would fail on some arm64 kernels and was removed: ${problems.join('; ')}`);
 }
 
-/** A change of the build's own code makes everything anew. */
+/** Returns a hash of the build's own source code, so that a change to it rebuilds everything. */
 async function recipeHash(root: string): Promise<string> {
   const folder = join(root, 'scripts', 'executable');
   const names = (await readdir(folder)).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts')).sort();

@@ -3,10 +3,13 @@ const TYPE_LOAD = 1;
 const TYPE_NOTE = 4;
 /** The largest page size of Linux. */
 const PAGE_BYTES = 65_536;
-/** From a note's size field to its data: the size, the type and the padded name `NODE_SEA_BLOB`. */
+/** The distance from an ELF note's size field to its data: the size, the type and the padded name `NODE_SEA_BLOB`. */
 const SIZE_FIELD_DISTANCE = 24;
 
-/** Injected into the cached base in place of a program. Its length is a multiple of 4, as notes are aligned. */
+/**
+ * The placeholder that is injected into the cached Node binary instead of a program. Its length is a multiple of 4, as
+ * ELF notes are aligned.
+ */
 export const PLACEHOLDER_BLOB = Buffer.from('robonet:placeholder-for-sea-blob');
 
 /**

@@ -1,6 +1,6 @@
 /**
- * What `node --experimental-sea-config` writes for a program without assets, for systems that cannot run the pinned Node.
- * A test compares the two.
+ * Builds the blob that `node --experimental-sea-config` would write for a program without assets, for systems that
+ * cannot run the pinned Node. A test compares the two.
  */
 const MAGIC = 0x143da20;
 const DISABLE_WARNING = 1 << 0;

@@ -1,6 +1,7 @@
 /**
- * Remembers what an output was made from, so that an unchanged input costs nothing. A stamp is a hint and never a promise to others: whoever
- * ships an executable checks SHA256SUMS. One file per output, so that two builds at once cannot spoil each other's.
+ * Records the inputs from which each output was made, so that an unchanged output is not built again. These stamp files
+ * are only a cache: whoever ships an executable checks SHA256SUMS. There is one file per output, so that concurrent
+ * builds cannot corrupt each other's.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -12,7 +13,7 @@ export interface Made {
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** True when this call made it, false when it was there already. */
+  /** Whether the file was built now, and not reused from an earlier build. */
   readonly fresh: boolean;
 }
 
@@ -23,7 +24,10 @@ export function inputKey(inputs: Readonly<Record<string, string>>): string {
   return hash.digest('hex');
 }
 
-/** The output at `path`, made by `make` unless it was made from the same inputs before and has not been touched since. */
+/**
+ * Calls `make` to build the file at `path`, unless it was built from the same inputs (`key`) and has not been modified
+ * since. Returns the file's size and hash.
+ */
 export async function madeFrom(path: string, key: string, make: () => Promise<void>): Promise<Made> {
   const stampPath = join(dirname(path), '.stamps', `${basename(path)}.json`);
   const known = await readStamp(stampPath);

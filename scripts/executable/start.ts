@@ -7,16 +7,16 @@ import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { PieceIndex } from './piece-archive.ts';
 
-/** Replaced by the build. */
+/** The positions of the program's pieces in the executable. The build substitutes the value. */
 declare const PIECE_INDEX: PieceIndex;
 
 interface Piece {
   exports: unknown;
 }
 
-/** As in scripts/executable/compile.ts. */
+/** The parameters of a CommonJS module function. They must match those in scripts/executable/compile.ts. */
 const parameters = ['exports', 'require', 'module', '__filename', '__dirname'];
-// It stays open, because an update replaces the file at execPath while this program runs.
+// The executable stays open, because an update replaces the file at execPath while this program runs.
 const executable = openSync(existsSync('/proc/self/exe') ? '/proc/self/exe' : process.execPath, 'r');
 const executableBytes = fstatSync(executable).size;
 const index = PIECE_INDEX;

@@ -17,7 +17,10 @@ interface Layout {
   readonly nameAt: (section: Buffer) => string;
 }
 
-/** The executable without the sections that no loader reads; throws when the input is not a 64-bit little-endian ELF file. */
+/**
+ * Returns the executable without the sections that no loader reads. Throws if the input is not a 64-bit little-endian
+ * ELF file.
+ */
 export function stripElf(input: Buffer): Buffer {
   const { mappedEnd, sections, sectionBytes, nameAt } = readLayout(input);
   const kept = sections.filter(

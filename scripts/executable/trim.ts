@@ -1,27 +1,31 @@
 /**
- * Leaves out of a bundle what a library brings along and we do not use, where the library offers no smaller door. It must never change what is used:
- * a name that is left out is missing at build time or at the first call, not subtly different.
+ * Removes unused parts of libraries from a bundle, where the library has no smaller entry point. It must never change
+ * the parts that are used: a removed name fails at build time or at the first call, instead of behaving differently.
  */
 import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
 
-/** Of systeminformation only these functions are called; the rest, which runs other programs, is not even there. */
+/**
+ * The functions of systeminformation that are bundled, each with its source file. The rest, which runs other programs,
+ * is left out.
+ */
 const systeminformationFunctions: Readonly<Record<string, string>> = {
   cpu: './cpu.js',
   system: './system.js',
   networkInterfaces: './network.js',
 };
 
-/** The plugin for the bundler. */
+/** The esbuild plugin that removes the unused parts of zod, commander and systeminformation. */
 export const trim: Plugin = {
   name: 'trim',
   setup(build) {
-    // zod re-exports its error texts in some fifty languages as one object; English is what it uses unless told otherwise.
+    // zod exports its error texts in some fifty languages as one object, but uses English by default.
     build.onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({
       contents: "export { default as en } from './en.js';\n",
       loader: 'js',
     }));
-    // commander can run other programs as subcommands; ours has none, and loading what starts processes is a tenth of a short command's time.
+    // commander can run other programs as subcommands. That is not used here, and loading child_process takes a tenth
+    // of a short command's time.
     build.onLoad({ filter: /[\\/]commander[\\/]lib[\\/]command\.js$/ }, async ({ path }) => {
       const text = await readFile(path, 'utf8');
       const line = "import childProcess from 'node:child_process';\n";

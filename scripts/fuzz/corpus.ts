@@ -1,21 +1,21 @@
 /**
- * The corpus: for each target one JSON file of small inputs that, together, reach everything the fuzzer ever reached, and
- * every input that once broke something, with its story. It is replayed by the unit tests.
+ * The fuzzing corpus, which the unit tests replay. Each target has one JSON file, with small inputs that together cover
+ * all code that the fuzzer has reached, and every input that ever caused a failure.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, hex } from '#core/bytes/bytes.ts';
 
-/** One kept input. */
+/** One input of a fuzz target's corpus. */
 export interface CorpusEntry {
   readonly input: Uint8Array;
-  /** What it once broke; null for one that is kept for the branches it reaches. */
+  /** The failure that this input once caused; null if it is kept only for the branches that it covers. */
   readonly story: string | null;
 }
 
 const FOLDER = join(import.meta.dirname, '..', '..', 'test', 'fuzz', 'corpus');
 
-/** The entries of a target, oldest first; none where it has no file yet. */
+/** Reads a target's corpus, oldest entry first. It is empty if the target has no file yet. */
 export function readCorpus(target: string): readonly CorpusEntry[] {
   const path = pathOf(target);
   if (!existsSync(path)) return [];
@@ -37,7 +37,7 @@ export function readCorpus(target: string): readonly CorpusEntry[] {
   });
 }
 
-/** Write the entries of a target, one a line, so that a change reads well. */
+/** Writes a target's corpus with one entry per line, so that its diffs are readable. */
 export function writeCorpus(target: string, entries: readonly CorpusEntry[]): void {
   const lines = entries.map(
     ({ input, story }) => `    ${JSON.stringify(story === null ? { hex: hex(input) } : { hex: hex(input), story })}`,

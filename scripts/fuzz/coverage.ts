@@ -1,13 +1,16 @@
 /**
- * Which parts of our code ran, down to single branches: V8's own block coverage, read through Node's inspector. It is
- * what tells a mutation worth keeping from the millions that are not. Needs no instrumentation and no package.
+ * Measures which branches of the code ran, with V8's block coverage read through Node's inspector. The fuzzer uses it
+ * to decide which mutated inputs to keep. It needs no instrumentation and no package.
  */
 import { type Profiler, Session } from 'node:inspector';
 
-/** Bytes of source that ran, by function. */
+/** The coverage of a run: for each function, one flag per source byte, which is 1 if that code ran. */
 export type Ran = ReadonlyMap<string, Uint8Array>;
 
-/** Invariant: `#seen` holds, for every watched function that ever ran, which of its bytes did. */
+/**
+ * Accumulates the code coverage of the watched files. `#seen` holds, for each function, the source bytes of all
+ * coverage passed to `keep`.
+ */
 export class Coverage {
   readonly #session = new Session();
   readonly #isWatched: (url: string) => boolean;
@@ -21,7 +24,7 @@ export class Coverage {
     this.collect();
   }
 
-  /** What ran since the last call. */
+  /** Returns the code that ran since the last call. */
   collect(): Ran {
     const ran = new Map<string, Uint8Array>();
     for (const script of this.#take()) {
@@ -30,7 +33,7 @@ export class Coverage {
         const [whole] = each.ranges;
         if (whole === undefined || whole.count === 0) continue;
         const bytes = new Uint8Array(whole.endOffset - whole.startOffset).fill(1);
-        // Ranges are nested, the outer ones first: painting them in order leaves what really ran.
+        // Ranges are nested, outermost first, so applying them in order leaves what really ran.
         for (const { startOffset, endOffset, count } of each.ranges.slice(1))
           bytes.fill(count > 0 ? 1 : 0, startOffset - whole.startOffset, endOffset - whole.startOffset);
         ran.set(`${script.scriptId}:${whole.startOffset}:${whole.endOffset}`, bytes);
@@ -39,7 +42,7 @@ export class Coverage {
     return ran;
   }
 
-  /** How many bytes of source in there had never run before. */
+  /** Returns how many source bytes in `ran` had never run before. */
   gain(ran: Ran): number {
     let fresh = 0;
     for (const [place, bytes] of ran) {
@@ -49,7 +52,7 @@ export class Coverage {
     return fresh;
   }
 
-  /** Count it as seen. */
+  /** Adds `ran` to the coverage that has been seen. */
   keep(ran: Ran): void {
     for (const [place, bytes] of ran) {
       const seen = this.#seen.get(place);

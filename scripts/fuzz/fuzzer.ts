@@ -1,6 +1,6 @@
 /**
- * The search itself: mutate what is in the corpus, run, keep what reached code that nothing reached before. Coverage is
- * read once per batch and, only when the batch reached something new, by halves until the inputs that did it are found.
+ * The fuzzing loop: it mutates corpus inputs, runs them, and keeps those that reach new code. Coverage is read once per
+ * batch. Only a batch that reached new code is bisected, to find the inputs that did.
  */
 import { createRng, type Rng } from '#core/random/random.ts';
 import type { Coverage } from './coverage.ts';
@@ -8,38 +8,44 @@ import { below, mutate } from './mutate.ts';
 import { judge } from './judge.ts';
 import type { Finding, FuzzTarget } from './target.ts';
 
-/** How long, and from where. */
+/** The seed, the duration and the starting corpus of a fuzzing run. */
 export interface FuzzOptions {
   readonly seed: string;
   readonly ms: number;
   readonly corpus: readonly Uint8Array[];
-  /** Told before every run, so that a watcher knows what hangs. */
+  /** Called with each input before it runs, so that a watchdog can identify an input that hangs. */
   readonly about: (input: Uint8Array) => void;
 }
 
-/** What a search gave. */
+/** The result of fuzzing one target. */
 export interface FuzzReport {
   readonly target: string;
   readonly runs: number;
   readonly accepted: number;
   /** Bytes of source that have run. */
   readonly reached: number;
-  /** Inputs worth keeping, those of the given corpus that still are among them; smallest first. */
+  /** The inputs that add coverage, including those from the starting corpus, which come first and smallest first. */
   readonly kept: readonly Uint8Array[];
   readonly finding: Finding | null;
 }
 
-/** A failing input is made smaller for so long. */
+/** The longest time spent shrinking a failing input. */
 const SHRINK_MS = 3_000;
-/** A fixed count, so that a seed gives the same search on any machine. Reading the coverage costs about a millisecond per batch. */
+/**
+ * The number of inputs between two readings of the coverage, which cost about a millisecond each. It is fixed, so that
+ * a seed gives the same search on any machine.
+ */
 const BATCH_INPUTS = 256;
-/** So many of the newest finds count as newcomers. */
+/** How many of the most recently kept inputs are preferred for mutation. */
 const NEWS = 8;
-/** What one batch may allocate beyond a fixed share per byte of input: far above any honest parser, far below a claimed length of gigabytes. */
+/**
+ * The memory that one batch may allocate besides a fixed share per input byte. It is far above what a correct parser
+ * needs, and far below a claimed length of gigabytes.
+ */
 const BATCH_BYTES_FREE = 256 * 1024 * 1024;
 const BYTES_PER_INPUT_BYTE_MAX = 4_096;
 
-/** Search for so long. */
+/** Fuzzes a target for `options.ms`, or until an input fails. */
 export function fuzz(target: FuzzTarget, coverage: Coverage, options: FuzzOptions): FuzzReport {
   return new Search(target, coverage, options).run();
 }
@@ -50,7 +56,7 @@ class Search {
   readonly #options: FuzzOptions;
   readonly #rng: Rng;
   #kept: Uint8Array[] = [];
-  /** How many of those were there at the beginning. */
+  /** How many of the kept inputs came from the starting corpus and the target's seeds. */
   #known = 0;
   #runs = 0;
   #accepted = 0;
@@ -100,7 +106,10 @@ class Search {
     if (this.#finding === null && this.#coverage.gain(ran) > 0) this.#attribute(inputs);
   }
 
-  /** Find the inputs that reached something new; what repeats itself only in company is let go. */
+  /**
+   * Bisects `inputs` to find and keep those that reach new code. Coverage that only several inputs reach together is
+   * ignored.
+   */
   #attribute(inputs: readonly Uint8Array[]): void {
     this.#coverage.collect();
     for (const input of inputs) this.#try(input);
@@ -125,7 +134,10 @@ class Search {
     return repair !== undefined && below(rng, 4) > 0 ? repair(input) : input;
   }
 
-  /** Newcomers more often, since what reached new code is near more of it; and of three the smallest, since it is the fastest. */
+  /**
+   * Picks a kept input to mutate. It prefers recent inputs, which are near more new code, and usually the smallest of
+   * three, which runs fastest.
+   */
   #parent(): Uint8Array {
     const news = this.#kept.slice(Math.max(this.#known, this.#kept.length - NEWS));
     const pool = news.length > 0 && below(this.#rng, 2) === 0 ? news : this.#kept;
@@ -145,7 +157,7 @@ class Search {
       this.#finding = { target: this.#target.name, input: this.#smallest(input, verdict.what), what: verdict.what };
   }
 
-  /** Remove what the failure does not need, for so long. */
+  /** Shrinks a failing input by removing the bytes that the failure does not need, for at most `SHRINK_MS`. */
   #smallest(input: Uint8Array, what: string): Uint8Array {
     const until = performance.now() + SHRINK_MS;
     let best = input;
@@ -170,7 +182,7 @@ function memoryInUse(): number {
   return heapUsed + external;
 }
 
-/** A failure without its particulars. */
+/** Returns a failure message without its numbers and hashes, so that failures of the same kind compare equal. */
 function gist(what: string): string {
   return what.replace(/[0-9a-f]{6,}|\d+/g, '#').slice(0, 60);
 }

@@ -1,21 +1,24 @@
 /** Running a target on one input: accepted, refused, or one of its promises broken. */
 import type { FuzzTarget } from './target.ts';
 
-/** What one input gave. */
+/** The result of one input: the target accepted or refused it, or a property was violated (`broken`). */
 export type Judgement = { readonly kind: 'accepted' | 'refused' } | { readonly kind: 'broken'; readonly what: string };
 
 const MS_MAX = 50;
 const MS_PER_BYTE = 0.001;
-/** A collection is not the input's doing: the fastest of several runs counts. */
+/** How often a slow input is run. The fastest run counts, so that garbage collection is not blamed on the input. */
 const TRIES = 4;
 
-/** Processor time of this thread: a machine that does other things too is not the input's doing either. */
+/** Returns this thread's processor time in milliseconds. Unlike wall time, it does not depend on the machine's load. */
 function cpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
 }
 
-/** Run once, or several times where it took suspiciously long. */
+/**
+ * Runs the target on one input, and reports an exception or an exceeded time limit as `broken`. A slow input is run
+ * several times.
+ */
 export function judge(target: FuzzTarget, input: Uint8Array): Judgement {
   const limit = (target.msMax ?? MS_MAX) + input.length * MS_PER_BYTE;
   let fastest = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 /**
- * Changing inputs: blindly, as bytes, and with understanding, as RMP documents whose nodes are replaced, removed, repeated
- * or changed (into byte strings that hold documents themselves, too). Deterministic in the generator given.
+ * Mutates fuzzing inputs, either as raw bytes or as RMP documents, whose nodes are replaced, removed, repeated or
+ * changed, including documents nested in byte strings. The result depends only on the given random generator.
  */
 import { concat } from '#core/bytes/bytes.ts';
 import { decodeRmp } from '#core/msgpack/decode.ts';
@@ -9,7 +9,7 @@ import { mapOf } from '#core/msgpack/fields.ts';
 import type { RmpInput, RmpValue } from '#core/msgpack/value.ts';
 import type { Rng } from '#core/random/random.ts';
 
-/** What mutations draw from. */
+/** The random generator, the material and the limits that mutations use. */
 export interface MutationSources {
   readonly rng: Rng;
   /** Other inputs, to take pieces from. */
@@ -20,7 +20,7 @@ export interface MutationSources {
 }
 
 const STEPS_MAX = 6;
-/** Numbers around which parsers break. */
+/** The boundary values at which parsers tend to break. */
 const NUMBERS = [
   0,
   1,
@@ -48,7 +48,7 @@ const NUMBERS = [
   Number.MAX_SAFE_INTEGER,
 ];
 
-/** One more input, made from this one. */
+/** Returns a new input, made by applying a few random mutations to `input`. */
 export function mutate(input: Uint8Array, from: MutationSources): Uint8Array {
   const steps = 1 + below(from.rng, STEPS_MAX);
   let bytes: Uint8Array = input;
@@ -59,7 +59,7 @@ export function mutate(input: Uint8Array, from: MutationSources): Uint8Array {
   return bytes.length > from.bytesMax ? bytes.slice(0, from.bytesMax) : bytes;
 }
 
-/** A whole number from 0 up to, and without, `limit`. */
+/** Returns a random whole number from 0 to `limit - 1`. */
 export function below(rng: Rng, limit: number): number {
   return Math.floor(rng.next() * limit);
 }
@@ -137,7 +137,7 @@ function mutateDocument(input: Uint8Array, from: MutationSources): Uint8Array | 
   return body === undefined ? undefined : concat(input.subarray(0, from.prefixBytes), body);
 }
 
-/** A value that our own encoder takes; what it asserts against is of no use here. */
+/** Encodes a value as RMP, or returns undefined if the encoder refuses it. */
 function tryEncode(value: RmpInput): Uint8Array | undefined {
   try {
     return encodeRmp(value);
@@ -152,7 +152,7 @@ function countNodes(value: RmpValue): number {
   return [...(mapOf(value)?.values() ?? [])].reduce<number>((sum, item) => sum + countNodes(item), 1);
 }
 
-/** The value with its `left`-th node changed. */
+/** Returns the value with one node mutated: the node at depth-first position `target.left`. */
 function changed(value: RmpValue, target: { left: number }, from: MutationSources): RmpInput {
   const isIt = target.left === 0;
   target.left -= 1;
@@ -180,7 +180,7 @@ function replacement(value: RmpValue, from: MutationSources): RmpInput {
       ]) ?? ''
     );
   if (value instanceof Uint8Array) {
-    // Often a document inside a document.
+    // A byte string often holds a nested document.
     const inner =
       below(rng, 2) === 0 && value.length > 1 ? mutateDocument(value, { ...from, prefixBytes: 0 }) : undefined;
     return inner ?? mutateBytes(value, { ...from, others: [value] });

@@ -1,30 +1,33 @@
 /**
- * What is fuzzed: one function of bytes with properties that no input may break. Targets live in `test/fuzz/targets`.
+ * The interface of a fuzz target: a function of bytes, with properties that no input may violate. The targets are in
+ * `test/fuzz/targets`.
  */
 
-/** One thing to fuzz. */
+/** A function to fuzz, with its starting inputs and limits. */
 export interface FuzzTarget {
-  /** Its word on the command line, and its file in `test/fuzz/corpus`. */
+  /** The target's name for `--target`, and of its file in `test/fuzz/corpus`. */
   readonly name: string;
-  /** What no input may bring about, in a sentence. */
+  /** The property that must hold for every input, as a sentence. */
   readonly promise: string;
-  /** True specimens to begin with, made anew each time. */
+  /** Builds valid inputs from which the fuzzer starts. */
   readonly seeds: () => readonly Uint8Array[];
-  /** Throws when a property is broken; otherwise tells whether the input was accepted as well-formed. */
+  /**
+   * Runs the code on one input, and returns whether it was accepted as well-formed. Throws if a property is violated.
+   */
   readonly run: (input: Uint8Array) => boolean;
-  /** Leading bytes that choose how, not what; the rest is looked at as a document. */
+  /** The number of leading bytes that select how the target runs. Only the rest is mutated as a document. */
   readonly prefixBytes?: number;
-  /** Make checksums and the like true again, so that mutations get past them. */
+  /** Recomputes checksums and similar fields of a mutated input, so that it gets past those checks. */
   readonly repair?: (input: Uint8Array) => Uint8Array;
-  /** Words of the format, for insertion. */
+  /** Keywords of the format, which the fuzzer inserts into inputs. */
   readonly tokens?: readonly Uint8Array[];
-  /** Longer inputs are not made; 4 096 where absent. */
+  /** The longest input that is generated; 4,096 bytes by default. */
   readonly bytesMax?: number;
-  /** Processor time that one input may take, on top of a microsecond per byte; 50 ms where absent. */
+  /** The processor time that one input may take, plus a microsecond per byte; 50 ms by default. */
   readonly msMax?: number;
 }
 
-/** What an input brought about. */
+/** An input that violated a target's property, with a description of the failure. */
 export interface Finding {
   readonly target: string;
   readonly input: Uint8Array;

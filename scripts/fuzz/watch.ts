@@ -1,29 +1,34 @@
 /**
- * One search, watched from outside: it runs in a thread of its own, and when a single input does not return the thread is
- * ended and that input is the finding.
+ * Fuzzes a target in a worker thread, under a watchdog. If an input hangs, the thread is terminated and that input is
+ * reported.
  */
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { FuzzReport } from './fuzzer.ts';
 
-/** What a search is told. */
+/** The job that is passed to a fuzzing worker thread. */
 export interface Order {
   readonly target: string;
   readonly seed: string;
   readonly ms: number;
-  /** Two 32-bit numbers (runs begun, bytes of the input), then the input. */
+  /**
+   * Memory shared with the watchdog: two 32-bit numbers (runs started, length of the current input), then that input.
+   */
   readonly blackboard: SharedArrayBuffer;
 }
 
-/** Bytes of an input that fit on the blackboard. */
+/** The space for the current input in the memory shared with the watchdog. */
 const BLACKBOARD_BYTES = 1 << 17;
-/** One input that takes so much of the thread's processor time hangs: a busy machine must not make a finding of an innocent input. */
+/**
+ * The processor time after which an input counts as hanging. Processor time is used, so that a busy machine causes no
+ * false finding.
+ */
 const HANG_CPU_MS = 5_000;
-/** And one that takes so long by the wall clock, whatever the processor did. */
+/** The wall-clock time after which an input counts as hanging, even if it uses no processor time. */
 const HANG_MS = 60_000;
 const LOOK_MS = 500;
 
-/** What a thread was given is typed as anything. */
+/** Whether a worker thread's untyped data is a fuzzing job. */
 export function isOrder(value: unknown): value is Order {
   return (
     typeof value === 'object' &&
@@ -34,7 +39,7 @@ export function isOrder(value: unknown): value is Order {
   );
 }
 
-/** Search for so long. */
+/** Fuzzes a target for `ms` in a worker thread, and reports an input that hangs as a finding. */
 export async function watchedFuzz(target: string, seed: string, ms: number): Promise<FuzzReport> {
   const order: Order = { target, seed, ms, blackboard: new SharedArrayBuffer(8 + BLACKBOARD_BYTES) };
   const worker = new Worker(join(import.meta.dirname, 'worker.ts'), { workerData: order });
@@ -67,10 +72,10 @@ export async function watchedFuzz(target: string, seed: string, ms: number): Pro
         const run = Atomics.load(numbers, 0);
         const now = performance.now();
         if (run !== begun.run) begun = { run, at: now, cpuMs: undefined };
-        // Before the first run it loads its modules.
+        // The worker is still loading its modules.
         if (run <= 0) return;
         if (now - begun.at >= HANG_MS) hangs(`${HANG_MS} ms`);
-        // A thread that has just ended has no processor time to tell; its message or its exit decides.
+        // A thread that has just ended reports no processor time. Its message or its exit then settles the promise.
         cpuMsOf(worker).then(
           (cpuMs) => {
             if (begun.run !== run) return;

@@ -1,6 +1,6 @@
 /**
- * One search in a thread of its own. Before every run the input is put where the watching thread can see it, so that even
- * an input that never returns is known.
+ * The worker thread that fuzzes one target. It copies each input to shared memory before running it, so that the
+ * watchdog can report an input that hangs.
  */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,7 +12,10 @@ import { fuzz } from './fuzzer.ts';
 import { isOrder, type Order } from './watch.ts';
 
 const root = pathToFileURL(resolve(import.meta.dirname, '..', '..')).href;
-/** Our own code, and the two libraries that see foreign bytes first. */
+/**
+ * Matches the files whose coverage guides the fuzzer: the project's code, and the two libraries that first parse
+ * untrusted bytes.
+ */
 const watched = new RegExp(`^${root}/(core|mesh|provisioner|agent|node_modules/(dns-packet|msgpackr))/`);
 
 function work(order: Order): void {

@@ -4,7 +4,9 @@ import type { SourceTree } from '#scripts/tidy/source-tree.ts';
 
 const HOME = 'README.md';
 const CODE_OR_LINK = /```[^]*?```|`[^`\n]*`|\[([^[\]]*)\]\(([^)\s]+)\)/g;
-/** A page belongs to the first part that matches it. */
+/**
+ * The parts of the table of contents, each with a pattern for its pages. A page belongs to the first part that matches.
+ */
 const PARTS: readonly (readonly [title: string, paths: RegExp])[] = [
   ['More guides', /^docs\/guides\//],
   ['Reference', /^docs\/reference\//],
@@ -33,7 +35,10 @@ export function summaryOf(pages: SourceTree): string {
   return [`# Summary\n\n[roboNet](${HOME})\n`, ...topics, ...others].join('');
 }
 
-/** A link to something that the site lacks, such as a source file, becomes its text and the path. */
+/**
+ * Returns a page's text with each link to a file that the site lacks, such as a source file, replaced by its label and
+ * path.
+ */
 export function withSiteLinks(path: string, text: string, files: ReadonlySet<string>): string {
   return text.replaceAll(CODE_OR_LINK, (whole: string, label: string | undefined, link: string | undefined) => {
     if (label === undefined || link === undefined || /^(?:#|\w+:)/.test(link)) return whole;

@@ -8,7 +8,7 @@ import { summaryOf, withSiteLinks } from './book.ts';
 
 const SOURCES = ['README.md', 'CONTRIBUTING.md', 'docs', 'images/README.md'];
 
-/** Replaces everything in `out`, an absolute path. */
+/** Builds the manual into `out`, an absolute path, and replaces everything there. */
 export function buildManual(root: string, out: string): void {
   const mdbook = condaProgram('mdbook=0.5', 'mdbook');
   const book = mkdtempSync(join(tmpdir(), 'robonet-manual-'));

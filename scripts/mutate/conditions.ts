@@ -4,7 +4,7 @@ import { type Expression, type IfStatement, type Node, parseSync, visitorKeys } 
 
 /** An `if` whose branch ends with `throw`, `return`, `continue` or `break`, or one without `else` around a single statement. */
 export interface Condition {
-  /** Stays the same while the file, the function's name and the condition do. */
+  /** The condition's ID, which stays the same as long as the file, the function's name and the condition do. */
   readonly id: string;
   readonly file: string;
   readonly line: number;
@@ -12,11 +12,11 @@ export interface Condition {
   readonly text: string;
   /** The statement that leaves the block. Undefined if the `if` instead encloses what it skips. */
   readonly exit: string | undefined;
-  /** The source that it keeps from running. */
+  /** The source code that the condition can keep from running. */
   readonly skipped: string;
   /** The return type of the enclosing function, as written. */
   readonly returnType: string;
-  /** Whether it throws on an error that was caught. */
+  /** Whether the branch rethrows a caught error. */
   readonly isRethrow: boolean;
   /** The operands that can be removed. A null check stays if the skipped code uses the missing value. */
   readonly removable: readonly Pick<Expression, 'start' | 'end'>[];

@@ -5,16 +5,21 @@ import { dirname, join } from 'node:path';
 import type { Guard } from './population.ts';
 import type { TestResult, Trial } from './protocol.ts';
 
-/** When a source file gains a guard, so many of the test files that fired most of its other guards are recorded again. */
+/**
+ * How many test files are recorded again when a source file gains a guard: those that fired most of its other guards.
+ */
 const NEIGHBOURS = 3;
-/** A test that hangs without its guard proves nothing, so it gets only a multiple of its recorded time. */
+/**
+ * A test's timeout without its guard, as a multiple of its recorded time. A test that hangs proves nothing, so it is
+ * ended early.
+ */
 const TIMEOUT_FACTOR = 5;
 const TIMEOUT_MS_MIN = 10_000;
 
 interface Recording {
-  /** Of the test file's text. */
+  /** The SHA-256 of the test file's text at the time of the recording. */
   readonly hash: string;
-  /** Only the tests that passed. */
+  /** The results of the file's tests that passed. */
   readonly results: readonly Omit<TestResult, 'errors'>[];
 }
 
@@ -62,7 +67,10 @@ export class Firings {
     this.#save();
   }
 
-  /** The trials that could notice a guard's removal: the one that did last time, and then the cheapest first. */
+  /**
+   * Returns the trials that could notice a guard's removal. The test file that noticed it last time comes first, then
+   * the fastest.
+   */
   trialsFor(id: string): Trial[] {
     const candidates = [...this.#hashes.keys()].flatMap((file) => {
       const results = this.#cache.tests[file]?.results ?? [];
@@ -79,7 +87,7 @@ export class Firings {
     return candidates.toSorted((a, b) => a.cost - b.cost).map(({ trial }) => trial);
   }
 
-  /** The tests of a file that passed with all guards. */
+  /** Returns the names of a file's tests that passed with no guard removed. */
   passingTests(file: string): string[] {
     return (this.#cache.tests[file]?.results ?? []).map(({ name }) => name);
   }

@@ -5,19 +5,22 @@ import { isRealFailure, type TestResult, type Trial } from './protocol.ts';
 
 export type Verdict =
   | { readonly outcome: 'noticed'; readonly testFile: string; readonly test: string; readonly error: string }
-  /** This also covers a failure that did not depend on the guard. */
+  /** The tests failed only by a TypeError or a timeout, or failed with the guard in place too. */
   | { readonly outcome: 'crash-or-timeout'; readonly error: string }
   | { readonly outcome: 'never-fires' | 'tests-pass' };
 
 export interface Judging {
   readonly firings: Pick<Firings, 'trialsFor' | 'passingTests'>;
-  /** The results of each trial that ended. */
+  /** Runs the trials, and returns the results of each trial that ended. */
   readonly run: (trials: readonly Trial[]) => Promise<ReadonlyMap<Trial, readonly TestResult[]>>;
   /** How many test files are tried for a guard. */
   readonly filesMax: number;
 }
 
-/** A guard's place in the draw depends only on the seed and its id, so a seed draws much the same guards after an edit. */
+/**
+ * Selects `count` guards at random. A guard's rank depends only on the seed and its id, so a seed selects much the same
+ * guards after an edit.
+ */
 export function draw<Item extends { readonly id: string }>(
   guards: readonly Item[],
   seed: number,
@@ -30,7 +33,10 @@ export function draw<Item extends { readonly id: string }>(
     .map(({ guard }) => guard);
 }
 
-/** Each round tries the next test file of every guard that is not noticed yet. A failure counts if the same tests pass with the guard. */
+/**
+ * Finds for each guard whether a test fails without it. Each round tries the next test file of every guard that is not
+ * noticed yet. A failure counts only if the same tests pass with the guard.
+ */
 export async function judge(
   ids: readonly string[],
   { firings, run, filesMax }: Judging,
@@ -73,7 +79,10 @@ export async function judge(
   }
 }
 
-/** For each trial, the run of its tests with all guards. Trials of the same tests share one. */
+/**
+ * Returns a control run for each trial: the same tests with no guard removed. Trials of the same tests share a control
+ * run.
+ */
 function controlsOf(trials: readonly Trial[]): Map<Trial, Trial> {
   const controls = new Map<Trial, Trial>();
   for (const group of Map.groupBy(trials, ({ file, tests }) => JSON.stringify([file, tests])).values()) {

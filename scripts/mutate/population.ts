@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Condition, findConditions } from './conditions.ts';
 
-/** A file belongs to the first area that matches it. */
+/**
+ * The areas of code that protect data or rights, each with a pattern for its files. A file belongs to the first area
+ * that matches.
+ */
 const AREAS: Readonly<Record<string, RegExp>> = {
   operations: /^agent\/.*\/operations\/|^agent\/platform\/calls\/operations\.ts$/,
   policy: /^agent\/.*\/policy\/|^agent\/(?:api|runtime|platform)\/(?:.*\/)?(?:[^/]*(?:policy|losses)[^/]*|roles)\.ts$/,
@@ -21,7 +24,10 @@ const AREAS: Readonly<Record<string, RegExp>> = {
   remote: /^mesh\/node\/relay\/|^agent\/features\/.*\/remote-(?:devices|blobs|apps|reports|marking)\.ts$/,
 };
 
-/** Tests, and the code that only asks and prints: the agent must protect itself from any client. */
+/**
+ * Matches the files whose conditions are not guards: tests, and client code that only sends requests and prints. The
+ * agent must protect itself from any client.
+ */
 const NOT_PROTECTING =
   /\.test\.ts$|\/fixtures\/|[/-](?:commands?|panels?|problems|vocabulary|request-text|order-text|describe|advice)\.ts$/;
 
@@ -30,12 +36,15 @@ const RETURNS_REFUSAL = [
   /^return \{ (?:kind: '(?:refused?|bad|denied|void)'|code:|why\w*:)/,
   /^return (?:[\w.]+\.why|refusal|fault|TOO_MANY\w+|'(?:refused|denied|forbidden|damaged|corrupt)');/,
 ];
-/** A function that returns a sentence or else something other than a string gives the reason for a refusal. */
+/**
+ * Matches the return of a sentence. In a function that can also return a non-string, that sentence is the reason for a
+ * refusal.
+ */
 const RETURNS_SENTENCE = /^return (['"`])[^'"]* /;
 const REASON_OR_RESULT = /\| string\b|\bstring \|/;
 const GRANTS_PERMISSION = /^#?(?:may|can|allow|permit|accept|verif|is\w*(?:Allowed|Approved|Valid|Signed))/;
 
-/** The `delete` of a map or set in a private field removes no stored data. */
+/** Matches code that removes stored data. It excludes the `delete` of a map or set in a private field. */
 const DESTROYS_DATA =
   /(?:\b(?:delete[A-Z]\w*|drop\w*|free|purge|prune|forget|remove\w*|rm|unlink|rollBack|erase|truncate)|(?:[sS]torage|[sS]tore|disk|pool)\.delete)\(|kind: 'delete/;
 const NAMES_A_RIGHT =
@@ -49,7 +58,10 @@ export interface Guard extends Condition {
 
 export const AREA_NAMES = Object.keys(AREAS);
 
-/** Undefined if the condition is no guard: it passes on an error, is a needed null check, or only picks a result. */
+/**
+ * Classifies a condition as a guard that throws, refuses or skips. Returns undefined if it is no guard: it rethrows an
+ * error, is a needed null check, or only picks a result.
+ */
 export function kindOf(condition: Condition): Guard['kind'] | undefined {
   const { exit, text, skipped, returnType, functionName } = condition;
   if (condition.isRethrow || condition.removable.length === 0) return undefined;

@@ -7,7 +7,7 @@ export type GuardReport = Pick<Guard, 'id' | 'area' | 'kind' | 'file' | 'line'> 
 } & Verdict;
 
 export interface Report {
-  /** Null if the guards were named instead of drawn. */
+  /** The seed with which the guards were selected; null if they were named with `--guard`. */
   readonly seed: number | null;
   readonly commit: string;
   readonly population: number;
@@ -31,7 +31,7 @@ export function describeGuard(guard: GuardReport): string {
   return `${guard.id}  ${guard.file}:${guard.line}\n  if (${guard.condition})\n  ${result}\n${error}`;
 }
 
-/** A draw lists only its survivors. */
+/** Formats the report as text. For a random selection, it lists only the guards that no test noticed. */
 export function describeReport({ seed, commit, population, noticed, guards }: Report): string {
   const listed = guards.filter(({ outcome }) => seed === null || outcome !== 'noticed');
   const percent = Math.floor((100 * noticed) / guards.length);

@@ -6,7 +6,10 @@ function emit(event: RunEvent): void {
   process.stdout.write(`\n${EVENT_PREFIX}${JSON.stringify(event)}\n`);
 }
 
-/** An assertion's message shortens the value that it got, which may name a TypeError. */
+/**
+ * Formats a test's error, with the assertion's actual value in full. The message shortens that value, which may name a
+ * TypeError.
+ */
 function describeError(error: { readonly name?: string; readonly message: string; readonly actual?: unknown }): string {
   const actual = typeof error.actual === 'string' ? `\n${error.actual}` : '';
   return `${error.name ?? 'Error'}: ${error.message}${actual}`;

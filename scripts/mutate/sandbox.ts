@@ -8,9 +8,12 @@ import { createInterface } from 'node:readline';
 import { type Condition, instrument } from './conditions.ts';
 import { EVENT_PREFIX, type RunEvent, type TestResult, type Trial, TRIALS_FILE } from './protocol.ts';
 
-/** A test's timeout cannot end a synchronous endless loop, so a run is killed once it has been silent for this much longer. */
+/**
+ * How long a run may be silent beyond its test timeout before it is killed. A test's timeout cannot end a synchronous
+ * endless loop.
+ */
 const SILENCE_MARGIN_MS = 60_000;
-/** Of a unit test in `vitest.config.ts`. */
+/** The timeout of a unit test, as set in `vitest.config.ts`. */
 const TIMEOUT_MS_DEFAULT = 180_000;
 
 const CACHE_HOME = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
@@ -27,7 +30,10 @@ export function projectFiles(root: string): string[] {
     .filter((file) => file !== '' && existsSync(join(root, file)));
 }
 
-/** Kept between runs, so that only changed files are copied and compiled again. The caller holds `sandboxName` as a lock. */
+/**
+ * A copy of the project in which tests run with guards removed. It is kept between runs, so that only changed files are
+ * copied and compiled again. The caller must hold the lock `sandboxName`.
+ */
 export class Sandbox implements Disposable {
   readonly folder: string;
   readonly #workers: number;
@@ -83,7 +89,7 @@ export class Sandbox implements Disposable {
     this.#kill();
   }
 
-  /** Takes each trial that it starts out of `pending`. */
+  /** Runs the pending trials in one vitest process, and removes each trial that starts from `pending`. */
   async #runVitest(pending: Map<string, Trial>, onResults: OnResults): Promise<void> {
     const trials = new Map(pending);
     writeFileSync(join(this.folder, TRIALS_FILE), JSON.stringify(Object.fromEntries(trials)));

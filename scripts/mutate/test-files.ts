@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Each adds to the one before, and runs only for the guards that have survived so far. */
+/**
+ * The sets of tests to try, smallest first. Each later set runs only for the guards that no test has noticed so far.
+ */
 export const SCOPES = ['light', 'near', 'all'] as const;
 export type Scope = (typeof SCOPES)[number];
 
@@ -22,7 +24,10 @@ const ALSO_TESTED_BY: Readonly<Record<string, RegExp>> = {
   'mesh/store/': /^test\/sim\/store\//,
 };
 
-/** `light` and `near` are the tests of the components that `sources` belong to, without and with those that start agents, simulated nodes or programs. */
+/**
+ * Returns the test files of a scope. `near` has the tests of the components that `sources` belong to. `light` omits
+ * those that start agents, simulated nodes or programs.
+ */
 export function testFilesFor(
   root: string,
   files: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * One Debian package out of a list of files, by `dpkg-deb` alone. Owners, modes, order and every time are given, so that equal parts give
- * equal bytes, and nobody has to be root.
+ * Builds a Debian package from a list of files, with only `dpkg-deb` and without root. Owners, modes, order and
+ * timestamps are fixed, so the build is reproducible.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -19,15 +19,15 @@ export interface PackageFile {
 
 export interface DebianPackage {
   readonly fields: ReadonlyMap<string, string>;
-  /** By path below `/`. */
+  /** The package's files, by path relative to `/`. */
   readonly files: ReadonlyMap<string, PackageFile>;
-  /** `postinst` and its like. */
+  /** The maintainer scripts by name, such as `postinst`. */
   readonly scripts: ReadonlyMap<string, string>;
-  /** Seconds since 1970 that every file bears. */
+  /** The timestamp of every file, in seconds since 1970. */
   readonly date: number;
 }
 
-/** Write the package, whole or not at all. */
+/** Builds the package and writes it to `output` atomically. */
 export async function writeDebianPackage(contents: DebianPackage, output: string): Promise<void> {
   const tree = await mkdtemp(join(tmpdir(), 'robonet-package-'));
   const part = `${output}.part-${process.pid}`;
@@ -50,7 +50,7 @@ export async function writeDebianPackage(contents: DebianPackage, output: string
     await writeFile(join(tree, 'DEBIAN/control'), controlText(fields), { mode: 0o644 });
     await writeFile(join(tree, 'DEBIAN/md5sums'), sums.sort().join(''), { mode: 0o644 });
     for (const [name, text] of contents.scripts) await writeFile(join(tree, 'DEBIAN', name), text, { mode: 0o755 });
-    // Gzip: what is large in here is packed already, or packed in seconds instead of minutes.
+    // Use gzip: the large files are compressed already, or take seconds with it instead of minutes.
     const words = ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, part];
     await run('dpkg-deb', words, {
       env: { PATH: process.env['PATH'], SOURCE_DATE_EPOCH: String(contents.date), LC_ALL: 'C', TZ: 'UTC' },

@@ -1,21 +1,21 @@
 /**
- * A manual page from the table of verbs that also feeds parser, help and completion, so that none of them can disagree. Pure:
- * text in roff with the `man` macros, which every Debian shows without a further package.
+ * Generates a manual page from the command table that the parser, the help and the completion also use, so that they
+ * cannot disagree. Pure. The output is roff with the `man` macros, which Debian shows without another package.
  */
 import { globalOptions } from '#core/node/command-line/build.ts';
 import type { ArgumentSpec, OptionSpec, ProgramSpec, VerbSpec } from '#core/node/command-line/verb.ts';
 
-/** What a page says besides the verbs. */
+/** The parts of a manual page that do not come from the command table. */
 export interface PageFrame {
-  /** As Debian spells a day. */
+  /** The date in the page's footer, as `YYYY-MM-DD`. */
   readonly date: string;
-  /** `/etc/robonet/config.yaml` and what it is. */
+  /** The entries of the FILES section: each path with its description. */
   readonly files: readonly (readonly [path: string, text: string])[];
-  /** `provision(8)`. */
+  /** The entries of the SEE ALSO section, such as `provision(8)`. */
   readonly seeAlso: readonly string[];
 }
 
-/** Administrators' commands. */
+/** The manual section for system administration commands. */
 export const MANUAL_SECTION = 8;
 
 /** The page of a program. */
@@ -98,7 +98,10 @@ function exitLines({ exits = [] }: ProgramSpec): readonly string[] {
   return [...all].sort(([a], [b]) => a - b).flatMap(([code, meaning]) => ['.TP', `.B ${code}`, text(meaning)]);
 }
 
-/** One line of running text: roff takes a backslash for a command, a dot in front for a macro, a bare minus for a hyphen, and bytes for Latin-1. */
+/**
+ * Escapes one line of text for roff, which reads a backslash as a command, a leading dot as a macro, a bare minus as a
+ * hyphen, and bytes as Latin-1.
+ */
 function text(plain: string): string {
   const escaped = plain
     .replaceAll('\\', '\\e')

@@ -29,7 +29,7 @@ export async function writeClient(root: string, folder: string): Promise<readonl
     logLevel: 'warning',
     external: ['cpu-features', '*.node'],
     plugins: [trim],
-    // Bundled CommonJS libraries expect both.
+    // The bundled CommonJS libraries expect `require` and `__dirname`.
     banner: {
       js: "import { createRequire as requireFrom } from 'node:module';\nconst require = requireFrom(import.meta.url), __dirname = import.meta.dirname;",
     },

@@ -5,7 +5,7 @@ import { bundle } from '#scripts/executable/bundle.ts';
 
 export const ENTRIES = { robonet: 'agent/main.ts', provision: 'provisioner/main.ts' } as const;
 
-/** `built` has the agents. */
+/** Writes both programs as Node scripts to `folder`, and copies the agents there from the folder `built`. */
 export async function writePrograms(root: string, built: string, folder: string): Promise<void> {
   const launcher = await readFile(join(import.meta.dirname, 'npm-launcher.mjs'));
   for (const [name, entry] of Object.entries(ENTRIES)) {

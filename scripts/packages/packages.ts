@@ -16,11 +16,11 @@ import { MANUAL_SECTION, manPage, type PageFrame } from './man-page.ts';
 
 const run = promisify(execFile);
 
-/** One package, whatever the processor. */
+/** The contents of one Debian package, for any processor architecture. */
 interface Plan {
   readonly name: 'robonet' | 'robonet-provision';
   readonly program: ProgramSpec;
-  /** `robonet-linux-x64` without its end. */
+  /** The executable's file name without the architecture, such as `robonet-linux`. */
   readonly executable: string;
   readonly fields: readonly (readonly [string, string])[];
   readonly files: ReadonlyMap<string, PackageFile>;
@@ -81,12 +81,12 @@ const PLANS: readonly Plan[] = [
   },
 ];
 
-/** What Debian calls our processors. */
+/** Debian's name for each processor architecture. */
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' } as const;
 
 export interface PackagesOptions {
   readonly root: string;
-  /** Holds the executables and their notices; the packages go there too. */
+  /** The folder that holds the executables and their licence notices, and receives the packages. */
   readonly output: string;
   readonly version: string;
   /** Names of the executables that were built, as `robonet-linux-x64`. */
@@ -148,7 +148,7 @@ export async function buildPackages({
   return made;
 }
 
-/** `0.2.0-rc.1` comes before `0.2.0`, which Debian writes with a tilde. */
+/** Converts a version to Debian's form, with a tilde, so that `0.2.0~rc.1` sorts before `0.2.0`. */
 function debianVersion(version: string): string {
   return version.replace('-', '~');
 }
@@ -192,14 +192,17 @@ async function commonFiles(
   ]);
 }
 
-/** As the program itself prints it. */
+/** Returns the completion script for a shell, by running the program's `completion` command. */
 async function completion(main: string, shell: string): Promise<string> {
   const { stdout } = await run(process.execPath, [main, 'completion', shell], { env: {} });
   if (stdout === '') throw new Error(`${main} has no completion for ${shell}`);
   return stdout;
 }
 
-/** Node writes neither name nor time, but the system it ran on: byte 9, which is unknown here. */
+/**
+ * Gzips a text reproducibly. Node writes no name or time, but records the operating system in byte 9, which is set to
+ * "unknown".
+ */
 function packed(text: string): Uint8Array {
   const bytes = gzipSync(text, { level: 9 });
   bytes[9] = 0xff;

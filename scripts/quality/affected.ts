@@ -2,7 +2,10 @@
 import { basename } from 'node:path';
 import { type Checkout, TREE_READER } from './checkout.ts';
 
-/** Every agent loads every feature through this list, so a path through it says nothing about which feature a test uses. */
+/**
+ * The file through which every agent loads every feature. Imports through it are not followed, because they do not show
+ * which feature a test uses.
+ */
 const FEATURE_LIST = 'agent/features.ts';
 const FEATURE_FOLDER = /^agent\/features\/[^/]+\/([^/]+)\//;
 /** The distance of a test that reaches a changed file only through a running agent, or by reading the whole tree. */

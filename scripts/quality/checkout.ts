@@ -6,14 +6,16 @@ import { inputKey } from '#scripts/executable/stamp.ts';
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { isTest, listFiles } from '#scripts/tidy/source-tree.ts';
 
-/** A test that imports this file reads the whole tree. */
+/** The module that reads the whole repository. A test that imports it depends on every file. */
 export const TREE_READER = 'scripts/tidy/source-tree.ts';
 
 const CODE = /\.(?:ts|tsx|mjs)$/;
 const DOCUMENT = /^docs\/|\.md$/;
 /** A path of a program in a string, such as `agent/main.ts`. A file that names a program is taken to start it. */
 const PROGRAM_PATH = /['"`]([\w./-]+\.(?:ts|tsx|mjs))['"`]/g;
-/** A string with which a test finds the manual. */
+/**
+ * Matches a string that names a documentation file or folder. A test with such a string depends on the documentation.
+ */
 const DOCUMENT_PATH = /['"`](?:[./]*docs[/'"`]|[\w./-]*\.md['"`])/;
 const TEST_CONFIGURATION = 'vitest.config.ts';
 
@@ -24,7 +26,10 @@ export class Checkout {
   readonly #hashes = new Map<string, string>();
   readonly #code = new Map<string, string>();
   readonly #uses = new Map<string, readonly string[]>();
-  /** Tests open fixtures, shell scripts and recipes by computed paths, so every test depends on all of them. */
+  /**
+   * The files that are neither code nor documentation. Tests open fixtures, shell scripts and recipes by computed
+   * paths, so every test depends on all of them.
+   */
   readonly #data: readonly string[];
   readonly #documents: readonly string[];
 
@@ -71,7 +76,9 @@ export class Checkout {
     return [...reached, TEST_CONFIGURATION, ...this.#data, ...(readsDocuments ? this.#documents : [])];
   }
 
-  /** A hash of the files `inputs`, and of `others`, which names the inputs that are no files of the checkout. */
+  /**
+   * Returns a hash of the files `inputs` and of `others`, which holds the inputs that are not files of the checkout.
+   */
   keyOf(inputs: readonly string[], others: Readonly<Record<string, string>>): string {
     const files = inputs.map((path) => `${path} ${this.#hashes.get(path) ?? ''}`).join('\n');
     return inputKey({ ...others, files });

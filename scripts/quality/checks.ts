@@ -9,11 +9,11 @@ export interface Check {
   readonly name: string;
   readonly tool: string;
   readonly words: readonly string[];
-  /** What to do when it fails. */
+  /** The advice that is printed when the check fails. */
   readonly hint: string;
 }
 
-/** The linter with further arguments. Without a file among them, it reads the whole project. */
+/** Returns a check that runs the linter with further arguments. If they name no file, it lints the whole project. */
 export function linting(name: string, words: readonly string[]): Check {
   return {
     name,
@@ -53,7 +53,10 @@ export const checks: readonly Check[] = [
   { name: 'format', tool: 'oxfmt/bin/oxfmt', words: ['--check', '.'], hint: 'run: npm run check -- --fix' },
 ];
 
-/** The type checker and the linter are Go programs. Each further thread resolves the same types again. */
+/**
+ * The environment for the type checker and the linter, which are Go programs. They get one thread, because each further
+ * thread resolves the same types again.
+ */
 const GO_RUNTIME = { GOMAXPROCS: '1', GOGC: '300', GOMEMLIMIT: '3GiB' };
 
 /** How a check ended. */
@@ -64,7 +67,7 @@ export interface CheckResult {
   readonly seconds: number;
 }
 
-/** Run one check under this process's own Node; the tools' own `#!` lines would find the machine's. */
+/** Runs one check under this process's own Node, because the tools' `#!` lines would find the machine's Node. */
 export async function runCheck(root: string, check: Check, niceness = 0, signal?: AbortSignal): Promise<CheckResult> {
   const startedAt = performance.now();
   const path = `${dirname(process.execPath)}${delimiter}${process.env['PATH'] ?? ''}`;

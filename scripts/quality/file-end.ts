@@ -1,4 +1,4 @@
-/** The line by which vitest's reporter tells the process that started vitest how a test file has ended. */
+/** The output line with which vitest's reporter passes a test file's result to the process that started vitest. */
 import type { Tally } from './tally.ts';
 
 export interface FileEnd {
@@ -16,7 +16,7 @@ export function fileEndLine(end: FileEnd): string {
   return `${PREFIX}${JSON.stringify(end)}`;
 }
 
-/** Returns undefined for any other line of output. */
+/** Parses a line written by `fileEndLine`. Returns undefined for any other line. */
 export function parseFileEnd(line: string): FileEnd | undefined {
   return line.startsWith(PREFIX) ? (JSON.parse(line.slice(PREFIX.length)) as FileEnd) : undefined;
 }

@@ -5,7 +5,10 @@ import { imageCache } from '#provisioner/image/base.ts';
 import type { Checkout } from './checkout.ts';
 import { executablesIn, type Suite } from './suites.ts';
 
-/** A test belongs to a kind if its name contains `kind NAME`. The last two are stages of `scripts/test.ts`. */
+/**
+ * The kinds of test that `npm run test:images --only` can select. A test belongs to a kind if its name contains `kind
+ * NAME`. The last two are stages of `scripts/test.ts`.
+ */
 export const KINDS = [
   'arm64',
   'bios',
@@ -41,10 +44,12 @@ export const KINDS_BY_RECIPE: Readonly<Record<string, readonly Kind[]>> = {
 };
 
 const root = resolve(import.meta.dirname, '../..');
-/** These files start no agent. They depend on the code that builds an image, and not on the executables. */
+/**
+ * Matches the test files that start no agent. They depend on the code that builds an image, and not on the executables.
+ */
 const BOOT_PATH_FILE = /-boot\.test\.ts$/;
 
-/** They start first, so that no processor idles at the end of the run. */
+/** The slowest test files. They start first, so that no processor idles at the end of the run. */
 const LONGEST_FILES = [
   'system-update-secure-boot',
   'system-update-bios',
@@ -60,7 +65,7 @@ const LONGEST_FILES = [
 
 export interface ImageTest {
   readonly file: string;
-  /** The kinds that the file runs with, of those that were chosen. */
+  /** The chosen kinds for which this file has tests. */
   readonly kinds: readonly Kind[];
   readonly suite: Suite;
 }
@@ -76,7 +81,10 @@ export function imageTestsOf(checkout: Checkout, chosen: readonly Kind[]): Image
   });
 }
 
-/** A file whose test names contain `kind %s` lists its kinds as strings. */
+/**
+ * Returns the kinds for which a file has tests, and throws if there are none. A file whose test names contain `kind %s`
+ * lists its kinds as strings.
+ */
 function kindsIn(file: string, code: string): Kind[] {
   const isParametrised = code.includes('kind %s');
   const kinds = KINDS.filter(

@@ -41,7 +41,7 @@ function noAssignmentInExpression(context: Context): Visitor {
   };
 }
 
-/** A literal with a spread element has no fixed value for each position, so it is a list and not a group of values. */
+/** Whether a node is an array literal without a spread element, so that each position has a fixed value. */
 function isListOfValues(node: SyntaxNode | null | undefined): boolean {
   if (node?.type === 'TSAsExpression' || node?.type === 'TSSatisfiesExpression') return isListOfValues(node.expression);
   return node?.type === 'ArrayExpression' && !node.elements?.some((element) => element?.type === 'SpreadElement');

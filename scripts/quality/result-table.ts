@@ -21,7 +21,10 @@ export class ResultTable {
   /** The latest result of each name and key. */
   readonly #latest = new Map<string, Result>();
 
-  /** The default is outside the checkout, so that a fresh clone of the same files finds the results. */
+  /**
+   * Loads the table from `path`. The default is outside the checkout, so that a fresh clone of the same files finds the
+   * results.
+   */
   constructor(
     path = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'robonet', 'test-results.jsonl'),
   ) {
@@ -46,7 +49,7 @@ export class ResultTable {
   }
 }
 
-/** Returns undefined for a line that is empty or was cut short. The test of such a line runs again. */
+/** Parses one line of the table. Returns undefined if it is empty or truncated, so that its test runs again. */
 function parseResult(line: string): Result | undefined {
   if (line === '') return undefined;
   try {

@@ -20,14 +20,20 @@ export interface StageOptions {
 
 const root = resolve(import.meta.dirname, '../..');
 const FUZZ_SECONDS = 25;
-/** Three LANs keep two processors busy. A fourth slows the others down as much as it adds. */
+/**
+ * How many virtual LANs run at once. Three keep two processors busy, and a fourth slows the others down as much as it
+ * adds.
+ */
 const LANS_AT_ONCE = 3;
-/** `npm test` runs every journey on Debian 13. These also run on Debian 12: they depend on systemd, sshd, sudo, Podman and btrfs. */
+/**
+ * The journeys that also run on Debian 12, because they depend on systemd, sshd, sudo, Podman and btrfs. `npm test`
+ * runs every journey on Debian 13.
+ */
 const SYSTEM_JOURNEYS = ['installation', 'workloads', 'plugins', 'app-failover'].map(
   (name) => `test/lan/journeys/${name}.test.ts`,
 );
 export const TEST_ENVIRONMENT = {
-  // Each test file and each fuzz target would compile the same sources again.
+  // Without this cache, each test file and each fuzz target would compile the same sources again.
   NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compile'),
   ROBONET_LANS: String(LANS_AT_ONCE),
 };
@@ -55,7 +61,7 @@ export function suitesOf(all: boolean): Readonly<Record<SuiteName, Suite>> {
   };
 }
 
-/** Returns false if the stage is the build, and has failed. */
+/** Runs one stage of the tests. Returns false only if the stage is the build and has failed. */
 export async function runStage(run: TestRun, name: StageName, { all, niceness }: StageOptions): Promise<boolean> {
   const options = { env: TEST_ENVIRONMENT, niceness };
   if (name === 'build') return run.step(name, () => run.checked(process.execPath, ['scripts/build.ts'], options));
@@ -91,13 +97,19 @@ export async function runCheckSteps(
   await Promise.all([work(), work()]);
 }
 
-/** The virtual LAN has no package mirror, so these are installed before it starts. */
+/**
+ * Installs the S3 server and llama.cpp for the use-case tests, before the virtual LAN starts, because it has no package
+ * mirror.
+ */
 function installUseCasePrograms(): void {
   s3Server();
   condaProgram(LLAMA_CPP, 'llama-server');
 }
 
-/** Each commit fuzzes with other inputs, and a repeated run with the same ones. */
+/**
+ * Returns the current commit's hash as the fuzzing seed, so that each commit gets other inputs, and a repeated run the
+ * same.
+ */
 function commitSeed(): string {
   const { status, stdout } = spawnSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: root, encoding: 'utf8' });
   return status === 0 ? stdout.trim() : '00000000';

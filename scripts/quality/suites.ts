@@ -9,9 +9,9 @@ export interface Suite {
   readonly projects: readonly string[];
   /** Which of the projects' files belong to the suite. By default all do. */
   readonly includes?: (file: string) => boolean;
-  /** Variables that change what the tests do. They are part of the key. */
+  /** Environment variables that change what the tests do. They are part of the key under which results are recorded. */
   readonly settings?: Readonly<Record<string, string>>;
-  /** A pattern for the names of the tests to run. It is part of the key. */
+  /** A pattern for the names of the tests to run. It is part of the key under which results are recorded. */
   readonly testNames?: string;
   /** Source files on which every result depends, though no test imports them. */
   readonly sources?: readonly string[];

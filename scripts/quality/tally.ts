@@ -32,7 +32,7 @@ export function sumOf(tallies: readonly Tally[]): Tally {
   );
 }
 
-/** The last line of `npm test`. */
+/** Formats the totals as the last line of `npm test`. */
 export function tallyLine({ passed, failed, skipped }: Tally): string {
   return `${passed} passed, ${failed} failed, ${skipped} skipped`;
 }

@@ -17,14 +17,14 @@ import { recap, sumOf, tallyLine } from './tally.ts';
 export interface RunOptions {
   readonly root: string;
   readonly logPath: string;
-  /** Whether to skip what has passed under its present key. */
+  /** Whether to skip the test files and steps that have already passed on the same inputs. */
   readonly resume: boolean;
   /** After this time the run starts nothing, and ends the tests that are open. */
   readonly timeLimitMs?: number | undefined;
   /** The command that continues a run which has reached its time limit. */
   readonly continuation: string;
   readonly print?: (text: string) => void;
-  /** Without a table, the run records nothing. */
+  /** The table in which results are recorded. If absent, the run records nothing. */
   readonly table?: ResultTable | undefined;
 }
 
@@ -36,9 +36,9 @@ export interface ProgramOptions {
 }
 
 export interface ProgramEnd {
-  /** Null if a signal has ended the program. */
+  /** The program's exit code; null if a signal ended it. */
   readonly code: number | null;
-  /** The last lines of its output. */
+  /** The last lines of the program's output. */
   readonly tail: string;
 }
 
@@ -56,12 +56,12 @@ export const seconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
 export class TestRun {
   readonly checkout: Checkout;
   readonly print: (text: string) => void;
-  /** Aborts at the time limit. */
+  /** A signal that is aborted when the run reaches its time limit. */
   readonly timeLimit: AbortSignal;
   readonly #options: RunOptions;
   readonly #startedAt = performance.now();
   readonly #ends: FileEnd[] = [];
-  /** The files and steps that have passed before under their present key, and were skipped. */
+  /** The files and steps that were skipped, because they have already passed on the same inputs. */
   readonly #passedBefore = new Set<string>();
   /** The files and steps that this run should have run, and has not. */
   readonly #remaining: string[] = [];
@@ -161,7 +161,8 @@ export class TestRun {
       const cause = code === 0 ? 'vitest did not run the tests' : 'vitest failed outside a test';
       const failures = [recap(`${label}: ${cause}`, tail)];
       this.#add({ file: label, tally: { passed: 0, failed: 1, skipped: 0 }, failures, ms: 0 });
-      // An unhandled error belongs to no file, so none of these counts as passed. A signal is no finding about them.
+      // An unhandled error belongs to no file, so no file of this process counts as passed. If a signal ended vitest,
+      // the results stand.
       if (code !== null) for (const { file } of ends) record(file, false);
     }
     this.print(`${label}: ${tallyLine(tally)} in ${elapsed()}\n`);
@@ -243,7 +244,10 @@ export class TestRun {
     for (const failure of end.failures) this.print(`FAILED ${failure.replaceAll(`${this.#options.root}/`, '')}\n`);
   }
 
-  /** If an input was edited during the run, the test may have seen either version, so its result says nothing about `key`. */
+  /**
+   * Records a result under `key`, unless an input was edited during the run, in which case the test may have seen
+   * either version.
+   */
   #record(name: string, key: string, inputs: readonly string[], isPassed: boolean): void {
     if (!this.checkout.hasChanged(inputs)) this.#options.table?.record(name, key, isPassed);
   }

@@ -13,7 +13,9 @@ import { copyOut } from '#provisioner/image/start-check.ts';
 import { driversOf, programsOf } from '#provisioner/image/start-parts.ts';
 import { useTool } from '#provisioner/image/tools.ts';
 
-/** Only add to them: an older agent's script may run here. */
+/**
+ * The programs in the network installer's initramfs. Never remove any, because an older agent's script may run there.
+ */
 const TOOLS = [
   ...'bash cat dd efibootmgr head mkdir mkfifo mount od partx readlink sed sha256sum sleep tee timeout tr umount wc zstd'
     .split(' ')
@@ -45,7 +47,10 @@ export async function writeNetbootFiles(root: string, folder: string): Promise<v
   }
 }
 
-/** Those that the image lacks. They are cached with its base. */
+/**
+ * Downloads the Debian packages that the PC image lacks (iPXE and BusyBox) into `folder`, where they are cached with
+ * the base image.
+ */
 async function extraPackages({ debian }: Recipe, folder: string): Promise<string> {
   if (existsSync(folder)) return folder;
   const unfinished = `${folder}.unfinished`;

@@ -10,7 +10,7 @@ import { writePiOsZip } from './pi-os-zip.ts';
 
 export interface Building {
   readonly root: string;
-  /** Kept between runs, so that unchanged executables are not built again. */
+  /** The build's output folder. It is kept between runs, so that unchanged executables are not built again. */
   readonly built: string;
   readonly folder: string;
   readonly version: string;
@@ -61,7 +61,9 @@ function image(building: Building, recipe: 'raspberry-pi' | 'mini-pc'): void {
   }
 }
 
-/** Raspberry Pi Imager needs an absolute address for each image. */
+/**
+ * Rewrites a Raspberry Pi Imager manifest so that its images have absolute addresses under `url`, as Imager requires.
+ */
 export function hostedCatalogue(local: string, url: string): string {
   const catalogue = imagerCatalogue.parse(JSON.parse(local));
   const systems = catalogue.os_list.map((system) => ({ ...system, url: new URL(basename(system.url), url).href }));

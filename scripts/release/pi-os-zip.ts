@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import { AGENT_NAME, BOOT_COMMAND, SETUP_NAME, setupScript } from '#provisioner/image/card/setup-script.ts';
 import { seedText } from '#provisioner/seed/seed-text.ts';
 
-/** `agent` is the gzipped executable, and `zip` an absolute path. */
+/**
+ * Writes the zip file that adds the agent to a Raspberry Pi OS SD card. `agent` is the path of the gzipped executable,
+ * and `zip` must be an absolute path.
+ */
 export function writePiOsZip(agent: string, zip: string): void {
   const texts = {
     // A `bootcmd` here would be overridden by one in Imager's user-data.

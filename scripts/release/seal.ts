@@ -25,7 +25,7 @@ export interface Sealing {
   readonly url: string;
   readonly version: string;
   readonly build: string;
-  /** Secret keys, the present one first. */
+  /** The paths of the secret signing keys, the current key first. */
   readonly keys: readonly [string, ...string[]];
 }
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readPublicKeys } from '#core/node/minisign.ts';
 
-/** `key` is NAME.key or NAME.pub. Returns the key's line in NAME.pub. */
+/** Returns the public key line from NAME.pub. `key` is the path of NAME.key or NAME.pub. */
 export function publicKeyOf(key: string): string {
   const file = `${key.replace(/\.(?:key|pub)$/, '')}.pub`;
   const lines = existsSync(file) && existsSync(key) ? readFileSync(file, 'utf8').split('\n') : [];
@@ -13,7 +13,10 @@ export function publicKeyOf(key: string): string {
   return line.trim();
 }
 
-/** Returns each file's signatures, and leaves them in FILE.minisig. minisign reads only the first. */
+/**
+ * Signs each file with every key, writes the signatures to FILE.minisig, and returns them by file. minisign itself
+ * reads only the first signature.
+ */
 export function sign(files: readonly string[], keys: readonly string[]): readonly (readonly string[])[] {
   const byKey = keys.map((key) => {
     execFileSync('minisign', ['-S', '-s', key, '-m', ...files], { stdio: 'inherit' });

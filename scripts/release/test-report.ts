@@ -12,7 +12,7 @@ import type { Building } from './parts.ts';
 export interface ReportedTest {
   /** The stage and the file. */
   readonly name: string;
-  /** Undefined if the test has not run on these inputs. */
+  /** The test's recorded result; undefined if it has not run on these inputs. */
   readonly result: Result | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** `npm run sim -- --world approvals`: random traces of high-risk commands among voters that go wrong, and what they came to. */
+/**
+ * `npm run sim -- --world approvals`: runs random traces of high-risk commands among faulty voters, and reports the
+ * outcomes.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { count, isWrong, readFlags } from '#scripts/words.ts';
@@ -34,7 +37,7 @@ const STEPS = 60;
 const SEEDS_DEFAULT = 200;
 const COUNTED = ['certified', 'ran', 'vetoed', 'expired', 'voided'] as const;
 
-/** Run what the words ask for; the exit code. */
+/** Runs the approvals simulation with these command-line arguments, and returns the exit code. */
 export function runApprovalsWorld(
   words: readonly string[],
   print: (text: string) => void,

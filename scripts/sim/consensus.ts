@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- --world consensus`: random traces over the consensus machine, and a report by class. Its options are few
- * and its own; a trace follows from its class and seed.
+ * `npm run sim -- --world consensus`: runs random traces of the consensus state machine, and reports by class of trace.
+ * It has its own options. A class and a seed determine a trace.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -41,7 +41,7 @@ const FLAGS = {
 const CHECKPOINT_EVERY = 50;
 const SEEDS_DEFAULT = 200;
 
-/** What several traces came to, by class. */
+/** The totals of several traces by class, with their failures and the next seed to run. */
 interface Sums {
   next: number;
   failures: { readonly class: TraceClass; readonly seed: string; readonly checker: string; readonly text: string }[];
@@ -61,7 +61,7 @@ interface Wish {
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** Run what the words ask for; the exit code. */
+/** Runs the consensus simulation with these command-line arguments, and returns the exit code. */
 export function runConsensusWorld(words: readonly string[]): number {
   const wish = readWish(words);
   if (wish === 'help') {

@@ -1,18 +1,18 @@
 /**
- * `npm run sim -- --world federation`: many meshes that federate, with lines cut, gateways replaced and voters away while they
- * ask each other for work; docs/internals/scale.md explains the figures.
+ * `npm run sim -- --world federation`: simulates many federated meshes that send each other work while links are cut,
+ * gateways are replaced and voters are offline. docs/internals/scale.md explains the figures.
  */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { KeyRegistry } from '#test/sim/crypto/sim-crypto.ts';
 import { runFederationWorld } from '#test/sim/federation/world.ts';
 
-/** Largest world that was tried. */
+/** The most meshes that the simulation accepts, which is the largest number that was tried. */
 export const FEDERATION_MESHES_MAX = 200;
 const MESHES_DEFAULT = 100;
-/** Requests and faults, for each mesh. */
+/** The number of simulated requests and faults for each mesh. */
 const STEPS_PER_MESH = 2;
 
-/** Run one world and print what came of it; the exit code. */
+/** Runs one federation simulation, prints its results, and returns the exit code. */
 export function runFederation(
   wish: { readonly seed: string; readonly nodes: number | undefined; readonly json: boolean },
   print: (text: string) => void,

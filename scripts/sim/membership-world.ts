@@ -1,15 +1,15 @@
 /**
- * `npm run sim -- --world membership`: one mesh of membership machines in virtual time, measured; docs/internals/scale.md explains
- * the figures. The heap is exact only where the garbage collector can be called (`node --expose-gc scripts/sim.ts …`).
+ * `npm run sim -- --world membership`: measures the membership protocol of one mesh in virtual time.
+ * docs/internals/scale.md explains the figures. The heap size is exact only with `node --expose-gc scripts/sim.ts …`.
  */
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { measure } from '#test/sim/membership/measure.ts';
 
-/** Largest world that was tried. */
+/** The most nodes that the simulation accepts, which is the largest number that was tried. */
 export const MEMBERSHIP_NODES_MAX = 10_000;
 const NODES_DEFAULT = 100;
 
-/** Measure one world and print it; the exit code. */
+/** Runs one membership simulation, prints its measurements, and returns the exit code. */
 export function runMembershipWorld(
   wish: { readonly seed: string; readonly nodes: number | undefined; readonly json: boolean },
   print: (text: string) => void,

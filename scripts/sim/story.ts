@@ -1,16 +1,16 @@
-/** `npm run sim -- --story FILE`: one story, told step by step. */
+/** `npm run sim -- --story FILE`: runs a scripted scenario, and prints each step. */
 import { readFileSync } from 'node:fs';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { play } from '#test/sim/story/play.ts';
 
-/** Which story, and how it is to be told. */
+/** The options of `--story`: the scenario's file, the seed, and whether to print the nodes' events too. */
 export interface StoryWish {
   readonly story: string;
   readonly seed: string;
   readonly verbose: boolean;
 }
 
-/** The exit code. */
+/** Runs the scenario in a story file, prints its steps, and returns the exit code. */
 export function tellStory(
   { story, seed, verbose }: StoryWish,
   print: (text: string) => void,

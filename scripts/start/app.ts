@@ -24,10 +24,10 @@ const BAD_UPDATE = `services:
 const STANDBY_AGE_MS_MAX = 60_000;
 
 export interface Surroundings {
-  /** Has curl and avahi, and nothing of roboNet. */
+  /** The host that stands for a phone. It has curl and avahi, but no roboNet. */
   readonly phone: Host;
   readonly nas: Host;
-  /** The registry on `nas`. */
+  /** The address of the container image registry on `nas`. */
   readonly registry: string;
 }
 
@@ -36,7 +36,10 @@ interface Volume {
   readonly copies: readonly { readonly ageMs: number | null }[];
 }
 
-/** Call it after the scan, which would provision these hosts too. */
+/**
+ * Starts the phone, and a NAS with a container image registry. Call it after the scan, which would provision these
+ * hosts too.
+ */
 export async function startSurroundings(lab: Lab): Promise<Surroundings> {
   const phone = await lab.addHost({ name: 'phone', base: await appsTree() });
   const nas = await lab.addHost({
@@ -60,13 +63,16 @@ export async function deployApp(laptop: Host, { phone, registry }: Surroundings)
   await show(phone, ...CURL, '-w', '\\n', '-d', JSON.stringify({ title: RECORD }));
 }
 
-/** Why this computer's kernel cannot give the Pis replicated volumes, or undefined. */
+/** Returns the kernel feature that this computer lacks for replicated volumes, or undefined if it has all. */
 export function missingForFailover(): string | undefined {
   if (!existsSync('/dev/loop-control')) return 'loop devices';
   return existsSync('/dev/btrfs-control') || existsSync('/sys/fs/btrfs') ? undefined : 'btrfs';
 }
 
-/** Returns the Pi that is off. */
+/**
+ * Cuts the power of the registry and of the Pi that runs the app, and checks that the app fails over with its data.
+ * Returns that Pi, which is still off.
+ */
 export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone, nas }: Surroundings): Promise<Host> {
   const writtenAt = performance.now();
   const { value: holder, elapsedMs } = await waitFor(

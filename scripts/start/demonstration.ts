@@ -1,6 +1,7 @@
 /**
- * The demonstration itself, inside the throw-away namespace: a LAN of blank machines becomes a mesh. Apart from the times
- * that it measures, every result comes from the programs, and a program that fails ends it with that program's exit code.
+ * The demonstration of `npm start`, which runs inside the temporary namespace: a LAN of blank machines becomes a mesh.
+ * Apart from the measured times, all results come from the real programs. If a program fails, the demonstration ends
+ * with its exit code.
  */
 import { parseArgs } from 'node:util';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -39,7 +40,8 @@ process.on('SIGINT', () => {
 });
 
 await demonstrate();
-// The hosts are still on and would keep this process: ending it ends the namespace, and with it every one of them.
+// Exit explicitly, because the running hosts would keep this process alive. That ends the namespace, and all hosts with
+// it.
 process.exit(EXIT.ok);
 
 async function demonstrate(): Promise<void> {
@@ -152,7 +154,7 @@ async function switchOff(laptop: Host, pi: Host): Promise<void> {
   await perform(pi, ['robonet', 'status']);
 }
 
-/** Leaves the LAN up: a shell on the laptop, or without a terminal until a signal comes. */
+/** Keeps the virtual LAN running while the user has a shell on the laptop or, without a terminal, until SIGTERM. */
 async function keep(laptop: Host): Promise<void> {
   if (process.stdin.isTTY) {
     process.stdout.write(

@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import { UI_PORT } from '#agent/features/interfaces/ui/limits.ts';
 import { relay } from '#test/lan/lab/port-forward.ts';
 
-/** `flags` tell the demonstration where to connect. Takes any free port if the usual one is busy. */
+/**
+ * Forwards a loopback port to a UNIX socket on which the demonstration serves its web page. It takes any free port if
+ * the usual port is busy. `flags` pass the socket and the port to the demonstration.
+ */
 export async function forwardPage(): Promise<{ readonly flags: readonly string[]; close(): void }> {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-page-'));
   const path = join(folder, 'socket');

@@ -27,7 +27,7 @@ export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; rea
   return { laptop, pis };
 }
 
-/** Plugins need these controllers. */
+/** Enables the cgroup controllers that plugins need on a host. */
 export async function enableControllers(host: Host): Promise<void> {
   await host.enableControllers(['cpu', 'cpuacct', 'pids', 'memory']);
 }

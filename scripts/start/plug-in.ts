@@ -1,4 +1,4 @@
-/** The demonstration's fourth Pi, which joins through the colonize role with no command of its own. */
+/** The demonstration's fourth Pi, which a provisioning node adds to the mesh automatically. */
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Host } from '#test/lan/lab/host/host.ts';
@@ -16,7 +16,10 @@ interface Role {
   readonly reports: readonly string[];
 }
 
-/** Returns the new member. The role ends afterwards, so that its scans do not slow the later steps. */
+/**
+ * Adds a blank Pi to the LAN, waits until the laptop has provisioned it automatically, and returns it. Automatic
+ * provisioning is then turned off, so that its scans do not slow the later steps.
+ */
 export async function plugIn(lab: Lab, laptop: Host): Promise<Host> {
   const readRole = async (): Promise<Role> => (await robonetOk<{ role: Role }>(laptop, ['colonize'])).role;
   const reports = async (): Promise<string> => (await readRole()).reports.join('\n');

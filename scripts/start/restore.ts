@@ -7,10 +7,10 @@ import { readRecord } from './app.ts';
 import { enableControllers, USER } from './hosts.ts';
 import { note, show, showEnd } from './screen.ts';
 
-/** Stands for a USB disk. */
+/** The folder that stands for a USB disk in the demonstration. */
 const DISK = `/home/${USER}/usb`;
 
-/** Returns a blank Pi that has only the disk and the recovery key. */
+/** Backs up the mesh, and returns a blank Pi that has only a copy of the backup and the recovery key. */
 export async function backUp(lab: Lab, laptop: Host): Promise<Host> {
   const starting = lab.addHost({ name: 'pi-new', kind: 'full', programs: { robonet: robonetProgram() } });
   await laptop.check(['mkdir', DISK], { user: USER });

@@ -1,6 +1,6 @@
 /**
- * What the audience of the demonstration sees between the programs' own screens: numbered steps, the command lines as if
- * typed, and the programs on the real terminal when there is one.
+ * Prints the demonstration's own output, such as numbered steps and command lines, and runs its programs on the real
+ * terminal if there is one.
  */
 import { spawn } from 'node:child_process';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -14,7 +14,7 @@ export function step(number: number, title: string): void {
   process.stdout.write(`\n${strong(`${number}  ${title}`)}\n`);
 }
 
-/** One line of explanation. */
+/** Prints one indented line of explanation. */
 export function note(text: string): void {
   process.stdout.write(`  ${text}\n`);
 }
@@ -64,7 +64,7 @@ function prompt(host: Host, line: string): void {
   process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${line}\n`);
 }
 
-/** Bold on a terminal. */
+/** Returns the text in bold if the output is a terminal with colour. */
 export function strong(text: string): string {
   return isPlain ? text : `\u001b[1m${text}\u001b[22m`;
 }

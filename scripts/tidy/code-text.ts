@@ -1,13 +1,14 @@
 /**
- * Blanks the comments, strings and regular expressions of a TypeScript text, so that a search finds code only. Every blanked character becomes a
- * space and line breaks stay, so that positions still tell the line. It is a scanner, not a parser: good enough to find words.
+ * Blanks the comments, strings and regular expressions of a TypeScript text, so that a search finds only code. Each
+ * blanked character becomes a space and line breaks stay, so positions do not change. It is a scanner, not a parser,
+ * and is only exact enough to find words.
  */
 
 type Mode = 'code' | 'template';
 
 const wordBeforeRegex = /(?:^|[^\w$.])(?:return|typeof|case|in|of|delete|void|throw|new|else|do|yield|await)$/;
 
-/** Several checks read each file. */
+/** Caches the result of `codeOnly` by text, because several checks read each file. */
 const scanned = new Map<string, string>();
 
 /** The text with everything blanked that is not code. */
@@ -18,7 +19,7 @@ export function codeOnly(text: string): string {
 }
 
 function scan(text: string): string {
-  // By UTF-16 unit, as all positions are.
+  // Split by UTF-16 unit, which is how all positions count.
   const out = text.split('');
   const blank = (from: number, to: number): void => {
     for (let index = from; index < to; index++) if (out[index] !== '\n') out[index] = ' ';
@@ -62,7 +63,7 @@ export function lineAt(text: string, position: number): number {
   return text.slice(0, position).split('\n').length;
 }
 
-// Where a comment, a string or a regular expression that starts here ends; `at` itself when none starts here.
+// Returns the end of the comment, string or regular expression that starts at `at`, or `at` if none starts there.
 function skipped(text: string, at: number): number {
   const two = text.slice(at, at + 2);
   if (two === '//') return endOr(text.indexOf('\n', at), text.length);

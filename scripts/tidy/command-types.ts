@@ -1,18 +1,29 @@
-/** Only commands use the command line's types. Whatever the agent runs takes typed input and reports to a `WorkContext`. */
+/**
+ * Checks that only commands use the command line's types. Code that the agent runs takes typed input and reports to a
+ * `WorkContext`.
+ */
 import { importGraph } from './imports.ts';
 import { type Finding, isTest, type SourceTree, typescriptOf } from './source-tree.ts';
 
 const COMMAND_TYPES = /^core\/node\/command-line\/(?:invocation|output|verb|run)\.ts$/;
-/** The agent, each feature with all that it declares for the agent, and worker processes. */
+/**
+ * Matches the roots of the code that the agent runs: its core folders, each feature's declaration, and worker
+ * processes.
+ */
 const AGENT_CODE = /^agent\/(?:(?:api|lib|platform|runtime)\/|features\/[^/]+\/[^/]+\/(?:feature|worker\/main)\.ts$)/;
 const COMMAND = /(?:-command|\/commands|\/options)\.ts$/;
-/** They declare a feature's commands beside its service. Only the command line loads those. */
+/**
+ * Matches the files that declare a feature's commands beside its service. Only the command line loads those commands.
+ */
 const DECLARATION = /^agent\/(?:platform|features\/[^/]+\/[^/]+)\/feature\.ts$/;
 
 const isForCommands = (path: string): boolean =>
   COMMAND.test(path) || COMMAND_TYPES.test(path) || path.startsWith('agent/cli/');
 
-/** Follows all imports, so a helper is either the agent's or a command's. */
+/**
+ * Reports agent code that imports the command line's types. It follows all imports, so a helper belongs either to the
+ * agent or to a command.
+ */
 export function checkCommandTypes(tree: SourceTree): Finding {
   const sources = new Map([...typescriptOf(tree)].filter(([path]) => !isTest(path)));
   const graph = importGraph(sources);

@@ -1,10 +1,11 @@
 /**
- * No cycles of imports, type-only ones included: two files that need each other are one idea, or hide a third.
+ * Checks that there are no import cycles, including type-only ones. Two files that need each other should be merged, or
+ * share a third file.
  */
 import { importGraph } from '#scripts/tidy/imports.ts';
 import { type Finding, type SourceTree, isTest, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
-/** Every cycle once, as the path around it. */
+/** Reports each import cycle once, with the files along it. */
 export function checkCycles(tree: SourceTree): Finding {
   const graph = importGraph(new Map([...typescriptOf(tree)].filter(([path]) => !isTest(path))));
   const done = new Set<string>();

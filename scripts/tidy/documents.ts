@@ -1,10 +1,14 @@
 /**
- * The documents keep their word: links lead somewhere, every numbered rule of a protocol is named by a test, and every named limit is in docs/reference/limits.md.
+ * Checks the documentation: every link has a target, every numbered rule of a protocol is named by a test, and every
+ * named limit is in docs/reference/limits.md.
  */
 import { lineAt } from '#scripts/tidy/code-text.ts';
 import { type Finding, type SourceTree, isTest, look } from '#scripts/tidy/source-tree.ts';
 
-/** Every relative link of a Markdown file that leads to no file; `exists` answers for files that are not text. */
+/**
+ * Reports each relative link in a Markdown file whose target file or heading is missing. `exists` checks for files that
+ * are not text.
+ */
 export function checkLinks(tree: SourceTree, exists: (path: string) => boolean): Finding {
   const documents = new Map([...tree].filter(([path]) => path.endsWith('.md')));
   return look(documents, (path, text) => {
@@ -27,8 +31,9 @@ export function checkLinks(tree: SourceTree, exists: (path: string) => boolean):
 }
 
 /**
- * Every rule, such as `E-7`, that a page in docs/internals/protocols numbers and neither the title of a test nor a vector that a test reads names; every rule
- * that is numbered twice; and every rule that a title names and no page numbers. A mention in a comment proves nothing.
+ * Reports each numbered rule of docs/internals/protocols, such as `E-7`, that no test title or test vector names; each
+ * number that is used twice; and each rule that a test names but no page defines. A mention in a comment does not
+ * count.
  */
 export function checkRules(tree: SourceTree): Finding {
   const written = [...tree].filter(([path]) => isTest(path) && path.endsWith('.test.ts'));
@@ -84,7 +89,7 @@ export function rulesOf(page: string): readonly string[] {
   ].map((match) => match[1] ?? '');
 }
 
-/** Every constant exported by a `limits.ts` that docs/reference/limits.md does not name. */
+/** Reports each constant exported by a `limits.ts` that docs/reference/limits.md does not name. */
 export function checkLimits(tree: SourceTree): Finding {
   const page = tree.get('docs/reference/limits.md') ?? '';
   const files = new Map([...tree].filter(([path]) => /(^|\/)limits\.ts$/.test(path)));

@@ -1,10 +1,11 @@
 /**
- * Folders are floors: imports only go down. This table and the one in docs/internals/architecture.md are the same table; change both in one commit.
+ * Checks the layering of folders: a folder may import only from lower layers ("floors"). docs/internals/architecture.md
+ * has the same table; change both in one commit.
  */
 import { importsOf } from '#scripts/tidy/imports.ts';
 import { type Finding, type SourceTree, isTest, look, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
-/** One floor: a folder and the folders it may import from (its own is understood). */
+/** One layer: a folder, and the other folders that it may import from. */
 export interface Floor {
   readonly folder: string;
   readonly below: readonly string[];
@@ -55,7 +56,7 @@ const groups = ['cluster', 'security', 'storage', 'monitoring', 'deploy', 'work'
 const belowLibraries = ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/cli', 'hw-profiles'];
 const belowFeatures = [...belowLibraries, 'agent/service', 'agent/lib'];
 
-/** All floors; the longest matching folder counts. */
+/** The layers of the project. A file belongs to the layer with the longest matching folder. */
 export const floors: readonly Floor[] = [
   ...core.map((folder) => ({ folder, below: core })),
   { folder: 'core/node', below: core },
@@ -80,7 +81,9 @@ export const floors: readonly Floor[] = [
   { folder: 'test', below: everything },
 ];
 
-/** Every import that goes up or sideways, and every source that lies on no floor. Unit tests may import what they need to test with. */
+/**
+ * Reports each import that a file's layer does not allow, and each source file that is in no layer. Tests are exempt.
+ */
 export function checkFloors(tree: SourceTree, table: readonly Floor[] = floors): Finding {
   const sources = new Map([...typescriptOf(tree)].filter(([path]) => !isTest(path) && path.includes('/')));
   return look(sources, (path, text) => {

@@ -3,7 +3,10 @@ import { dirname } from 'node:path';
 import { importGraph } from './imports.ts';
 import { type Finding, type SourceTree, isTest, typescriptOf } from './source-tree.ts';
 
-/** Compares siblings: each subfolder with everything in it, and a folder's own files as one more sibling. */
+/**
+ * Reports import cycles between sibling folders. Each subfolder counts with everything in it, and a folder's own files
+ * count as one more sibling.
+ */
 export function checkFolderCycles(tree: SourceTree): Finding {
   const sources = new Map(
     [...typescriptOf(tree)].filter(([path]) => /^(core|mesh|provisioner|agent)\//.test(path) && !isTest(path)),

@@ -4,10 +4,10 @@
 import { type SourceTree } from '#scripts/tidy/source-tree.ts';
 import { codeOnly } from '#scripts/tidy/code-text.ts';
 
-/** One import as written and, for a file of ours, where it leads. */
+/** One import: its specifier as written, and the project file that it resolves to. */
 export interface ImportLink {
   readonly specifier: string;
-  /** A path of the tree; undefined for packages and `node:` modules. */
+  /** The imported file's path in the repository; undefined for packages and `node:` modules. */
   readonly target: string | undefined;
 }
 
@@ -26,7 +26,7 @@ export function importsOf(path: string, text: string): readonly ImportLink[] {
   return links;
 }
 
-/** Every file's links to other files of ours that exist in the tree. */
+/** Returns, for each file, the files of `files` that it imports. */
 export function importGraph(files: SourceTree): ReadonlyMap<string, readonly string[]> {
   return new Map(
     [...files].map(([path, text]) => [

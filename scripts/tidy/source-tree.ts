@@ -1,17 +1,20 @@
 /**
- * The repository as the tidy checks see it: a map from path to text. Checks are functions over this map, so that each can be shown a small broken
- * tree and be seen to fail.
+ * Reads the repository as a map from path to text. The tidy checks are functions of this map, so a test can give each a
+ * small broken tree and see it fail.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Path relative to the repository, with forward slashes → text. */
+/** The text of each file, by its path relative to the repository, with forward slashes. */
 export type SourceTree = ReadonlyMap<string, string>;
 
-/** What a check found; it also says how much it looked at, since a check that looked at nothing proves nothing. */
+/**
+ * The result of a check. `looked` counts the items that it examined, since a check that examined nothing proves
+ * nothing.
+ */
 export interface Finding {
   readonly looked: number;
-  /** One line each: where, what, and what to do instead. */
+  /** One line per problem: where it is, what is wrong, and what to do instead. */
   readonly problems: readonly string[];
 }
 
@@ -40,12 +43,12 @@ export function typescriptOf(tree: SourceTree): SourceTree {
   return new Map([...tree].filter(([path]) => path.endsWith('.ts') && !path.endsWith('.d.ts')));
 }
 
-/** A test, or something that exists only for tests. */
+/** Whether a file is a test, or lies under `test/`. */
 export function isTest(path: string): boolean {
   return path.endsWith('.test.ts') || path.startsWith('test/');
 }
 
-/** Run one question over each file and collect what it answers. */
+/** Calls `question` on each file, and collects the problems that it returns. */
 export function look(files: SourceTree, question: (path: string, text: string) => readonly string[]): Finding {
   return { looked: files.size, problems: [...files].flatMap(([path, text]) => question(path, text)) };
 }

@@ -5,7 +5,7 @@
 import { lineAt } from '#scripts/tidy/code-text.ts';
 import { type Finding, type SourceTree, look } from '#scripts/tidy/source-tree.ts';
 
-// Written in parts, since this file is looked at too.
+// The patterns are written in parts, so that this file does not match them.
 const traces: readonly { readonly name: string; readonly pattern: RegExp }[] = [
   {
     name: 'a registry host',
@@ -21,7 +21,7 @@ const traces: readonly { readonly name: string; readonly pattern: RegExp }[] = [
   { name: 'a mark of a merge', pattern: /^(?:<{7}|>{7}) .*$/gm },
 ];
 
-/** Every trace of a registry or of a machine in any text file. */
+/** Reports each registry host, machine-specific path and merge conflict marker in any text file. */
 export function checkTraces(tree: SourceTree): Finding {
   return look(tree, (path, text) =>
     traces.flatMap(({ name, pattern }) =>
@@ -32,7 +32,10 @@ export function checkTraces(tree: SourceTree): Finding {
   );
 }
 
-/** A lockfile that names a host, or leaves a package of a supported system without a hash. */
+/**
+ * Reports a lockfile that names a host, lacks the hash of a required package, or has a dependency without an exact
+ * version.
+ */
 export function checkLockfile(tree: SourceTree): Finding {
   const text = tree.get('package-lock.json');
   if (text === undefined) return { looked: 0, problems: ['package-lock.json is missing'] };

@@ -1,22 +1,25 @@
-/** Constructs that the linter has no rule for. Comments and strings are ignored. */
+/** Checks for banned constructs that the linter has no rule for. Comments and strings are ignored. */
 import { codeOnly, lineAt } from '#scripts/tidy/code-text.ts';
 import { type Finding, type SourceTree, isTest, look, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
-/** A construct that is not used here. */
+/** A banned construct, with the pattern that finds it and the advice on what to use instead. */
 export interface BannedWord {
   readonly name: string;
   readonly pattern: RegExp;
   readonly instead: string;
 }
 
-/** All of `core` and `mesh` is pure except these adapters. scripts/quality/checks.test.ts holds the linter and the compiler to this list. */
+/**
+ * The folders of `core` and `mesh` that may do I/O; the rest must be pure. scripts/quality/checks.test.ts checks that
+ * the linter and the compiler use the same list.
+ */
 const ADAPTERS = ['core/node/', 'mesh/driver/', 'mesh/transport/'];
 
 export function isPure(path: string): boolean {
   return /^(core|mesh)\//.test(path) && !ADAPTERS.some((folder) => path.startsWith(folder));
 }
 
-/** What deciding code must not contain. */
+/** The constructs that are banned in the pure folders. */
 export const impureWords: readonly BannedWord[] = [
   { name: 'Promise', pattern: /\bPromise\b/g, instead: 'return an effect; the driver waits for it' },
   { name: 'new Date', pattern: /\bnew\s+Date\b/g, instead: 'time is the argument `now`' },
@@ -27,7 +30,7 @@ export const impureWords: readonly BannedWord[] = [
   },
 ];
 
-/** What no code of ours contains. */
+/** The constructs that are banned in all TypeScript files. */
 export const bannedWords: readonly BannedWord[] = [
   {
     name: 'barrel',
@@ -36,7 +39,7 @@ export const bannedWords: readonly BannedWord[] = [
   },
 ];
 
-/** Every impure word in deciding code. */
+/** Reports each impure construct in the pure folders. */
 export function checkPurity(tree: SourceTree): Finding {
   const pure = new Map([...typescriptOf(tree)].filter(([path]) => isPure(path) && !isTest(path)));
   return look(pure, (path, text) => occurrences(path, text, impureWords));

@@ -3,7 +3,10 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cacheFolder } from '#scripts/executable/node-base.ts';
 
-/** `$1` the prefix, `$2` the package. A prefix cannot be moved after installation, so a file marks it as complete. */
+/**
+ * A script that installs the conda package `$2` into the prefix `$1`, once. A prefix cannot be moved after
+ * installation, so a file marks it as complete.
+ */
 const INSTALL =
   '[ -e "$1/.complete" ] || { rm -rf "$1" && micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" && touch "$1/.complete"; }';
 const COMMAND_NOT_FOUND = 127;
