@@ -34,7 +34,7 @@ reload() {
 set_country() {
   cmdline=/boot/firmware/cmdline.txt
   if [ -e /etc/rpi-issue ] && grep -qs root= $cmdline; then
-    sed -E "1{s/ +cfg80211.ieee80211_regdom=[^[:space:]]*//g;s/[[:space:]]*\$/ cfg80211.ieee80211_regdom=$1/}" $cmdline >$cmdline.new || return
+    sed -E "1{s/(^| +)cfg80211.ieee80211_regdom=[^[:space:]]*//g;s/^ +//;s/[[:space:]]*\$/ cfg80211.ieee80211_regdom=$1/}" $cmdline >$cmdline.new || return
     sync $cmdline.new && mv $cmdline.new $cmdline && sync -f $cmdline || return
   fi
   if command -v iw; then iw reg set "$1"; fi
