@@ -87,16 +87,19 @@ describe.skipIf(!existsSync('/usr/bin/apt-get') || process.getuid() !== 0)('apt'
   });
 
   test('a shim that refuses the firmware is left out until its next version', async () => {
-    const { sh, publish, apt } = system();
+    const { root, sh, publish, apt } = system();
     await publish(`package lamp 1 true; package shim-signed 1 true; dpkg -i *.deb; package lamp 2 true
       package shim-signed 2 true; dpkg-deb -R shim-signed.deb shim; cp /bin/false shim/DEBIAN/preinst; dpkg-deb -b shim shim-signed.deb`);
     await apt.download([]);
     expect(await apt.upgrade([])).toEqual(['shim-signed']);
     expect(String(sh('dpkg-query -W lamp shim-signed; dpkg --audit'))).toBe('lamp\t2\nshim-signed\t1\n');
     expect(await apt.download([])).toMatchObject({ count: 0 });
+    const pin = 'etc/apt/preferences.d/robonet-refused-shim';
+    expect(String(sh(`cat ${pin}`))).toContain('Pin: version 2\n');
     await publish('package shim-signed 3 true');
     expect(await apt.download([])).toMatchObject({ count: 1 });
     expect(await apt.upgrade([])).toEqual([]);
+    expect(existsSync(join(root, pin))).toBe(false);
   });
 
   test('repairs a dpkg that was killed while it configured or unpacked', async () => {

@@ -102,6 +102,9 @@ test.each([
   expect([contents(loaders), sh('grep BootNext menu')]).toEqual(['present', 'BootNext: 0007']);
   sh(`${FIRMWARE}; sed -i 's/BootNext.*/BootCurrent: ${current}/' menu; end_fallback; try_uefi_loaders`);
   expect([contents(loaders), sh('cat menu; ls $CARD/EFI')]).toEqual([outcome, `BootCurrent: ${current}\nBOOT`]);
+  expect(sh('ls $KEPT').includes('refused-loaders')).toBe(outcome === 'present');
+  sh(`${FIRMWARE}; write newer $SHIM; try_uefi_loaders; sed -i 's/BootNext.*/BootCurrent: 0007/' menu; end_fallback`);
+  expect(sh('ls $KEPT')).not.toContain('refused-loaders');
 });
 
 test('a failed undo is not called done', () => {

@@ -121,16 +121,29 @@ forget_failed_sources() {
 download() {
   repair >/dev/null 2>&1 || true
   refresh_lists
+  forget_refused_shim
   if [ -n "$failed_sources" ] && ! apt_get --download-only "$@" >/dev/null 2>&1; then forget_failed_sources; fi
   apt_get --download-only "$@"
 }
+
+# While this file exists, `status` reports the refused shim.
+shim_pin() { echo "$(apt_folder Dir::Etc::PreferencesParts)robonet-refused-shim"; }
 
 # exclude_refused_shim LOG: a shim refuses to install if the firmware does not trust its certificate. A later version is tried again.
 exclude_refused_shim() {
   grep -qE 'shim-signed(:[a-z0-9]+)? package (pre-installation|preinst maintainer) script' "$1" || return 1
   version=$(apt-cache policy shim-signed | sed -n 's/^  Candidate: //p')
-  printf 'Package: shim-signed\nPin: version %s\nPin-Priority: -1\n' "$version" >"$(apt_folder Dir::Etc::PreferencesParts)robonet-refused-shim"
+  printf 'Package: shim-signed\nPin: version %s\nPin-Priority: -1\n' "$version" >"$(shim_pin)"
   echo 'Refused package: shim-signed'
+}
+
+# Removes the pin, unless the installed shim is still older than the refused one.
+forget_refused_shim() {
+  pin=$(shim_pin)
+  [ -e "$pin" ] || return 0
+  refused=$(sed -n 's/^Pin: version //p' "$pin")
+  installed=$(dpkg-query -W -f '${Version}' shim-signed 2>/dev/null || true)
+  dpkg --compare-versions "$installed" lt-nl "$refused" || rm "$pin"
 }
 
 # apt keeps the running kernel, the newest one, and any that the owner installed by name.
@@ -155,6 +168,7 @@ upgrade() {
   cat "$log"
   rm "$log"
   [ $code = 0 ] || return $code
+  forget_refused_shim
   # A kernel creates this file itself only if unattended-upgrades is installed.
   [ "$kernels" = "$(echo /lib/modules/*)" ] || touch /run/reboot-required
 }

@@ -5,6 +5,7 @@ import { interfaceChange, nodeInterfaces } from './public/schemas.ts';
 
 export const contract = {
   events: {
+    BOOT_LOADER_REFUSED: "a PC's firmware does not accept a new shim or GRUB, so the PC keeps its earlier boot loader",
     INTERFACE_NEEDS_REBOOT: 'a hardware interface was turned on or off, and that takes effect at the next reboot',
     PACKAGE_SOURCE_FAILING: 'the last update of packages could not refresh a source, and went on without it',
     PAGE_SIZE_UNSUPPORTED: 'an app crashed on a kernel with memory pages above 4 KiB, in a way that fits that cause',

@@ -4,6 +4,7 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { SYSTEM_LIMITS } from '#agent/platform/system/limits.ts';
 import { WATCHDOG } from '#agent/platform/system/watchdog.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
+import { refusedBootLoader } from './boot-loader.ts';
 import { commands } from './commands.ts';
 import { failedSources } from './package-sources.ts';
 import type { Restarts } from './restarts.ts';
@@ -29,7 +30,9 @@ export const board: Feature = {
       const { facts } = await platform.use('hardware');
       const hasLargePages = (readPageBytes(facts) ?? USUAL_PAGE_BYTES) > USUAL_PAGE_BYTES;
       const lacksUpdates =
-        nearSupportEnd(facts, platform.clock.wall()) !== undefined || failedSources(facts).length > 0;
+        nearSupportEnd(facts, platform.clock.wall()) !== undefined ||
+        failedSources(facts).length > 0 ||
+        refusedBootLoader(facts) !== undefined;
       if (hasLargePages || lacksUpdates) wake();
     });
     if (platform.machine.use(WATCHDOG).isManaged()) {

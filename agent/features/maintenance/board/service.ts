@@ -2,6 +2,7 @@ import { readPageBytes, USUAL_PAGE_BYTES } from '#agent/lib/facts/machine.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { MINUTE } from '#core/time/time.ts';
+import { bootLoaderProblems } from './boot-loader.ts';
 import { sourceProblems } from './package-sources.ts';
 import { PageSizeCrashes } from './page-size.ts';
 import { BOARD } from './port.ts';
@@ -67,6 +68,7 @@ export async function start(platform: Platform): Promise<Service<'board'>> {
       ...problemsOf(platform, interfaces, unreliableBridges(facts)),
       ...crashes.problems(interfaces),
       ...sourceProblems(platform, facts),
+      ...bootLoaderProblems(platform, facts),
       ...supportProblems(platform, facts),
     ],
     stop: stopListening,

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { pack } from '#agent/platform/codec/payload.ts';
+import { bootLoaderProblems } from './boot-loader.ts';
 import { sourceProblems } from './package-sources.ts';
 import { supportProblems } from './support-end.ts';
 
@@ -16,7 +17,11 @@ function problemsOn(files, date, accepted = []) {
     store: { raw: { local: { get: () => ({ value: pack(accepted) }) } } },
   };
   const facts = { text: (path) => files[path] ?? null };
-  return [...supportProblems(platform, facts), ...sourceProblems(platform, facts)];
+  return [
+    ...supportProblems(platform, facts),
+    ...sourceProblems(platform, facts),
+    ...bootLoaderProblems(platform, facts),
+  ];
 }
 
 test.each([
@@ -40,6 +45,22 @@ test('a failed package source is a warning until it is accepted', () => {
   const [{ text, risks }] = problemsOn(files, '2027-01-01');
   expect(text).toContain('http://deb.example/debian trixie-backports failed');
   expect(problemsOn(files, '2027-01-01', risks)).toEqual([]);
+});
+
+test.each([
+  [
+    'shim 1.48 refused to install',
+    (version) => ({ '/etc/apt/preferences.d/robonet-refused-shim': `Package: shim-signed\nPin: version ${version}\n` }),
+  ],
+  [
+    'the firmware did not start the new shim',
+    (version) => ({ '/var/lib/robonet-system/refused-loaders': '', '/var/lib/robonet-system/tried-loaders': version }),
+  ],
+])('"%s" is a warning until that version is accepted', (cause, filesOf) => {
+  const [{ text, risks }] = problemsOn(filesOf('1.48'), '2027-01-01');
+  expect(text).toContain(cause);
+  expect(problemsOn(filesOf('1.48'), '2027-01-01', risks)).toEqual([]);
+  expect(problemsOn(filesOf('1.49'), '2027-01-01', risks)).toHaveLength(1);
 });
 
 test('an accepted warning returns when support has ended', () => {

@@ -8,6 +8,8 @@ GRUB=$root/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed
 LOADERS=$CARD/EFI/BOOT
 TRIAL_LOADERS=$CARD/EFI/trial
 TRIAL_LABEL='roboNet trial'
+# While this file exists, `status` reports that the new loaders did not start.
+REFUSED_LOADERS=$KEPT/refused-loaders
 
 # set_next usual|trial|fallback: in place and within one sector, as GRUB writes it.
 set_next() {
@@ -77,7 +79,10 @@ remove_trial_entries() {
 # New UEFI loaders are put beside the present ones, and the firmware starts them once. If it refuses them, or they hang,
 # the boot after that uses the present ones again. Each version is tried only once, because a refusal can wait for a key.
 try_uefi_loaders() {
-  if cmp -s "$SHIM" "$LOADERS/BOOTX64.EFI" && cmp -s "$GRUB" "$LOADERS/grubx64.efi"; then return 0; fi
+  if cmp -s "$SHIM" "$LOADERS/BOOTX64.EFI" && cmp -s "$GRUB" "$LOADERS/grubx64.efi"; then
+    rm -f "$REFUSED_LOADERS"
+    return 0
+  fi
   ! cat "$SHIM" "$GRUB" | cksum | cmp -s - "$KEPT/tried-loaders" || return 0
   copy_loaders "$SHIM" "$GRUB" "$TRIAL_LOADERS"
   remove_trial_entries
@@ -91,6 +96,9 @@ judge_uefi_loaders() {
   [ -d "$TRIAL_LOADERS" ] && [ -d "$UEFI" ] || return 0
   if efibootmgr | grep -qx "BootCurrent: $(trial_entries)"; then
     copy_loaders "$TRIAL_LOADERS/BOOTX64.EFI" "$TRIAL_LOADERS/grubx64.efi" "$LOADERS"
+    rm -f "$REFUSED_LOADERS"
+  else
+    put "$REFUSED_LOADERS" </dev/null
   fi
   remove_trial_entries
   rm -r "$TRIAL_LOADERS"

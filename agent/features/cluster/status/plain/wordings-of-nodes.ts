@@ -136,6 +136,7 @@ export const NODE_WORDINGS: Wordings = {
   HARDWARE_CHANGED: ['{text}', UNKNOWN, 'If you did not change it, check that machine.'],
   UNEXPECTED_RESTART: ['{text}', 'Changes from just before that may be lost.'],
   INTERFACE_NEEDS_REBOOT: ['{text}', UNAFFECTED],
+  BOOT_LOADER_REFUSED: ['The boot loader of {nodes} could not be updated', UNAFFECTED],
   PACKAGE_SOURCE_FAILING: ['Some system packages of {nodes} get no updates', UNAFFECTED],
   PAGE_SIZE_UNSUPPORTED: ['{text}', DATA_IS_KEPT],
   SYSTEM_SUPPORT_ENDING: ['{text}', UNAFFECTED],
