@@ -23,9 +23,14 @@ card() { script=$1; shift; chroot . sh -eu /mnt/$script '' pi "$@" >&2; }
 ${script}
 mcopy -so -i $fat boot/firmware/initrd.img-* ::/`;
 
+/** QEMU reads an SD card at 1 MB/s. So the earlier kernel is a compressed copy, and the firmware, which QEMU does not use, is left out. */
+const EARLIER_BOOT_FILES = `(cd var/lib/robonet-system/card; rm start*.elf; gzip -1 vmlinuz-*; mv vmlinuz-* vmlinuz-earlier
+sed -i 's/^kernel=.*/kernel=vmlinuz-earlier/' config.txt)`;
+
 /** The state after an update with a new kernel has failed its checks. The earlier system lacks the new kernel's driver. */
 const failedUpdate = (script) => `copy=var/lib/robonet-system/copy; mkdir -p $copy; cp -alx usr $copy
 card ${script} save "$(cat mnt/${script})" "$(cat mnt/hook.sh)" 900 /var/judge
+${EARLIER_BOOT_FILES}
 rm $copy/usr/lib/modules/*/kernel/drivers/watchdog/bcm2835_wdt.*
 echo earlier >var/lib/robonet-system/kernel; touch usr/bin/added; card ${script} record_files
 card ${script} undo`;
@@ -126,8 +131,9 @@ describe('kind pi-boot', { timeout: 2 * STEP_MS }, () => {
     test.each(['raspi3b', 'raspi4b'])('%s restarts after it has undone a kernel update', async (model) => {
       const { machine, disk } = await boardWith(undoing, model, true);
       expect(await runUntilRestart(machine)).toMatch(/the system update is undone[^]*Booting Linux/);
-      const outcome = 'cat var/lib/robonet-system/state; find usr/bin -name added';
-      expect(await onDisk(disk, folder, outcome)).toBe('undone\n');
+      const outcome =
+        'cat var/lib/robonet-system/state; find usr/bin -name added; mtype -i $fat ::/config.txt | grep ^kernel=';
+      expect(await onDisk(disk, folder, outcome)).toBe('undone\nkernel=vmlinuz-earlier\n');
     });
   });
 
