@@ -83,3 +83,20 @@ test("a board joins by the release's ZIP, and gets Podman", { timeout: TIMEOUT_M
   await joinByPage(laptop, shed);
   await waitForPodman(laptop, shed);
 });
+
+// cloud-init in a container reads no cmdline.txt, so this is a card from which the owner has removed Imager's instance id.
+test(
+  'the ZIP installs the agent on a card that has booted, and the card keeps its keys',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const barn = await powerOn('barn');
+    await until(barn, 'cloud-init has finished', () => barn.sh('ls /run/cloud-init/result.json'));
+    const identity = () => barn.sh('hostname; cat /etc/ssh/ssh_host_ed25519_key.pub');
+    const before = await identity();
+    await unpackZip(barn.host.path('/boot/firmware'));
+    expect(await barn.sh('cat /boot/firmware/robonet-readme.txt')).toContain('shorten that word to "ds=nocloud"');
+    await barn.host.reboot();
+    await until(barn, 'the agent waits to be set up', () => barn.sh('grep "waits to be set up" /run/robonet/issue'));
+    expect(await identity()).toBe(before);
+  },
+);
