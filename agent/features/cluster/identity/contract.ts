@@ -8,6 +8,7 @@ import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument } from '#mesh/h
 import { NEXT_KEY_CHARACTERS_MAX } from '#mesh/hcth/next-key.ts';
 import type { ClosedView, Ordered } from '#mesh/node/state/views.ts';
 import { LOSES_ONLY_COPIES } from '#agent/features/cluster/members/public/errors.ts';
+import { barInput, forgetNextKeyInput, unbarInput } from './public/inputs.ts';
 
 /** This node's own identity, safe to print. */
 export interface IdentityView {
@@ -86,11 +87,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'own-node',
       timeline: 'delete the next key of this node',
-      input: z.strictObject({
-        digest: z.string().regex(/^[0-9a-f]{64}$/),
-        how: z.enum(['escrowed', 'exported']),
-        place: z.string().min(1).max(200),
-      }),
+      input: forgetNextKeyInput,
       output: nothing,
     },
     bar: {
@@ -101,7 +98,7 @@ export const contract = {
       loses: LOSES_ONLY_COPIES,
       safeguard: 'approval',
       timeline: 'ban {node}',
-      input: z.strictObject({ node: nodeReference, reason: z.string().min(1).max(160), acceptLosses }),
+      input: barInput.extend({ acceptLosses }),
       output: z.custom<Ordered<NamedIdentity>>(),
     },
     unbar: {
@@ -111,7 +108,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'approval',
       timeline: 'lift the ban of {node}',
-      input: z.strictObject({ node: nodeReference }),
+      input: unbarInput,
       output: z.custom<Ordered<NamedIdentity>>(),
     },
     settle: {

@@ -6,8 +6,6 @@ import { dependantsMethod } from '#agent/platform/authority/dependants.ts';
 import { acceptLosses, address, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/contract/revert.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
-import { HOUR } from '#core/time/time.ts';
-import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-commands.ts';
 import type {
@@ -19,8 +17,8 @@ import type {
   Ordered,
 } from '#mesh/node/state/views.ts';
 import { errors, LOSES_ONLY_COPIES } from './public/errors.ts';
+import { denyInput, fingerprint, inviteInput, revokeInvitationInput } from './public/admission-inputs.ts';
 
-const fingerprint = z.string().min(16).max(40);
 const peers = z.array(address).max(64).default([]);
 const meshName = z.string().min(1).max(64);
 
@@ -116,17 +114,7 @@ export const contract = {
       reveals: { what: 'an invitation' },
       safeguard: 'undo',
       timeline: 'create an invitation',
-      input: z.strictObject({
-        role: z.enum(['member', 'voter', 'observer']).default('member'),
-        uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax).default(1),
-        expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax).default(HOUR),
-        label: z.string().max(253).nullable().default(null),
-        remote: z
-          .boolean()
-          .optional()
-          .describe('its users are remote devices; it admits nobody until `request` is approved'),
-        unattended: z.boolean().optional(),
-      }),
+      input: inviteInput,
       output: z.custom<Invitation>(),
     },
     invitations: {
@@ -144,7 +132,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'revoke an invitation',
-      input: z.strictObject({ tokenId: z.string().min(1).max(64) }),
+      input: revokeInvitationInput,
       output: nothing,
     },
     approve: {
@@ -165,7 +153,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'transient',
       timeline: 'refuse {fingerprint}',
-      input: z.strictObject({ fingerprint, reason: z.string().max(200).default('denied by an operator') }),
+      input: denyInput,
       output: z.custom<AdmissionRequest>(),
     },
     forget: {

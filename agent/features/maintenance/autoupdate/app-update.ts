@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Containers, ImagePin } from '#agent/platform/workloads/container-spec.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
-import type { RunResult } from './contract.ts';
+import type { RunResult } from './public/schemas.ts';
 import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import { type AppRecord, type Records, UNCHECKED } from './records.ts';

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { delegationWrite } from '#agent/features/deploy/services/public/restored-writes.ts';
 import type { StateKind } from '#agent/platform/feature.ts';
-import { cron, timezone } from './contract.ts';
+import { cron, timezone } from './public/schemas.ts';
 import { nodePolicy, type NodePolicy, NODES_KEY, recordsOf } from './records.ts';
 import { describePolicy } from './request-text.ts';
 

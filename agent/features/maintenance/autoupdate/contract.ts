@@ -1,12 +1,19 @@
 import * as z from 'zod';
 import { serviceName } from '#agent/features/deploy/services/public/spec.ts';
 import type { Contract } from '#agent/platform/contract/contract.ts';
-import { approvalReason, nodeReference, nothing } from '#agent/platform/contract/inputs.ts';
+import { nothing } from '#agent/platform/contract/inputs.ts';
 import { errors } from './public/errors.ts';
+import {
+  appScheduleInput,
+  cron,
+  minAgeMs,
+  nodeScheduleInput,
+  runResult,
+  scheduled,
+  timezone,
+} from './public/schemas.ts';
 
-export const cron = z.string().min(1).max(100).describe('minute, hour, day, month and weekday');
-export const timezone = z.string().min(1).max(64);
-const minAgeMs = z.int().min(0).describe('how old an image must be');
+const dryRun = z.boolean().default(false);
 const run = z.string().min(1).max(100).describe('a repeated call with the same value continues the first');
 
 export const nodeProgress = z.object({
@@ -56,29 +63,6 @@ const nodeSchedule = z.object({
 });
 export type NodeSchedule = z.infer<typeof nodeSchedule>;
 
-const scheduling = {
-  isOff: z.boolean().default(false),
-  cron: cron.optional(),
-  timezone: timezone.optional(),
-  reason: approvalReason.optional(),
-  dryRun: z.boolean().default(false),
-};
-export const scheduled = z.object({
-  workflow: z.string(),
-  description: z.string(),
-  nextAt: z.number().nullable(),
-  warnings: z.array(z.string()),
-  request: z.string().nullable().describe('the request that awaits approval'),
-});
-export type Scheduled = z.infer<typeof scheduled>;
-
-export const runResult = z.object({
-  text: z.string(),
-  isUndone: z.boolean().optional(),
-  isIncomplete: z.boolean().optional().describe('an offline server was left out'),
-});
-export type RunResult = z.infer<typeof runResult>;
-
 export const contract = {
   api: {
     'autoupdate.list': {
@@ -104,7 +88,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'undo',
       timeline: 'schedule the updates of {name}',
-      input: z.strictObject({ name: serviceName, minAgeMs: minAgeMs.optional(), ...scheduling }),
+      input: appScheduleInput.extend({ dryRun }),
       output: scheduled,
     },
     'autoupdate.schedule-nodes': {
@@ -114,11 +98,7 @@ export const contract = {
       touches: 'unprotected',
       safeguard: 'undo',
       timeline: 'schedule the updates of nodes',
-      input: z.strictObject({
-        on: z.array(nodeReference).max(100).optional(),
-        mayReboot: z.boolean().optional(),
-        ...scheduling,
-      }),
+      input: nodeScheduleInput.extend({ dryRun }),
       output: scheduled,
     },
     'autoupdate.run-app': {

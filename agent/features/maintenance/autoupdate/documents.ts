@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { overview, scheduled } from './contract.ts';
+import { overview } from './contract.ts';
+import { scheduled } from './public/schemas.ts';
 
 export const documents = {
   'auto-update-list': documentOf('auto-update-list', overview.shape).describe('`auto-update list`'),

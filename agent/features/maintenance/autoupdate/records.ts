@@ -6,7 +6,8 @@ import { isOftenAway } from '#agent/platform/peers/absence.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { appUpdates, cron, timezone } from './contract.ts';
+import { appUpdates } from './contract.ts';
+import { cron, timezone } from './public/schemas.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 
 export const NODES_KEY = 'approved/nodes';

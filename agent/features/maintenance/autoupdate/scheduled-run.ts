@@ -5,7 +5,7 @@ import { decide, type Stop } from '#agent/features/cluster/members/public/rollou
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { type Fault, ignoreFault } from '#core/errors/fault.ts';
-import type { RunResult } from './contract.ts';
+import type { RunResult } from './public/schemas.ts';
 import { stopped } from './public/errors.ts';
 import { nodeRollout, resultsOf } from './node-rollout.ts';
 import {

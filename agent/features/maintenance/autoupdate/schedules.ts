@@ -9,7 +9,8 @@ import { Fault, ignoreFault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { nodeProgress, type NodeSchedule, type Overview, type Scheduled } from './contract.ts';
+import { nodeProgress, type NodeSchedule, type Overview } from './contract.ts';
+import type { Scheduled } from './public/schemas.ts';
 import { stopped } from './public/errors.ts';
 import { AUTOUPDATE_LIMITS as LIMITS } from './limits.ts';
 import {

@@ -13,7 +13,8 @@ import {
   type TimeRange,
   type Vocabulary,
 } from '#agent/platform/contract/vocabulary.ts';
-import type { Overview, Scheduled } from './contract.ts';
+import type { Overview } from './contract.ts';
+import type { Scheduled } from './public/schemas.ts';
 
 const APP: NameType = {
   nouns: 'app, application',

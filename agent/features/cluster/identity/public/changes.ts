@@ -9,13 +9,13 @@ import { defineChange, methodChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
 import type { IdentityDocument } from '#mesh/hcth/identity-document.ts';
 import type { ConflictView, NodeView, StatusView } from '#mesh/node/state/views.ts';
-import { contract } from '../contract.ts';
+import { barInput, forgetNextKeyInput, unbarInput } from './inputs.ts';
 
 export const barNode = defineChange({
   name: 'identity.bar',
   summary: 'Ban an identity from the mesh.',
   method: 'bar',
-  input: contract.api.bar.input.omit({ acceptLosses: true }),
+  input: barInput,
   async plan({ node: typed, reason }, { api }) {
     // An identity that is no member can be banned too, by its full text.
     const node = typed.startsWith('rn1')
@@ -58,7 +58,7 @@ export const unbarNode = defineChange({
   name: 'identity.unbar',
   summary: 'Lift a ban.',
   method: 'unbar',
-  input: contract.api.unbar.input,
+  input: unbarInput,
   isDirect: true,
   plan: async ({ node }, { api }) => ({
     steps: [`lift the ban on ${node}; it becomes a member again at trust 0`],
@@ -130,7 +130,7 @@ export const forgetKey = defineChange({
   name: 'identity.forget-next-key',
   summary: "Delete this node's copy of its next key.",
   method: 'forget-next-key',
-  input: contract.api['forget-next-key'].input,
+  input: forgetNextKeyInput,
   isDirect: true,
   plan: () => ({ steps: ['delete the copy of the next key on this machine'], resolved: null }),
   async run(_, { api, input }) {

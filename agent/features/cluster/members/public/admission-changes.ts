@@ -10,7 +10,7 @@ import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import { remoteInvitationWarning } from '#mesh/node/relay/invitation-advice.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
-import { contract } from '../contract.ts';
+import { denyInput, inviteInput, revokeInvitationInput } from './admission-inputs.ts';
 import { planDeparture } from './departure-plan.ts';
 import { errors } from './errors.ts';
 import { closeForGood, ifCopied } from './removal-changes.ts';
@@ -24,7 +24,7 @@ export const invite = defineChange({
   name: 'members.invite',
   summary: 'Create an invitation.',
   method: 'invite',
-  input: contract.api.invite.input,
+  input: inviteInput,
   isDirect: true,
   async plan({ uses, role, remote, expiresInMs }, { api }) {
     await checkWritable(api);
@@ -52,7 +52,7 @@ export const revokeInvitation = defineChange({
   name: 'members.revoke-invitation',
   summary: 'Revoke an invitation.',
   method: 'revoke-invitation',
-  input: contract.api['revoke-invitation'].input,
+  input: revokeInvitationInput,
   isDirect: true,
   async plan({ tokenId }, { api }) {
     await checkInvitation(api, tokenId);
@@ -120,7 +120,7 @@ export const denyMachine = defineChange({
   name: 'members.deny',
   summary: 'Refuse a waiting machine.',
   method: 'deny',
-  input: contract.api.deny.input,
+  input: denyInput,
   isDirect: true,
   async plan(input, { api }) {
     checkWaiting(await api.call('status', {}), input.fingerprint, false);

@@ -3,14 +3,14 @@ import * as z from 'zod';
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';
-import { contract } from '../contract.ts';
+import { REPAIR_REASON_CHARACTERS_MAX } from '#mesh/admission/repair-record.ts';
 import { planRejoin, rejoin } from './rejoin.ts';
 
 export const repairQuorum = defineChange({
   name: 'voters.repair',
   summary: 'Make this node the only voter, after the quorum is lost for good.',
   method: 'repair-quorum',
-  input: contract.api['repair-quorum'].input.pick({ reason: true }),
+  input: z.strictObject({ reason: z.string().max(REPAIR_REASON_CHARACTERS_MAX) }),
   async plan({ reason }, { api }) {
     const repair = await api.call('repair-quorum', { reason, plan: null });
     return {

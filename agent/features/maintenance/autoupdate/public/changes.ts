@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { defineChange, type Outcome, type Plan, type Runner } from '#agent/platform/changes/change.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
-import { contract, type RunResult, runResult, type Scheduled } from '../contract.ts';
+import { appScheduleInput, nodeScheduleInput, type RunResult, runResult, type Scheduled } from './schemas.ts';
 import { stopped } from './errors.ts';
 
 const now = z.boolean().default(false).describe('also run it now');
@@ -25,7 +25,7 @@ export const scheduleApp = defineChange({
   name: 'autoupdate.schedule-app',
   summary: "Follow the tags of an app's images on a schedule.",
   method: 'autoupdate.schedule-app',
-  input: contract.api['autoupdate.schedule-app'].input.omit({ dryRun: true }).extend({ now }),
+  input: appScheduleInput.extend({ now }),
   async plan(choices, { api }) {
     const { now: _, ...input } = choices;
     return planOf(await api.call('autoupdate.schedule-app', { ...input, dryRun: true }), choices, api);
@@ -40,7 +40,7 @@ export const scheduleNodes = defineChange({
   name: 'autoupdate.schedule-nodes',
   summary: "Update the nodes' packages on a schedule.",
   method: 'autoupdate.schedule-nodes',
-  input: contract.api['autoupdate.schedule-nodes'].input.omit({ dryRun: true }).extend({ now, waits }),
+  input: nodeScheduleInput.extend({ now, waits }),
   async plan(choices, { api }) {
     const { now: _, waits: _waits, ...input } = choices;
     return planOf(await api.call('autoupdate.schedule-nodes', { ...input, dryRun: true }), choices, api);

@@ -3,8 +3,10 @@ import * as z from 'zod';
 import { defineChange, methodChange, type Plan } from '#agent/platform/changes/change.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { StrikerView } from '../contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { errors } from './errors.ts';
+
+type Striker = OutputOf<Api['forge.list']>['strikers'][number];
 
 export const addStriker = methodChange({
   method: 'forge.add',
@@ -20,7 +22,7 @@ export const removeStriker = defineChange({
   summary: 'Remove a striker, and stop its server if `forge serve` started it.',
   method: 'forge.remove',
   input: z.strictObject({ name: z.string(), on: z.string().optional().describe('the name of its node') }),
-  async plan({ name, on }, { api }): Promise<Plan<StrikerView>> {
+  async plan({ name, on }, { api }): Promise<Plan<Striker>> {
     const { strikers } = await api.call('forge.list', {});
     const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
     if (striker === undefined)
@@ -43,6 +45,6 @@ export const removeStriker = defineChange({
 
 export const changes = [addStriker, removeStriker];
 
-function withService({ name, node, service }: StrikerView): string {
+function withService({ name, node, service }: Striker): string {
   return `${name} on ${node}${service === null ? '' : ` and its service ${service}`}`;
 }

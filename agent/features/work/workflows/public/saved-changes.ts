@@ -1,7 +1,9 @@
 /** The changes to saved workflows. */
 import { methodChange } from '#agent/platform/changes/change.ts';
-import type { WorkflowView } from '../contract.ts';
+import type { Api, OutputOf } from '#agent/platform/contract/contract.ts';
 import { zonedTime } from './schedule-words.ts';
+
+type SavedWorkflow = OutputOf<Api['workflows.adopt']>;
 
 export const saveWorkflow = methodChange({
   method: 'workflows.apply',
@@ -32,11 +34,11 @@ export const removeWorkflow = methodChange({
   outcome: ({ name }) => ({ message: `removed ${name}; its unfinished runs continue` }),
 });
 
-function authorWords({ name, version, author }: WorkflowView): string {
+function authorWords({ name, version, author }: SavedWorkflow): string {
   return `${name}, version ${version}; its author is ${author ?? ''}`;
 }
 
-function triggerWords({ name, triggers, nextAt }: WorkflowView): string {
+function triggerWords({ name, triggers, nextAt }: SavedWorkflow): string {
   if (triggers.length === 0) return `it has no triggers, so start it with \`robonet workflow run ${name}\``;
   return `triggers: ${triggers.join(', ')}${nextAt === null ? '' : `; next run ${zonedTime(nextAt)}`}`;
 }
