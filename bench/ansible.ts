@@ -1,9 +1,12 @@
-/** Ansible as a peer on the virtual LAN. */
+/** Runs Ansible on the virtual LAN, to compare roboNet with it. */
 import { writeFile } from 'node:fs/promises';
 import { runChecked } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 
-/** Runs this machine's Ansible, with its defaults, on the laptop's network. */
+/**
+ * Returns a function that runs an ad hoc command of this machine's Ansible, with its defaults, from the laptop's
+ * network.
+ */
 export async function ansibleOf(
   laptop: Host,
   boards: readonly Host[],
@@ -25,7 +28,7 @@ export async function ansibleOf(
   };
 }
 
-/** Ansible needs Python on its targets. */
+/** Copies this machine's Python to a lab host, because Ansible needs it on its targets. */
 async function lendPython(board: Host): Promise<void> {
   const version = (await runChecked(['readlink', '/usr/bin/python3'])).stdout.trim();
   await runChecked(['cp', '-a', `/usr/lib/${version}`, board.path('/usr/lib/')]);

@@ -1,7 +1,7 @@
-/** One measurement in a lab of its own, with nobody else's machines in it. */
+/** Runs a measurement in its own virtual LAN, isolated from other measurements. */
 import { spawn } from 'node:child_process';
 
-/** Runs a script inside a new lab; it prints its result as a JSON document on its last line. */
+/** Runs a script in a new lab, and returns the JSON document that it prints as its last line. */
 export async function measuredInLab(script: string, ...args: readonly string[]): Promise<unknown> {
   const child = spawn(process.execPath, ['scripts/lab-shell.ts', '--', process.execPath, script, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],

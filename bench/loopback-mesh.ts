@@ -112,7 +112,10 @@ export class LoopbackMesh {
   }
 }
 
-/** Agents do not announce loopback addresses, so without another one they would link only to the founder. */
+/**
+ * Gives the network namespace a non-loopback address. Agents do not announce loopback addresses, so they would
+ * otherwise link only to the first node.
+ */
 export async function addAddress(): Promise<void> {
   await runChecked([
     'sh',

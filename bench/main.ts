@@ -1,4 +1,7 @@
-/** `npm run bench`: everything measured beside its peers in one run. help.txt lists the suites and options. */
+/**
+ * `npm run bench`: runs the benchmark suites, each beside the programs that it is compared with. help.txt lists the
+ * suites and options.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';

@@ -16,7 +16,10 @@ export function memoryOf(pid: number): Memory {
   return { residentMb: megabytes('VmRSS'), anonymousMb: megabytes('RssAnon'), peakMb: megabytes('VmHWM') };
 }
 
-/** As after a boot. A file that was just written or read is cached in large pieces, which count as resident whole. */
+/**
+ * Drops a file from the page cache, as after a boot. A file that was just written or read is cached in large pieces,
+ * which count wholly as resident memory.
+ */
 export function dropFromPageCache(path: string): void {
   execFileSync('dd', [`of=${path}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'], { stdio: 'ignore' });
 }

@@ -1,4 +1,4 @@
-/** What programs have cost the processors so far. */
+/** Reads the CPU time that processes have used. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -11,7 +11,7 @@ export function processorMs(pids: readonly (number | string)[]): number {
     .reduce((sum, path) => sum + Number.parseInt(readFileSync(path, 'utf8'), 10) / 1e6, 0);
 }
 
-/** Processes by their command line. */
+/** Returns the IDs of the processes whose command line matches `pattern`. */
 export function pidsOf(pattern: string): readonly string[] {
   return execFileSync('pgrep', ['-f', pattern], { encoding: 'utf8' }).trim().split('\n');
 }

@@ -1,6 +1,6 @@
 /** The few statistics that the benchmarks quote. */
 
-/** Middle value (mean of the two middle ones for an even count); NaN for none. */
+/** Returns the median, or NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >> 1;

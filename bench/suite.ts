@@ -2,7 +2,7 @@
 
 export interface SuiteOptions {
   readonly rounds: number;
-  /** Smaller sizes, so that a suite finishes in about a minute. */
+  /** Whether to use smaller sizes, so that a suite finishes in about a minute. */
   readonly brief: boolean;
   readonly hosts: readonly number[];
   readonly agents: readonly number[];
@@ -10,21 +10,21 @@ export interface SuiteOptions {
   readonly nodes: number | undefined;
   readonly files: readonly string[];
   readonly idleSeconds: number | undefined;
-  /** The duration of the soak. */
+  /** The duration of the soak and pressure suites; undefined for their default. */
   readonly minutes: number | undefined;
   readonly photos: number | undefined;
   readonly apps: number | undefined;
   readonly moves: number | undefined;
   readonly megabytes: number | undefined;
   readonly parts: readonly string[] | undefined;
-  /** A built checkout of another version, which takes the place of the peers. */
+  /** The path of a built checkout of another version, to compare with instead of the other programs. */
   readonly beside: string | undefined;
   /** Reports progress. */
   readonly say: (line: string) => void;
 }
 
 export interface SuiteResult {
-  /** Written to dist/bench.json. */
+  /** The raw results, which are written to dist/bench.json. */
   readonly figures: unknown;
   readonly table: string;
 }

@@ -14,7 +14,10 @@ import type { WorkRow } from './work/run.ts';
 
 const RIGHT = 'right';
 
-/** Times of the first and of all others, in milliseconds; what one idle agent sends. */
+/**
+ * Formats the membership results: the milliseconds until the first and all agents saw each change, and what an idle
+ * agent sends.
+ */
 export function membershipTable(rows: readonly MembershipRow[]): string {
   const times = ({ firstMs, allMs }: Spread): string => `${String(Math.round(firstMs))} / ${String(Math.round(allMs))}`;
   return text(
@@ -35,7 +38,10 @@ export function membershipTable(rows: readonly MembershipRow[]): string {
   );
 }
 
-/** Ratios are against HTTP/1.1 + JSON and NATS of the same case and run; above 1 is faster or cheaper. */
+/**
+ * Formats the wire results, with ratios to HTTP/1.1 + JSON and to NATS in the same case and run. A ratio above 1 means
+ * faster or cheaper.
+ */
 export function wireTable(rows: readonly WireRow[]): string {
   const peer = (row: WireRow, name: string): WireRow | undefined =>
     rows.find((other) => other.system.startsWith(name) && other.bytes === row.bytes && other.inFlight === row.inFlight);

@@ -3,7 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { renderTable } from '#core/terminal/table.ts';
 import { type Measurement, readReport } from '#test/lan/lab/report.ts';
 
-/** `files` filters the test files by name; an empty list runs all of them. */
+/**
+ * Runs the LAN tests, and returns the times that they record. `files` filters the test files by name; an empty list
+ * runs all.
+ */
 export function runUseCases(files: readonly string[]): readonly Measurement[] {
   const vitest = [
     process.execPath,

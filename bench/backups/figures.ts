@@ -1,6 +1,6 @@
 export interface Cost {
   readonly seconds: number;
-  /** What the target's network card received. */
+  /** The bytes that the backup target's network interface received. */
   readonly bytes: number;
 }
 
@@ -9,7 +9,7 @@ export interface Comparison {
   readonly restic: Cost;
 }
 
-/** Of the parts that were measured. */
+/** The results of the backup benchmark. A field is absent if its part was not run. */
 export interface Figures {
   readonly first?: Comparison;
   readonly second?: Comparison;

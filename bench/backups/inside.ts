@@ -35,7 +35,10 @@ const costOf = async (script: string): Promise<Cost> => {
   return { seconds: (performance.now() - startedAt) / 1_000, bytes: (await received()) - before };
 };
 
-/** The change is 1 MiB in each file of 100 MiB, at an offset that no chunk or block is aligned with. */
+/**
+ * Times a first and a second backup with roboNet and with restic. In between, 1 MiB changes in each file of 100 MiB, at
+ * an offset that no chunk or block is aligned with.
+ */
 const compareWithRestic = async (): Promise<Figures> => {
   const eachFile = `for n in $(seq ${mebibytes / FILE_MEBIBYTES}); do`;
   await sh(
@@ -62,7 +65,10 @@ robonet volume import bench/data data; rm -r data`,
   return { first, second };
 };
 
-/** SFTP leaves partial files. Each run is killed with its rclone, at a random time after its first write. */
+/**
+ * Interrupts backups over SFTP, which leaves partial files, and counts the backups that then fail to restore. Each run
+ * is killed with its rclone, at a random time after its first write.
+ */
 const interrupt = async (): Promise<Figures> => {
   const target = `admin@${nas.address}:cut`;
   const change =
@@ -112,7 +118,10 @@ robonet store get file - | sha256sum; robonet volume export small/data - 2>/dev/
   return { interrupted: { runs, generations: kept.length, failed } };
 };
 
-/** From the start of provisioning. The machine has Podman, and the registry is off. */
+/**
+ * Times the restore of the example app onto a blank machine, from the start of provisioning. The machine has Podman,
+ * and the registry is off.
+ */
 const restoreExample = async (): Promise<Figures> => {
   await deployExample(laptop, nas);
   await sh(

@@ -15,7 +15,10 @@ const FOLDER_FILES = 500;
 const ROUNDS = files < 10_000 ? 1 : 3;
 const BACKUP = 'robonet backup run s3://bucket/mesh --on a';
 const LIVE = 'cd /run/robonet-volumes/pool/photos.*/live-*/data';
-/** A new snapshot has no page in the cache, so those that are there after restic has run were read. */
+/**
+ * A wrapper around restic that records how many bytes of the files it read. A new snapshot has no page in the cache, so
+ * the pages that are cached afterwards were read.
+ */
 const COUNTING_RESTIC = `#!/bin/sh -e
 /usr/bin/restic "$@"
 [ $1 = features ] || find data -type f -exec fincore --bytes --noheadings --output RES {} + >>/dev/shm/read`;
@@ -31,7 +34,7 @@ const [laptop, a, b, voter] = await lab.addHosts([
 ]);
 if (laptop === undefined || a === undefined || b === undefined || voter === undefined)
   throw new Error('a host is missing');
-/** On a real disk, because the lab's hosts are in memory. */
+/** The S3 server's folder. It is on a real disk, because the lab's hosts are in memory. */
 const served = mkdtempSync('/var/tmp/robonet-bench-');
 const lines: string[] = [];
 const report = (line: string): void => {
@@ -47,7 +50,7 @@ async function secondsOf(host: Host, script: string): Promise<number> {
   return (performance.now() - startedAt) / 1_000;
 }
 
-/** The peak growth of the proportional set sizes of all processes on the node. */
+/** Runs a script, and describes its duration and the peak growth of the memory (PSS) of all processes on node `a`. */
 const withMemory = async (host: Host, script: string): Promise<string> => {
   const sizeOf = (pid: number): number => {
     try {

@@ -5,7 +5,7 @@ import { debianImages } from '#test/lan/lab/debian-images.ts';
 import { s3Server } from '#test/lan/stage/backup-site.ts';
 import { type Figures, linesOf } from './figures.ts';
 
-/** `--files` chooses among them. */
+/** The parts of the benchmark, from which `--files` selects. */
 const PARTS = ['speed', 'interruptions', 'restore'];
 
 export async function runLibrary({ brief, photos }: SuiteOptions): Promise<SuiteResult> {

@@ -1,6 +1,6 @@
 /**
- * One measurement of the colonize benchmark, run inside the lab's namespace: `inside.ts builtin|openssh|scp HOSTS zstd|gzip`.
- * The clock runs from the first command to the last host being an up member in the founder's list.
+ * One measurement of the provisioning benchmark, run in the lab: `inside.ts builtin|openssh|scp HOSTS zstd|gzip`. It
+ * times from the first command until the first node lists every host as online.
  */
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -53,7 +53,10 @@ try {
   await lab.down();
 }
 
-/** What a person would type for one host, with every check that provision makes. */
+/**
+ * Provisions one host with the ssh and scp commands that a person would type, including every check that `provision`
+ * makes.
+ */
 async function byHand(laptop: Host, host: Host): Promise<void> {
   const options = '-o StrictHostKeyChecking=accept-new -o BatchMode=yes -q';
   const target = `admin@${host.address}`;
@@ -83,7 +86,7 @@ async function untilMembers(laptop: Host, wanted: number): Promise<void> {
   throw new Error(`fewer than ${String(wanted)} members are up after 60 s`);
 }
 
-/** A port of a small switch: 100 Mbit/s towards the host. */
+/** Limits the traffic towards a host to 100 Mbit/s, like a port of a small switch. */
 async function slowLink(host: Host): Promise<void> {
   await runChecked([
     'tc',

@@ -1,6 +1,6 @@
 /**
- * Colonize benchmark: N blank hosts become confirmed members, by `provision` in parallel and by the same steps typed one
- * host after another with ssh and scp. Both on the same virtual LAN, each host behind a 100 Mbit/s port.
+ * The provisioning benchmark: joins blank hosts to a mesh with `provision` in parallel, and with the same steps by ssh
+ * and scp, one host after another. Both use the same virtual LAN, with each host behind a 100 Mbit/s port.
  */
 import { existsSync } from 'node:fs';
 import { measuredInLab } from '#bench/in-lab.ts';
@@ -18,7 +18,7 @@ export interface ColonizeOptions {
   readonly say: (line: string) => void;
 }
 
-/** Needs root and the executables in dist/. */
+/** Runs the provisioning benchmark for each number of hosts. Needs root and the executables in dist/. */
 export async function runColonize(options: ColonizeOptions): Promise<readonly ColonizeRow[]> {
   for (const file of ['dist/robonet-linux-x64.gz', 'dist/provision-linux-x64']) {
     if (!existsSync(file)) throw new Error(`${file} is missing; run npm run build -- --release first`);

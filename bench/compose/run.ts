@@ -49,7 +49,10 @@ export function run({ files: folders, say }: SuiteOptions): SuiteResult {
   };
 }
 
-/** Null if the peer refuses the file. Cached by the path and content of the Compose file, not of the files that it names. */
+/**
+ * Returns the output of `docker-compose config` for a file, or null if it refuses the file. The result is cached by the
+ * Compose file's path and content, and ignores changes to the files that it names.
+ */
 function peerModel(file: string): unknown {
   const cached = join(
     cacheFolder(),

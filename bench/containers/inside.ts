@@ -16,7 +16,9 @@ const [dockerTree = '', rounds, settleSeconds] = process.argv.slice(2);
 
 type Cluster = readonly [server: Host, one: Host, two: Host];
 
-/** The scripts run on the server. */
+/**
+ * An orchestrator under test, roboNet or Swarm, with the shell scripts that operate it. The scripts run on its server.
+ */
 interface System {
   readonly hosts: Cluster;
   readonly version: string;
@@ -60,7 +62,7 @@ async function measure({
     await until(server, isReady);
     const holder = await until(server, `{ ${fetchFrom(one, '8080')} && echo one; } || ${fetchFrom(two, '8080')}`);
     const [victim, survivor] = holder.includes('one') ? [one, two] : [two, one];
-    // Lets the nodes settle, and varies the phase of the heartbeats.
+    // This pause lets the nodes settle, and varies the phase of the heartbeats.
     await sleep(3_000 + Math.random() * 5_000);
     const cutAt = performance.now();
     await victim.powerCut();
@@ -126,7 +128,7 @@ async function startSwarm(image: Buffer): Promise<System> {
   };
 }
 
-/** All processes of the host outside its containers: the median of ten samples. */
+/** Measures the memory of all the host's processes outside its containers, as the median of ten samples. */
 async function memoryOf(host: Host): Promise<Memory> {
   const samples: string[] = [];
   await sleep((Number(settleSeconds) * 1_000) / 2);

@@ -11,7 +11,7 @@ export interface Memory {
 
 export interface Figures {
   readonly version: string;
-  /** Without containers. For Swarm, without Docker. */
+  /** The node's memory without containers. For Swarm, Docker is stopped too. */
   readonly idle: Memory;
   readonly withTen: Memory;
   readonly failoverMs: readonly number[];

@@ -1,9 +1,14 @@
-/** What the benchmark asks of three voters, whoever made them. */
+/** The interface through which the benchmark drives a cluster of three voters, of roboNet or of etcd. */
 export interface Deciders {
   readonly pids: readonly number[];
-  /** Decisions a second, at the leader, each waited for by whoever asked; so many at a time. */
+  /**
+   * Writes to the leader for `ms`, with `inFlight` writes outstanding, and returns the acknowledged writes per second.
+   */
   load(inFlight: number, ms: number): Promise<number>;
-  /** Milliseconds until another voter has got something decided. A frozen leader is woken then. */
+  /**
+   * Kills or freezes the leader, and returns the milliseconds until a write through another voter succeeds. A frozen
+   * leader is then resumed.
+   */
   loseLeader(signal: 'SIGKILL' | 'SIGSTOP'): Promise<number>;
   stop(): Promise<void>;
 }

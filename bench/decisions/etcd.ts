@@ -1,6 +1,6 @@
 /**
- * Three members of etcd, spoken to in gRPC over plain HTTP/2, as its own client does: a put is one message with a key and a
- * value, both length-delimited.
+ * Runs three etcd members, and calls them with gRPC over plain HTTP/2, as etcd's own client does. A put is one message
+ * with a length-delimited key and value.
  */
 import { spawn } from 'node:child_process';
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
@@ -12,7 +12,10 @@ const FIRST_PORT = 23_790;
 const START_MS_MAX = 20_000;
 const REPEAT_MS = 20;
 
-/** @param electionMs its shortest election timeout; heartbeats come ten times as often */
+/**
+ * Starts an etcd cluster of three members. `electionMs` is its shortest election timeout; heartbeats come ten times as
+ * often.
+ */
 export async function startEtcd(folder: string, electionMs: number): Promise<Deciders> {
   const address = (at: number, kind: 0 | 1): string => `http://127.0.0.1:${String(FIRST_PORT + 2 * at + kind)}`;
   const cluster = NAMES.map((name, at) => `${name}=${address(at, 1)}`).join();
@@ -45,7 +48,7 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
       const at = Date.now();
       children[lost]?.kill(signal);
       const other = clients[(lost + 1) % NAMES.length] ?? fail();
-      // What is asked while nobody leads is kept for seconds, so the question is repeated: the first answer counts.
+      // etcd holds a request for seconds while there is no leader, so repeat the write, and count the first success.
       const tookMs = await new Promise<number>((resolve) => {
         const repeat = setInterval(() => {
           put(other, 'after').then(
@@ -72,7 +75,7 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
   };
 }
 
-/** Connected as soon as it listens. */
+/** Connects to an etcd member, retrying until it listens. */
 async function clientOf(address: string): Promise<ClientHttp2Session> {
   const since = Date.now();
   for (;;) {
@@ -91,7 +94,10 @@ function fail(): never {
   throw new Error('there is no such member');
 }
 
-/** `Maintenance.Status` names the leader (field 4) and the member that answers (in the header, field 2). */
+/**
+ * Returns the index of the client that is connected to the leader. `Maintenance.Status` names the leader in field 4,
+ * and the responding member in field 2 of the header.
+ */
 async function leaderOf(clients: readonly ClientHttp2Session[]): Promise<number> {
   const since = Date.now();
   for (;;) {

@@ -1,4 +1,7 @@
-/** What no decision of three voters can do without, measured alone (docs/internals/decisions/0048-consensus-performance.md). */
+/**
+ * Measures the unavoidable costs of a write among three voters: signing, verifying and syncing to disk
+ * (docs/internals/decisions/0048-consensus-performance.md).
+ */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +12,9 @@ import { replaceFile } from '#core/node/disk.ts';
 const SAMPLES = 301;
 const ENTRY_BYTES = 250;
 
-/** In words, to stand under the table. */
+/**
+ * Measures the time to sign, verify, append and replace a file, and returns a line of text to print under the table.
+ */
 export function measureFloor(): string {
   const crypto = createNodeCrypto();
   const key = crypto.signKey(systemEntropy(32));

@@ -11,15 +11,18 @@ import { startRobonet } from './robonet.ts';
 import type { FailoverSample, System, WriteSample } from './run.ts';
 
 const IN_FLIGHT = [64, 1];
-/** An agent changes its engine's settings and discards its compiled code ten seconds after its start. */
+/**
+ * The wait before measuring. An agent changes its V8 settings and discards its compiled code ten seconds after its
+ * start.
+ */
 const SETTLE_MS = 12_000;
 const TURN_MS = 500;
 const TURNS_PER_ROUND = 4;
-/** Enough to compile the write path. */
+/** The number of warm-up turns, which is enough for V8 to compile the write path. */
 const WARM_TURNS = 20;
 const MEASURE_MS = 2_000;
 const IDLE_MS = 5_000;
-/** For a leader that was frozen to become a follower. */
+/** The wait for a leader that was frozen to become a follower. */
 const THAW_MS = 2_000;
 const OTHER_FIRST_PORT = 7_600;
 
@@ -44,7 +47,10 @@ async function withBoth<Result>(measure: (systems: ReadonlyMap<System, Deciders>
   }
 }
 
-/** The systems also warm up in turns, because an agent that rests returns its memory. */
+/**
+ * Measures each system's write rate and CPU time in alternating turns. They also warm up in turns, because an idle
+ * agent releases its memory.
+ */
 async function writes(systems: ReadonlyMap<System, Deciders>): Promise<readonly WriteSample[]> {
   const samples: WriteSample[] = [];
   await sleep(SETTLE_MS);

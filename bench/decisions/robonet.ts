@@ -8,7 +8,7 @@ import { type Deciders, measureWrites, VALUE_BYTES } from './deciders.ts';
 const VALUE = 'x'.repeat(VALUE_BYTES);
 const REPEAT_MS = 20;
 
-/** @param folder for their state, on the disk that is measured */
+/** Starts three roboNet voters with their state in `folder`, which must be on the disk that is measured. */
 export async function startRobonet(folder: string, program?: string, firstPort?: number): Promise<Deciders> {
   const mesh = new LoopbackMesh(folder, program, firstPort);
   // The agent closes a connection that is idle for five seconds.

@@ -10,16 +10,19 @@ export interface WriteSample {
   readonly system: System;
   readonly inFlight: number;
   readonly perSecond: number;
-  /** Of the three voters, without the client. */
+  /** The CPU time per write of the three voters together, without the client, in microseconds. */
   readonly cpuUsEach: number;
 }
 
 export interface FailoverSample {
   readonly system: System;
-  /** From the loss of the leader to the next write. A frozen leader's connections stay open. */
+  /**
+   * The time from killing the leader to the next write. `frozenMs` is the same for a frozen leader, whose connections
+   * stay open.
+   */
   readonly killedMs: number;
   readonly frozenMs: number;
-  /** Of one voter. */
+  /** The CPU use of one idle voter, as a percentage of a core. */
   readonly idleCpuPercent: number;
 }
 
@@ -40,7 +43,7 @@ export async function runWrites({ brief, rounds, beside }: SuiteOptions): Promis
   return { figures: samples, table: [...lines, measureFloor()].join('\n') };
 }
 
-/** Both systems have the same election timeouts. */
+/** Measures the time to recover from a lost leader, for roboNet and etcd with the same election timeouts. */
 export async function runFailover({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
   const samples = (await measuredInLab(
     'bench/decisions/inside.ts',

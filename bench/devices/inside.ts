@@ -1,4 +1,4 @@
-/** `inside.ts ROUNDS`, in the lab. */
+/** `inside.ts ROUNDS`, in the lab: changes an app's source file, then moves its USB device between two nodes. */
 import { Lab } from '#test/lan/lab/lab.ts';
 import { StickApp } from '#test/lan/stage/stick-app.ts';
 

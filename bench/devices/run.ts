@@ -1,4 +1,7 @@
-/** The layers that a changed source file sends to each node, and how soon an app follows its stick. */
+/**
+ * Measures which image layers each node fetches after a source file changes, and how soon an app follows its USB device
+ * to another node.
+ */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 

@@ -12,7 +12,7 @@ const moves = Number(process.argv[2]);
 const megabytes = Number(process.argv[3]);
 const LARGE_FILE = '$(echo /run/robonet-volumes/pool/notes-*/live-*/data)/large';
 const STEPS = ['switching', 'copying', 'cleaning'] as const;
-/** Each later cut in a step comes this much later. */
+/** For each step of a move, how much later each further power cut comes than the previous cut in that step. */
 const DELAY_SECONDS = { switching: 0.15, copying: 0.4, cleaning: 0 };
 
 const say = (text: string): void =>

@@ -1,4 +1,4 @@
-/** A mesh of one node that moves between two disks, with a client that writes. */
+/** A mesh of one node that moves its data between two disks, while a client writes. */
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 import { RecordedApp, shellOn } from '#test/lan/stage/recorded-app.ts';
 import { IMAGES, UsbDisk } from '#test/lan/stage/usb-disk.ts';
 
-/** For each step, the test that shows that it has begun. */
+/** For each step of a move, a shell test that succeeds once the step has begun. */
 const HAS_BEGUN = {
   copying: 'test -e /mnt/*/robonet/*/volumes/data/incomplete',
   switching: '! test -e /run/robonet/containers/notes-?',
@@ -32,7 +32,7 @@ export class MovingNode {
     this.app = new RecordedApp(client, [host]);
   }
 
-  /** Its disks are sparse files in `folder`. */
+  /** Adds the node and its client to the lab. The node's disks will be sparse files in `folder`. */
   static async add(lab: Lab, name: string, folder: string): Promise<MovingNode> {
     const mountImages = async (root: string): Promise<void> => {
       await mkdir(join(root, IMAGES), { recursive: true });
@@ -58,7 +58,10 @@ export class MovingNode {
     await this.#arrive();
   }
 
-  /** Returns the step that the cut has met, which may be the next one. */
+  /**
+   * Starts a move, cuts the power `delaySeconds` after `step` begins, and waits until the move has finished. Returns
+   * the step that was interrupted, which is `cleaning` if the move had got that far.
+   */
   async moveWithCut(step: keyof typeof HAS_BEGUN, delaySeconds: number): Promise<string> {
     const { host } = this;
     // The agent is stopped first, so that it cannot react to the disks' failure.

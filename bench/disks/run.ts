@@ -3,7 +3,7 @@ import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 
 export interface DiskFigures {
-  /** The step that each power cut met. */
+  /** The step of the move that each power cut interrupted. */
   readonly cuts: readonly string[];
   readonly writes: number;
   readonly lostWrites: number;

@@ -59,7 +59,7 @@ async function until(script: string, withinMs = 180_000): Promise<void> {
   );
 }
 
-/** Default timing. Update checks, cloud metadata probes and Consul are off. */
+/** Starts Nomad on a host with its default timing. Update checks, cloud metadata probes and Consul are off. */
 async function startNomad(host: Host): Promise<void> {
   const config = `data_dir = "/tmp/nomad"
 name = "${host.name}"

@@ -27,7 +27,7 @@ export interface FootprintRow {
   readonly what: string;
   readonly value: number;
   readonly unit: string;
-  /** The same figure of bare Node, where there is one. */
+  /** The same figure for Node without roboNet; null if there is no such figure. */
   readonly bareNode: number | null;
 }
 
@@ -63,8 +63,9 @@ export async function runFootprint(options: FootprintOptions): Promise<readonly 
   add('agent start to first log line', median(startMs.agent), 'ms', median(startMs.bare));
   add('one poll of the sensors', sensorPollMs(), 'ms');
 
-  // As after a boot: how much of a file the kernel maps at a fault depends on how the file came into its cache, and a file
-  // that was written or read whole a moment ago counts up to 40 MB more than one that was only ever run.
+  // Drop the executables from the page cache, as after a boot. How much of a file the kernel maps at a page fault
+  // depends on how it was cached: a file that was just written or read whole counts up to 40 MB more than one that was
+  // only run.
   for (const file of [options.robonet, options.node])
     execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' });
   options.say(`watching an idle agent for ${String(options.idleSeconds)} s`);
@@ -160,7 +161,7 @@ function memory(pid: number): Memory {
   return { residentMb: kilobytes('VmRSS') / 1e3, anonymousMb: kilobytes('RssAnon') / 1e3 };
 }
 
-/** utime + stime in ticks of 10 ms (proc(5)). */
+/** Returns a process's user and system CPU time, in ticks of 10 ms (proc(5)). */
 function cpuTicks(pid: number): number {
   const fields =
     readFileSync(`/proc/${String(pid)}/stat`, 'latin1')

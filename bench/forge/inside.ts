@@ -1,4 +1,7 @@
-/** Runs inside the lab: `inside.ts ROUNDS`. Two agents as built; the client calls the endpoint of one, and the strikers are on the other. */
+/**
+ * `inside.ts ROUNDS`, in the lab, with two built agents. The client calls the endpoint of the first, and the model
+ * servers (strikers) are registered on the second.
+ */
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';

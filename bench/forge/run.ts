@@ -1,4 +1,7 @@
-/** FORGE beside direct calls to the same server and beside nginx. The servers are stand-ins with a set pace. */
+/**
+ * Compares FORGE with direct calls to the same model server, and with nginx. The servers are mocks that produce tokens
+ * at a fixed rate.
+ */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 

@@ -4,7 +4,9 @@ import { tinyImage } from '#test/lan/stage/container-image.ts';
 
 const IMAGE = 'localhost/tiny:1';
 const SQLITE = '/usr/bin/sqlite3';
-/** While its volume has this file, an app commits a row instead of appending a line. */
+/**
+ * The path of a marker file. While its volume has this file, an app commits a SQLite row instead of appending a line.
+ */
 export const SQLITE_SWITCH = '/data/use-sqlite';
 export const DATABASE = '/data/db';
 

@@ -5,9 +5,9 @@ import { runChecked } from '#test/lan/lab/command.ts';
 import { persistentJournal } from '#test/lan/lab/host/alterations.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 
-/** Holds the volumes and the engine's storage. */
+/** The mount point of the disk that holds the volumes and the container engine's storage. */
 export const DATA_DISK = '/mnt/disk';
-/** Holds the agent's state and the journal. */
+/** The mount point of the disk that holds the agent's state and the systemd journal. */
 const SYSTEM_DISK = '/mnt/system';
 const TICKS_PER_SECOND = 100;
 const SECTOR_BYTES = 512;
@@ -43,7 +43,10 @@ export async function addDisks(root: string): Promise<void> {
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Of all its processes, with the children that they have waited for. Kernel threads do not count. */
+/**
+ * Reads a host's bytes written to disk, and the CPU time of all its processes with the children that they have waited
+ * for. Kernel threads do not count.
+ */
 export async function countersOf(host: Host): Promise<Counters> {
   const lines = (await readProcesses(host, 'stat')).split('\n');
   const ticks = lines.flatMap((line) =>
@@ -60,7 +63,7 @@ export async function countersOf(host: Host): Promise<Counters> {
   };
 }
 
-/** Of all its processes, with shared pages divided among their users. */
+/** Returns the memory of all the host's processes, with shared pages divided among their users (PSS). */
 export async function memoryMibOf(host: Host): Promise<number> {
   const sizes = (await readProcesses(host, 'smaps_rollup')).matchAll(/^Pss: +(\d+)/gm);
   return sum([...sizes].map(([, kibibytes]) => Number(kibibytes))) / 1_024;

@@ -8,7 +8,7 @@ export type System = 'Docker' | 'one node' | 'three nodes' | 'three cards';
 export interface Job {
   readonly measure: 'times' | 'usage' | 'scale';
   readonly system: System;
-  /** The executables of another version. */
+  /** The folder with another version's executables, to measure instead of this build. */
   readonly dist?: string;
 }
 
@@ -17,14 +17,17 @@ export interface Settings extends Job {
   readonly apps: number;
   /** The length of each measurement of running apps. */
   readonly seconds: number;
-  /** The labs that run at once each put a file into this folder when their apps run, and wait for the others. */
+  /**
+   * A barrier for the `count` labs that run at once. Each adds an entry to `folder` when its apps run, and waits for
+   * the other labs.
+   */
   readonly barrier: { readonly folder: string; readonly count: number };
 }
 
 export interface Figure {
-  /** The heading of its column. */
+  /** The system that was measured, which is the figure's column heading. */
   readonly system: string;
-  /** With its unit. */
+  /** The quantity that was measured, with its unit. */
   readonly what: string;
   readonly value: number;
 }

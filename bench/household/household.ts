@@ -16,7 +16,9 @@ export const sh = (host: Host, script: string, stdin: Buffer | string = ''): Pro
   host.check(['sh', '-ec', script], { stdin, timeoutMs: WAIT_MS_MAX });
 
 interface Usage {
-  /** Of all hosts together. The other figures are those of the host with the most. */
+  /**
+   * The CPU use of all hosts together, as a percentage of a core. Each other field is the highest value of any host.
+   */
   readonly cpuPercent: number;
   readonly memoryMib: number;
   readonly dataGbPerDay: number;
@@ -26,7 +28,7 @@ interface Usage {
 export class Household {
   system: System;
   readonly hosts: readonly Host[];
-  /** Takes the commands. */
+  /** The host on which the commands are run. */
   readonly client: Host;
   readonly #suffix: string;
   #apps = 0;
@@ -52,7 +54,7 @@ export class Household {
     this.report(`${what}, s`, (performance.now() - startedAt) / SECOND);
   }
 
-  /** One after another. `flags` are for `app up`. */
+  /** Deploys further apps, one after another, until there are `count`. `flags` are added to `robonet app up`. */
   async deployUpTo(count: number, flags = ''): Promise<void> {
     const up = this.system === 'Docker' ? 'docker compose up --detach' : `robonet app up --yes ${flags}`;
     while (this.#apps < count) {
@@ -70,7 +72,7 @@ export class Household {
         .map(({ address: host }) => probe({ host, port, http: { host, path: '/' }, timeoutMs: SECOND }));
       return (await Promise.all(requests)).some(({ status }) => status === 200);
     };
-    // It stops at the first silent app, so that the requests take little from the hosts' CPU.
+    // Stop at the first app that does not respond, so that the requests take little of the hosts' CPU.
     await waitFor('all apps answer', { withinMs: WAIT_MS_MAX, everyMs: 500 }, async () => {
       for (const port of ports.toReversed()) if (!(await answers(port))) throw new Error(`port ${port} is silent`);
       return true;
@@ -97,7 +99,7 @@ export class Household {
     };
   }
 
-  /** Resolves once every app that writes has done so in the new way. */
+  /** Switches the apps that write between SQLite and a plain file. Resolves once each has written in the new way. */
   async useSqlite(isUsed: boolean): Promise<void> {
     const engine = this.system === 'Docker' ? 'docker' : 'podman';
     const inWriters = (command: string): Promise<unknown> => {
@@ -111,7 +113,7 @@ export class Household {
     if (isUsed) await inWriters(`test -s ${DATABASE}`);
   }
 
-  /** The time counts from when the hosts have booted. */
+  /** Cuts and restores the power of all hosts, and reports the time from their boot until all apps respond. */
   async blackout(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.powerCut()));
     await Promise.all(this.hosts.map((host) => host.powerOn()));

@@ -14,7 +14,9 @@ import type { Settings } from './figures.ts';
 import { figures, Household, sh } from './household.ts';
 
 const SETTLE_MS = 20 * SECOND;
-/** On a card, the first changes in a row are still copied at once. */
+/**
+ * The wait after the disks are declared SD cards, during which a volume's first changes are still replicated at once.
+ */
 const BURST_MS = 40 * SECOND;
 const REJOIN_MS = 30 * SECOND;
 

@@ -25,7 +25,10 @@ export async function run({
   return { figures, table: `\nHousehold: ${apps} apps, with the ratio to Docker\n\n${figureTable(figures)}\n` };
 }
 
-/** Whatever is timed runs alone. Usage is counted for each host, so systems share that time while the cores suffice. */
+/**
+ * Groups the jobs that may run at the same time. A timed job runs alone. Usage is counted per host, so those jobs run
+ * together as far as the cores suffice.
+ */
 function groupsOf(parts: readonly string[], beside: string | undefined): readonly (readonly Job[])[] {
   const jobsOf = (measure: Job['measure'], ...systems: readonly System[]): readonly Job[] => {
     const isWanted = parts.includes(measure) || (measure === 'usage' && parts.includes('sqlite'));

@@ -5,7 +5,7 @@ import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 
 export interface IdleNode extends Memory {
   readonly name: string;
-  /** Of one core, in the second half of the idle time, without child processes. */
+  /** The agent's CPU use as a percentage of one core, in the second half of the idle time, without child processes. */
   readonly cpuPercent: number;
 }
 

@@ -6,7 +6,7 @@ import { get } from 'node:http';
 
 export interface Attempt {
   readonly url: string;
-  /** Wall clock, which all lab hosts share. */
+  /** When the request was sent, in milliseconds on the wall clock, which all lab hosts share. */
   readonly sentAt: number;
   readonly endedAt: number;
   readonly failure: string | null;

@@ -8,7 +8,7 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { FLOATING, type IngressLan, startLan } from './lan.ts';
 
 export interface Fencing {
-  /** By kind. */
+  /** The number of injected faults, by kind. */
   readonly faults: Record<string, number>;
   /** Times that a node added the address while another had it. */
   readonly overlaps: number;
@@ -22,7 +22,10 @@ type Monitors = ReadonlyMap<Host, RunningCommand>;
 const signal = (node: Host, name: string): Promise<string> =>
   node.check(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'robonet']);
 
-/** A partition also stops ARP, so only the lease protects the address. */
+/**
+ * The faults to inject, by name. Each returns a function that repairs it. A partition also stops ARP, so only the lease
+ * protects the address.
+ */
 const FAULTS: Record<string, (lab: Lab, node: Host, others: readonly Host[]) => Promise<Repair>> = {
   partition: async (lab, node, others) => {
     await lab.split([node], others);
@@ -94,7 +97,10 @@ async function runFaults({ lab, nodes, settled }: IngressLan): Promise<Omit<Fenc
   }
 }
 
-/** Replays the kernels' notifications in the order of their times. A renewal is notified like an addition. */
+/**
+ * Replays the address notifications of all nodes in time order, to find overlaps, takeover gaps and the current
+ * holders. A renewal is notified like an addition.
+ */
 function replay(monitors: Monitors): Omit<Fencing, 'faults'> & { readonly holders: ReadonlySet<Host> } {
   const events = [...monitors].flatMap(([node, monitor]) =>
     [...monitor.stdout().matchAll(/^\[(\S+)\] (Deleted )?\d+: .* inet (\S+)\/32/gm)]

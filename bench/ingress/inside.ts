@@ -11,7 +11,7 @@ import { FLOATING, REPLICA_PORT, startLan } from './lan.ts';
 
 export interface Figures {
   readonly requestsPerSecond: Record<'robonet' | 'caddy', number[]>;
-  /** By event. */
+  /** The requests that were sent during each disruption, such as an update or a drain, by its name. */
   readonly load: Record<
     string,
     { readonly sent: number; readonly failures: readonly string[]; readonly slowestMs: number }
@@ -48,7 +48,10 @@ try {
   await lab.down();
 }
 
-/** Both proxies run on the node that answers for the name, and alternate between the same two replicas. */
+/**
+ * Measures the requests per second of roboNet's proxy and of Caddy. Both run on the node that serves the name, and
+ * alternate between the same two replicas.
+ */
 async function measureThroughput(): Promise<void> {
   const replicas = await settled();
   const node = await answering();
@@ -109,7 +112,7 @@ async function measureLoad(): Promise<void> {
   await backend.powerOn();
 }
 
-/** 100 GETs a second, from before the event until after it. */
+/** Sends 100 GETs a second from before `cause` until after it, and records the failures under the name `event`. */
 async function underLoad(event: string, cause: () => Promise<unknown>): Promise<void> {
   await settled();
   const load = await startClient(10, 10_000, [URLS.name]);
@@ -127,7 +130,10 @@ async function underLoad(event: string, cause: () => Promise<unknown>): Promise<
   say({ [event]: figures.load[event] });
 }
 
-/** Of the node with the name and its only replica, beside four busy loops. Later rounds alternate between the two releases. */
+/**
+ * Measures the longest interruption while the agent is updated on the node that has the name and its only replica,
+ * beside four busy loops. Later rounds alternate between the two releases.
+ */
 async function measureAgentUpdates(): Promise<void> {
   const [node = nodes[0]] = await settled();
   await node.check(['robonet', 'service', 'update', 'web', '--replicas', '1', '--on', node.name]);
@@ -159,7 +165,10 @@ async function measureAgentUpdates(): Promise<void> {
   }
 }
 
-/** The name and the address can be on different nodes. Each power cut counts for what its node had, and for keepalived. */
+/**
+ * Measures how soon the name, the floating address and keepalived's address are served again after a power cut. The
+ * name and the address can be on different nodes, so each cut counts for what its node had, and for keepalived.
+ */
 async function measureTakeovers(): Promise<void> {
   const { takeoverMs } = figures;
   while (Math.min(takeoverMs.name.length, takeoverMs.address.length) < Number(rounds)) {
@@ -196,7 +205,7 @@ async function measureTakeovers(): Promise<void> {
   }
 }
 
-/** Default timing. It runs on the node's network, with a /run of its own. */
+/** Starts keepalived with its default timing, on the node's network and with its own /run. */
 async function startKeepalived(node: Host, priority: number): Promise<RunningCommand> {
   await node.check([
     'sh',
@@ -209,7 +218,7 @@ async function startKeepalived(node: Host, priority: number): Promise<RunningCom
   return node.startOnNetwork(['unshare', '--mount', 'sh', '-c', script], { stdin: config });
 }
 
-/** Resolves once every URL has been served. */
+/** Starts the client that requests the URLs at an interval, once every URL has been served. */
 async function startClient(intervalMs: number, timeoutMs: number, urls: readonly string[]): Promise<RunningCommand> {
   for (const url of urls) await until(`${url} is served`, () => client.check(['curl', '-fsS', '-m', '2', url]));
   const argv = ['node', '/root/client.ts', String(intervalMs), String(timeoutMs), ...urls];

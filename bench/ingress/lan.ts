@@ -23,11 +23,13 @@ export interface IngressLan {
   readonly nodes: readonly [Host, Host, Host];
   readonly client: Host;
   readonly until: <Value>(what: string, look: () => Promise<Value | undefined | false>) => Promise<Value>;
-  /** The node that has the floating address, once one has. */
+  /** Waits until a node has the floating address, and returns that node. */
   readonly holder: () => Promise<Host>;
-  /** The nodes of the replicas, if both are healthy. */
+  /** Returns the nodes that run the two replicas, or undefined unless `node` sees both as healthy. */
   readonly replicasSeenBy: (node: Host) => Promise<readonly Host[] | undefined>;
-  /** Resolves when every node sees the others and two healthy replicas, with the nodes of those. */
+  /**
+   * Waits until every node sees the other nodes and two replicas are healthy. Returns the nodes that run the replicas.
+   */
   readonly settled: () => Promise<readonly Host[]>;
 }
 
@@ -69,7 +71,7 @@ export async function startLan(programs: Readonly<Record<string, string>> = {}):
     return until('two replicas are healthy', () => replicasSeenBy(a));
   };
 
-  // A lent program could not be replaced by an update.
+  // Copy the executable, because an update could not replace a program that the lab shares with the host.
   for (const node of nodes) await copyFile(robonetProgram(), node.path('/usr/local/bin/robonet'));
   await found(a);
   await adopt(a, [b, c]);

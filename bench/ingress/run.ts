@@ -8,7 +8,7 @@ import type { Figures } from './inside.ts';
 
 const PARTS = ['throughput', 'load', 'takeover', 'agent-update'];
 
-/** `--files` selects among `PARTS`. */
+/** Runs the ingress benchmark. `--files` selects among `PARTS`. */
 export async function run({ brief, rounds, files }: SuiteOptions): Promise<SuiteResult> {
   const words = [
     condaProgram('caddy=2.11', 'caddy'),

@@ -44,7 +44,7 @@ const row: JoinRow = {
 await cluster.stop();
 process.stdout.write(`${JSON.stringify(row)}\n`);
 
-/** Waits until the agent sees every member online and knows its capabilities. */
+/** Waits until the agent sees every node online with its capabilities, and returns its number of open links. */
 async function linksOnceConverged(port: Port): Promise<number> {
   for (;;) {
     const { nodes } = await cluster.clientOf(port).call('status', {}, { timeoutMs: PATIENCE_MS });

@@ -6,14 +6,14 @@ export interface JoinRow {
   /** Join requests that succeeded. */
   readonly admitted: number;
   readonly admittedMs: number;
-  /** Until every agent has seen every other online, with its capabilities. */
+  /** The time until every agent sees every other agent online, with its capabilities. */
   readonly convergedMs: number;
-  /** Median per agent at that point, before idle links are released. */
+  /** The median number of open links per agent once all see each other, before idle links are closed. */
   readonly links: number;
   readonly cpuMsPerAgent: number;
 }
 
-/** Needs root and the x64 executable in dist/. */
+/** Runs the join benchmark for each number of agents. Needs root and the x64 executable in dist/. */
 export async function runJoins(counts: readonly number[], say: (line: string) => void): Promise<readonly JoinRow[]> {
   const rows: JoinRow[] = [];
   for (const count of counts) {

@@ -1,34 +1,42 @@
-/** What the benchmark asks of roboNet and of its peer alike, and how it learns who knows what. */
+/**
+ * The interface through which the membership benchmark drives roboNet and Serf, and observes each agent's view of the
+ * other agents.
+ */
 import type { Port } from './lan.ts';
 
-/** How long until the first and until all others knew. */
+/** How long a membership change took to reach the first observer, and all observers. */
 export interface Spread {
   readonly firstMs: number;
   readonly allMs: number;
 }
 
-/** Agents of one system; numbers are those of their ports. */
+/** The agents of one system, roboNet or Serf. Each agent is identified by its switch port. */
 export interface Cluster {
-  /** One agent on its own. */
+  /** Starts an agent at this port, without joining it to other agents. */
   start(port: Port): Promise<void>;
-  /** It becomes a member of the cluster of the first one. */
+  /** Joins the agent at this port to the cluster of the first agent. */
   join(port: Port): Promise<void>;
-  /** Wait for what its join goes on to do, where there is something. */
+  /** Waits until the agent has finished the work that follows its join, if the system has any. */
   settle?(port: Port): Promise<void>;
-  /** SIGKILL. */
+  /** Kills the agent at this port with SIGKILL. */
   kill(port: Port): Promise<void>;
-  /** The process again, with what it has on disk; it comes back by itself or is told to. */
+  /** Starts a killed agent again with its stored state. It rejoins by itself, or is made to. */
   restart(port: Port): Promise<void>;
-  /** When this observer first saw the subject so, by `Date.now()`, not counting what it saw before `since`; undefined while it does not. */
+  /**
+   * Returns when `observer` saw `subject` enter `state`, by `Date.now()`. Undefined if it does not see that state, or
+   * saw it before `since`.
+   */
   sawAt(observer: Port, subject: Port, state: 'up' | 'down', since: number): number | undefined;
-  /** Knowledge is only followed while this is on, where following costs traffic. */
+  /** Turns the polling of the agents' views on or off, for a system in which polling causes traffic. */
   watch(on: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
 const PATIENCE_MS = 120_000;
 
-/** Wait until all observers see it so. */
+/**
+ * Waits until all observers see `subject` in `state`, and returns how long after `since` the first and the last did.
+ */
 export async function spread(
   cluster: Cluster,
   observers: readonly Port[],

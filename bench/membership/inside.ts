@@ -1,6 +1,6 @@
 /**
- * One row of the membership benchmark, run inside the lab's namespace: `inside.ts robonet|serf AGENTS ROUNDS IDLE-SECONDS`. Both are asked
- * the same, on the same wire; prints a JSON document as its last line.
+ * One row of the membership benchmark, run in the lab: `inside.ts robonet|serf AGENTS ROUNDS IDLE-SECONDS`. Both
+ * systems get the same steps on the same network. Prints a JSON document as its last line.
  */
 import { LAB_DIRECTORY } from '#test/lan/lab/outer-namespace.ts';
 import { pidsOf, processorMs } from '#bench/processor-time.ts';
@@ -27,7 +27,7 @@ if (first === undefined || newcomer === undefined) throw new Error('at least two
 for (const port of ports) await cluster.start(port);
 await cluster.watch(true);
 say('all run');
-// One after the other: all agents share this machine's cores, and handshakes that pile up run out of time and are made again.
+// Join in sequence: all agents share this machine's cores, and concurrent handshakes would time out and be repeated.
 for (const port of others.slice(0, -1)) {
   await cluster.join(port);
   await cluster.settle?.(port);

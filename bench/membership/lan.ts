@@ -1,18 +1,18 @@
 /**
- * The wire of the membership benchmark: one switch, and for each agent a network namespace of its own with an address. Lives
- * inside the lab's throw-away namespace.
+ * The network of the membership benchmark: one switch, and a network namespace with an address for each agent. It
+ * exists inside the lab's temporary namespace.
  */
 import { makeNamespace, plugCard, setCable, type Card } from '#test/lan/lab/host/link.ts';
 import { runChecked } from '#test/lan/lab/command.ts';
 
 const BRIDGE = 'bench';
 
-/** The place of one agent. */
+/** One agent's port on the switch, with its network namespace and address. */
 export interface Port {
   readonly name: string;
   readonly address: string;
   readonly card: Card;
-  /** What precedes a command that runs there. */
+  /** The command prefix that runs a program in this port's network namespace. */
   readonly inside: readonly string[];
 }
 
@@ -22,7 +22,7 @@ export interface Traffic {
   readonly bytes: number;
 }
 
-/** The switch; the benchmark itself is plugged into it, too. */
+/** Creates the switch, and gives the benchmark's own process an address on it. */
 export async function makeSwitch(): Promise<void> {
   await runChecked([
     'ip',
@@ -52,12 +52,18 @@ export async function plug(index: number): Promise<Port> {
   return { name, address, card, inside: ['ip', 'netns', 'exec', name] };
 }
 
-/** With processes of its own, as a machine has: what an agent ends there, by user, is not the commands of its neighbours. */
+/**
+ * Returns the port with its own process namespace, as a real machine has, so that an agent that kills a user's
+ * processes does not hit those of its neighbours.
+ */
 export function apart(port: Port): Port {
   return { ...port, inside: [...port.inside, 'unshare', '--pid', '--mount-proc', '--kill-child'] };
 }
 
-/** All namespaces share the kernel's one table of learnt neighbours, 1 024 as a rule, which 33 machines fill. Fixed entries do not count. */
+/**
+ * Gives every namespace static ARP entries for the other ports. All namespaces share the kernel's table of learnt
+ * neighbours, usually 1,024 entries, which 33 machines fill. Static entries do not count.
+ */
 export async function introduce(ports: readonly Port[]): Promise<void> {
   for (const port of ports) {
     const others = ports.filter((other) => other !== port);
@@ -68,7 +74,7 @@ export async function introduce(ports: readonly Port[]): Promise<void> {
   }
 }
 
-/** The cable is pulled: nothing is said any more, and nothing refused. */
+/** Disconnects a port's cable, so that packets are dropped without any error reply. */
 export async function unplug({ card }: Port): Promise<void> {
   await setCable(card, false);
 }
@@ -77,7 +83,7 @@ export async function replug({ card }: Port): Promise<void> {
   await setCable(card, true);
 }
 
-/** As the switch counts it, whole Ethernet frames: what a card sends its port receives. */
+/** Returns the traffic that an agent has sent, in whole Ethernet frames, as its switch port counts it. */
 export async function sentBy({ card }: Port): Promise<Traffic> {
   const { stdout } = await runChecked(['ip', '-json', '-statistics', 'link', 'show', 'dev', card.port]);
   const [port] = JSON.parse(stdout) as readonly { readonly stats64: { readonly rx: Traffic } }[];

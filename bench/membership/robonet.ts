@@ -1,4 +1,4 @@
-/** Agents of the built executable, followed by their event streams. */
+/** Runs built roboNet agents for the membership benchmark, and observes them through their event streams. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentClient, createClient } from '#agent/api/client.ts';
@@ -20,11 +20,11 @@ interface Agent {
   readonly client: AgentClient;
   aid: string;
   readonly following: AbortController;
-  /** Newest first: what it said of others, and when. */
+  /** The up and down events that this agent reported about other agents, newest first. */
   readonly seen: { readonly aid: string; readonly state: 'up' | 'down'; readonly at: number }[];
 }
 
-/** @param folder for their state */
+/** Returns a cluster of roboNet agents, which keep their state in `folder`. */
 export function robonetCluster(folder: string): Cluster & { clientOf(port: Port): AgentClient } {
   const agents = new Map<string, Agent>();
   const agentOf = (port: Port): Agent => {

@@ -1,19 +1,19 @@
 /**
- * Membership beside Serf: a join, a killed process, a pulled cable, and what it costs while nothing happens. Each row has a
- * virtual LAN of its own with an agent per network namespace.
+ * Compares membership with Serf's: a join, a killed process, a pulled cable, and the idle cost. Each row has its own
+ * virtual LAN, with one agent per network namespace.
  */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { Spread } from './cluster.ts';
 
-/** One system with so many agents; medians over the rounds. */
+/** The results for one system and number of agents, as medians over the rounds. */
 export interface MembershipRow {
   readonly system: 'robonet' | 'serf';
   readonly agents: number;
-  /** One newcomer, from its order to join to the first and the last that lists it. */
+  /** The time from a new agent's join command until the first and the last other agent list it. */
   readonly joined: Spread;
   readonly killed: Spread;
   readonly silent: Spread;
-  /** Sent by one agent while nothing happens. */
+  /** The packets that one idle agent sends per second. */
   readonly packetsPerSecond: number;
   readonly bytesPerSecond: number;
   readonly cpuPercent: number;
@@ -22,12 +22,12 @@ export interface MembershipRow {
 export interface MembershipOptions {
   readonly agents: readonly number[];
   readonly rounds: number;
-  /** For how long idle agents are watched. */
+  /** How long the idle agents' traffic and CPU time are measured. */
   readonly idleSeconds: number;
   readonly say: (line: string) => void;
 }
 
-/** Needs root, Serf, and the x64 executable in dist/. */
+/** Runs the membership benchmark for each number of agents. Needs root, Serf, and the x64 executable in dist/. */
 export async function runMembership({
   agents,
   rounds,

@@ -1,4 +1,7 @@
-/** As much of Serf's RPC as asks for the members: msgpack maps over TCP, a header and, where there is one, a body. */
+/**
+ * A minimal client of Serf's RPC, to join and to list members. A message is a msgpack header and an optional body, over
+ * TCP.
+ */
 import { connect, type Socket } from 'node:net';
 import { pack, unpackMultiple } from 'msgpackr';
 
@@ -10,13 +13,13 @@ export interface SerfMember {
 
 const STILL_MS_MAX = 1_000;
 
-/** One connection to one agent; calls follow one after the other. */
+/** An RPC connection to one Serf agent. Calls run one at a time. */
 export class SerfClient {
   readonly #socket: Socket;
   #sequence = 0;
   #bytes = Buffer.alloc(0);
   #onBytes: () => void = () => undefined;
-  /** The newest call; the next one waits for it. */
+  /** The most recent call, which the next call waits for. */
   #last: Promise<unknown> = Promise.resolve();
 
   private constructor(socket: Socket) {
@@ -28,7 +31,10 @@ export class SerfClient {
     socket.on('error', () => undefined);
   }
 
-  /** A connection that stands still is given up: the cable of the agent may have been pulled. */
+  /**
+   * Connects to a Serf agent. The connection closes after a second of silence, because the agent's cable may have been
+   * pulled.
+   */
   static async open(host: string, port: number): Promise<SerfClient> {
     const socket = connect({ host, port, noDelay: true });
     socket.setTimeout(STILL_MS_MAX, () => socket.destroy());
@@ -60,7 +66,9 @@ export class SerfClient {
     this.#socket.destroy();
   }
 
-  /** @param parts values that the answer has: a header, and a body where it says so */
+  /**
+   * Queues an RPC call, and returns the values of its response. `parts` is their number: 1 for a header, 2 with a body.
+   */
   #call(command: string, body: object | null, parts: number): Promise<readonly unknown[]> {
     const call = this.#last.then(() => this.#exchange(command, body, parts));
     this.#last = call.catch(() => undefined);
@@ -89,7 +97,7 @@ export class SerfClient {
   }
 }
 
-/** All values that are there; none while the last one is incomplete. */
+/** Decodes all msgpack values in the buffer. Returns none while the last value is incomplete. */
 function whole(bytes: Buffer): readonly unknown[] {
   if (bytes.length === 0) return [];
   try {

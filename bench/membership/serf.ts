@@ -1,4 +1,7 @@
-/** Agents of HashiCorp's Serf, the peer: its own member list is asked over and over, as its event stream waits for a second. */
+/**
+ * Runs agents of HashiCorp's Serf for comparison. Their member lists are polled, because Serf's event stream lags by a
+ * second.
+ */
 import { type RunningCommand, startCommand } from '#test/lan/lab/command.ts';
 import type { Cluster } from './cluster.ts';
 import type { Port } from './lan.ts';
@@ -12,11 +15,11 @@ const POLL_MS = 20;
 interface Agent {
   process: RunningCommand;
   client: SerfClient;
-  /** By name: how it is listed, and since when that is known. */
+  /** The state in which this agent lists each member, and when that state was first seen, by member name. */
   readonly seen: Map<string, { readonly state: 'up' | 'down'; readonly at: number }>;
 }
 
-/** @param profile `lan` is the default of its agent */
+/** Returns a cluster of Serf agents with this timing profile. `lan` is Serf's default. */
 export function serfCluster(profile: 'lan' | 'local' = 'lan'): Cluster {
   const agents = new Map<string, Agent>();
   const ports = new Map<string, Port>();
@@ -59,7 +62,10 @@ export function serfCluster(profile: 'lan' | 'local' = 'lan'): Cluster {
     }
   };
 
-  /** Reached over the wire that is being measured: without its cable an agent tells nothing until it is back. */
+  /**
+   * Returns the agent's RPC client, and reconnects if it has closed. It uses the measured network, so an unplugged
+   * agent cannot be polled.
+   */
   const connected = async (port: Port, agent: Agent): Promise<SerfClient> => {
     if (agent.client.isClosed) agent.client = await SerfClient.open(port.address, RPC_PORT);
     return agent.client;
@@ -73,7 +79,7 @@ export function serfCluster(profile: 'lan' | 'local' = 'lan'): Cluster {
     }
   };
 
-  /** Each by itself: one that is cut off holds nobody up. */
+  /** Polls one agent's member list in its own loop, so that an unplugged agent does not delay the other agents. */
   const follow = (port: Port, agent: Agent): void => {
     const loop = (async () => {
       while (isWatching && agents.get(port.name) === agent) {

@@ -13,7 +13,7 @@ const [divisor = 1, restSeconds = 120] = process.argv.slice(2).map(Number);
 const MEGABYTES = 1_000 / divisor;
 const JOBS = 20_000 / divisor;
 const CONCURRENCY = 100;
-/** An agent changes its engine's settings ten seconds after its start. */
+/** The wait before measuring. An agent changes its V8 settings ten seconds after its start. */
 const SETTLE_MS = 12_000;
 
 const folder = mkdtempSync(resolve('dist/bench-memory-'));

@@ -6,7 +6,7 @@ import { renderTable } from '#core/terminal/table.ts';
 
 export interface Step {
   readonly name: string;
-  /** At the end of the step. */
+  /** Each agent's memory at the end of the step. */
   readonly nodes: readonly Memory[];
 }
 

@@ -65,7 +65,10 @@ try {
   await lab.down();
 }
 
-/** The agents restart, so that their memory is that of an idle node and their databases are open. */
+/**
+ * Starts a mesh of five nodes with the collection of metrics and logs on or off. The agents are then restarted, so that
+ * their memory is that of an idle node and their databases are open.
+ */
 async function startMesh(name: 'on' | 'off'): Promise<readonly Host[]> {
   const ext4 = { path: STATE, bytes: DISK_BYTES };
   const options = [1, 2, 3, 4, 5].map((index) => ({

@@ -14,7 +14,7 @@ export const REGION = 'us-east-1';
 
 const agent = new Agent({ keepAlive: true, timeout: 4_000 });
 
-/** Returns the length of the response. `query` must be in canonical form. */
+/** Sends a signed S3 request, and returns the length of the response body. `query` must be in canonical form. */
 export async function send(
   access: S3Access,
   method: string,

@@ -50,7 +50,7 @@ export async function startRobonet(program: string, folder: string, firstPort: n
   return { ...access, processes };
 }
 
-/** Compression is off, because the data is random and roboNet does not compress. */
+/** Starts three Garage nodes. Compression is off, because the data is random and roboNet does not compress. */
 export async function startGarage(program: string, folder: string, firstPort: number): Promise<Cluster> {
   const secret = randomBytes(32).toString('hex');
   const configOf = (node: number): string => join(folder, `${node}.toml`);

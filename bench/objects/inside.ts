@@ -33,7 +33,10 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Seconds by system and measure, one for each round. The systems take turns. */
+/**
+ * Times puts and gets on roboNet and Garage in turns. Returns each round's seconds by measure and system, and roboNet's
+ * memory use.
+ */
 async function throughput(): Promise<unknown> {
   const robonet = keep(await startRobonet(robonetProgram, join(folder, 'robonet'), 7_000));
   const garage = keep(await startGarage(garageProgram, join(folder, 'garage'), 7_100));
@@ -112,7 +115,7 @@ function keysOf(count: number): string[] {
   return Array.from({ length: count }, () => randomBytes(12).toString('hex'));
 }
 
-/** No two blocks are equal, so neither system can deduplicate. */
+/** Yields the content of a large object. No two blocks are equal, so neither system can deduplicate. */
 function* distinctBlocks(): Generator<Buffer> {
   const block = randomBytes(MIB - 16);
   for (let sent = 0; sent < LARGE_BYTES; sent += MIB) yield* [randomBytes(16), block];

@@ -1,4 +1,4 @@
-/** The object store over S3, beside Garage. */
+/** Compares the file store's S3 interface with Garage. */
 import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
@@ -17,7 +17,7 @@ const MEASURES = [
   { name: 'photos put', amount: 5_000, unit: 'photos/s' },
 ];
 
-/** `--files` selects among `SIZES`. */
+/** Compares the S3 throughput with Garage's. `--files` selects among `SIZES`. */
 export async function runThroughput({ brief, rounds, files }: SuiteOptions): Promise<SuiteResult> {
   const divisor = brief ? BRIEF_DIVISOR : 1;
   const sizes = SIZES.filter((size) => files.length === 0 || files.includes(size));

@@ -76,7 +76,10 @@ async function measureScript(laptop: Host, node: Host): Promise<Figures['tiers']
   return { tier: 4, startMs: median(startMs), memoryMb: Number(/(\d+) kB/.exec(status)?.[1]) / 1_024 };
 }
 
-/** The executable's pages are shared with the agent, so only anonymous memory is counted. */
+/**
+ * Returns the anonymous memory of the process that matches `pattern`. The executable's pages are shared with the agent,
+ * so they are not counted.
+ */
 async function privateMegabytes(node: Host, pattern: string): Promise<number> {
   return Number(/\d+/.exec(await shell(node, `grep RssAnon /proc/$(pgrep -f '${pattern}')/status`))?.[0]) / 1_024;
 }

@@ -1,4 +1,4 @@
-/** `bullmq-worker.ts PORT CONCURRENCY` */
+/** `bullmq-worker.ts PORT CONCURRENCY`: a BullMQ worker that completes empty jobs from the Redis at that port. */
 import { Worker } from 'bullmq';
 
 const [port, concurrency] = process.argv.slice(2).map(Number) as [number, number];

@@ -10,7 +10,10 @@ const BULK = 1_000;
 const POLL_MS = 20;
 
 interface Bullmq {
-  /** From the first submission until Redis counts every job as completed. The client does not fetch the results. */
+  /**
+   * Submits `count` jobs, and returns the milliseconds until Redis counts all as completed. The client does not fetch
+   * the results.
+   */
   time(count: number): Promise<number>;
   stop(): Promise<void>;
 }

@@ -4,7 +4,7 @@ export interface KillFigures {
   readonly doubled: number;
 }
 
-/** The lists have one time for each round. */
+/** The results of the pool benchmark. Each list has one duration per round. */
 export interface Figures {
   readonly jobs: number;
   readonly longJobs: number;

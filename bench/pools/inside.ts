@@ -19,7 +19,10 @@ const mesh = new Mesh(folder);
 const bullmq = await startBullmq(folder, CONCURRENCY);
 let batches = 0;
 
-/** From the first submission until the coordinator counts every job as finished. All are submitted without waiting for results. */
+/**
+ * Submits `count` jobs without waiting for results, and returns the milliseconds until the coordinator counts all as
+ * finished.
+ */
 async function timeRobonet(count: number): Promise<number> {
   const client = mesh.client(0);
   const startedAt = performance.now();

@@ -42,7 +42,10 @@ export async function measureKills(mesh: Mesh, count: number): Promise<KillFigur
       else killWorker.splice(node, 1, mesh.startWorker(node, POOL, CONCURRENCY, DELAY_MS))[0]?.();
     }
   };
-  /** When its own agent is killed or finds no coordinator, the client submits the same ids at the next one. */
+  /**
+   * Runs all jobs through a node's agent. If that agent is killed or finds no coordinator, submits the same ids at the
+   * next node.
+   */
   const runAll = async (node: number): Promise<void> => {
     const delivered = new Set<string>();
     try {

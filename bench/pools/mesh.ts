@@ -8,7 +8,7 @@ import { LoopbackMesh } from '#bench/loopback-mesh.ts';
 const BULK = 1_000;
 
 export class Mesh extends LoopbackMesh {
-  /** Returns a function that kills it. */
+  /** Starts a pool worker on a node, and returns a function that kills it. */
   startWorker(node: number, pool: string, concurrency: number, delayMs: number): () => void {
     const command = [process.execPath, join(import.meta.dirname, 'worker.ts'), String(delayMs)];
     return this.startCommand(node, [

@@ -1,4 +1,7 @@
-/** `worker.ts MILLISECONDS`: a long-lived worker. With a delay, each execution has an output of its own. */
+/**
+ * `worker.ts MILLISECONDS`: a long-lived pool worker that replies to each job after that delay. With a delay, each
+ * execution has a unique output.
+ */
 import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 

@@ -1,4 +1,7 @@
-/** `inside.ts MINUTES`, in the lab. */
+/**
+ * `inside.ts MINUTES`, in the lab: runs an app on a virtual machine under memory and disk pressure, and prints the
+ * results.
+ */
 import { AppMesh } from '#test/images/app-mesh.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { measure } from './measure.ts';

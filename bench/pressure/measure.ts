@@ -6,11 +6,14 @@ import { tinyImage } from '#test/lan/stage/container-image.ts';
 import type { Pressure } from './run.ts';
 
 const IMAGE_BYTES = 200_000_000;
-/** The rest is zeros. An emulated agent receives under 1 MB/s, which would leave the disk idle. */
+/**
+ * How much of each image is random; the rest is zeros. An emulated agent receives under 1 MB/s, so a fully random image
+ * would leave the disk idle.
+ */
 const RANDOM_BYTES = 5_000_000;
 const IMAGE_EVERY_MS = 240_000;
 const REQUEST_EVERY_MS = 20_000;
-/** `tail` keeps the endless line in memory. */
+/** A script that exhausts the CPU and the memory. `tail` keeps the endless line of /dev/zero in memory. */
 const HOG = 'for i in 1 2 3 4; do while :; do :; done & done; while :; do busybox tail /dev/zero; sleep 5; done';
 const INVOCATIONS = onAttic(
   'systemctl show -p InvocationID robonet-container-feeds.db.service robonet-container-feeds.web.service',
@@ -21,7 +24,9 @@ journalctl -u robonet-memory-guard -o cat | grep '^killed' || :`);
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** Each image has been loaded before the next is pushed. A failed step is repeated. */
+/**
+ * Pushes and runs large images until `endsAt`. Each is loaded before the next is pushed, and a failed step is repeated.
+ */
 async function loadImages(mesh: AppMesh, endsAt: number): Promise<void> {
   const leftMs = (): number => Math.max(0, endsAt - performance.now());
   const repeat = async (command: string, stdin?: Uint8Array): Promise<void> => {
@@ -43,7 +48,7 @@ async function loadImages(mesh: AppMesh, endsAt: number): Promise<void> {
     await repeat('robonet image push -', await tinyImage({ name, text: '', padding }));
     await repeat(`robonet service run ${service} --on attic --image ${name} --detach`);
     await repeat(`robonet service list | grep -E '^${service} +1/1'`);
-    // It fails if the busy machine confirms the stop late, and the service is then gone.
+    // The stop command fails if the busy machine confirms it late, although the service is gone.
     await repeat(`robonet service stop ${service} || :`);
     await period;
   }
@@ -69,7 +74,7 @@ export async function measure(mesh: AppMesh, durationMs: number): Promise<Pressu
   const before = (await mesh.eventually(INVOCATIONS)).split(/\n+/);
   if (before.includes('InvocationID=')) throw new Error('the app left the machine before the measurement');
 
-  // With the hog's own.
+  // Add one for the image of the container that exhausts the machine.
   const imagesBefore = Number(await mesh.eventually(IMAGE_COUNT)) + 1;
   await mesh.machine.throttleDisk();
   await mesh.eventually(`robonet service run hog --on attic --image localhost/hog:1 --detach -- sh -c '${HOG}'`);

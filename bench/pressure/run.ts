@@ -11,7 +11,10 @@ export interface Pressure {
   /** Requests to the healthy app, each with 30 s to respond. */
   readonly requests: number;
   readonly failedRequests: number;
-  /** These two show that there was pressure. */
+  /**
+   * How often the container that exhausts the machine was killed. With `imagesLoaded`, it shows that there was
+   * pressure.
+   */
   readonly hogKills: number;
   readonly imagesLoaded: number;
   readonly isHogNamed: boolean;

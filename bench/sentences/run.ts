@@ -57,7 +57,10 @@ export async function run({ say, brief }: SuiteOptions): Promise<SuiteResult> {
   };
 }
 
-/** The services have no replicas, so that no process starts. */
+/**
+ * Times `language.plan` for the sentences on a mesh of in-process agents. Its services have no replicas, so that no
+ * process starts.
+ */
 async function speedOnMesh(sentences: readonly string[]): Promise<readonly (readonly string[])[]> {
   const mesh = await startAgents(namedLexicon.names);
   try {
@@ -78,7 +81,10 @@ async function speedOnMesh(sentences: readonly string[]): Promise<readonly (read
   }
 }
 
-/** Elapsed time of each sentence in the second of two passes. Nothing is cached by sentence. */
+/**
+ * Returns the median, 95th percentile and longest time per sentence, in the second of two passes. Nothing is cached by
+ * sentence.
+ */
 async function timesOf(
   sentences: readonly string[],
   read: (sentence: string) => Promise<unknown>,

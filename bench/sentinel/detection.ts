@@ -7,11 +7,11 @@ import { type Effect, HOUR, World } from '#test/sim/sentinel/world.ts';
 export interface Detection {
   peerDays: number;
   confounders: number;
-  /** One for each node, kind and hour, as `status` shows them. */
+  /** The number of notices about honest nodes, counted once for each node, kind and hour, as `status` shows them. */
   notices: number;
   readonly falseAlertsBy: Record<string, number>;
   readonly falseEpisodes: Record<'alert' | 'quarantine' | 'disconnect', number>;
-  /** `seconds` is the time to the first quarantine, or null for a miss. */
+  /** The simulated attacks. `seconds` is the time to the first quarantine, or null if the attack was missed. */
   readonly attacks: { readonly name: string; readonly isLoud: boolean; seconds: number | null }[];
 }
 

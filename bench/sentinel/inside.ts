@@ -14,7 +14,10 @@ type Undone = Readonly<Record<'objects' | 'reverted' | 'intact', number>>;
 
 export interface AgentFigures {
   readonly honest: Readonly<Record<'pruned' | 'synced' | 'alerts' | 'quarantines', number>>;
-  /** `seconds` runs from the start of the command to the last observer's quarantine; null if one has none. */
+  /**
+   * The result of an attack. `seconds` runs from the start of its command to the last observer's quarantine, and is
+   * null if an observer did not quarantine the attacker.
+   */
   readonly attack: Undone & { readonly seconds: number | null };
   readonly undoAll: Undone;
 }
@@ -23,13 +26,13 @@ const [program = '', part = '', divisor = '1'] = process.argv.slice(2);
 const OBJECTS = 10_000 / Number(divisor);
 const DELETED = 2_000 / Number(divisor);
 const KEPT = 10;
-/** Only the laptop has the operator's key. */
+/** The nodes of the mesh. Only the laptop has the operator key. */
 const NODES = ['laptop', 'attic', 'porch', 'shed'] as const;
 type Node = (typeof NODES)[number];
 const FIRST_PORT = 7_000;
 const S3_PORT = 7_100;
 
-// Members tell each other no loopback address, so without another interface they would link only to the founder.
+// Agents do not announce loopback addresses, so without another interface they would link only to the first node.
 const ADDRESS = '10.77.0.1';
 execFileSync('ip', ['-batch', '-'], {
   input: `link add mesh0 type veth peer name mesh1\naddr add ${ADDRESS}/24 dev mesh0\nlink set mesh0 up\nlink set mesh1 up\n`,
@@ -90,7 +93,10 @@ async function formMesh(): Promise<void> {
   );
 }
 
-/** One node deletes what another has written, which is the case most like an attack. */
+/**
+ * Counts false alerts during legitimate bulk deletions. One node deletes what another has written, which is the case
+ * most like an attack.
+ */
 async function honestWork(): Promise<AgentFigures['honest']> {
   for (const name of ['attic', 'porch'] as const)
     await sh(name, `robonet store s3 --listen ${S3_PORT + NODES.indexOf(name)}`);
@@ -158,7 +164,9 @@ async function storeOriginals(): Promise<void> {
   await sh('laptop', 'robonet store put original photos');
 }
 
-/** Afterwards a third node downloads all objects, and their contents are compared. */
+/**
+ * Reverts the attacker's changes with `sentinel undo`. A third node then downloads all files, to count the intact ones.
+ */
 async function undo(): Promise<Undone> {
   const { reports } = JSON.parse(
     await sh('laptop', 'robonet sentinel undo shed --since 2h --yes --json'),

@@ -16,7 +16,7 @@ export async function runThroughput({ rounds }: SuiteOptions): Promise<SuiteResu
   return { figures: throughput, table: cost };
 }
 
-/** How soon a member that overwrites objects is stopped. */
+/** Measures how soon Sentinel stops a node that overwrites stored files. */
 export async function run({ brief }: SuiteOptions): Promise<SuiteResult> {
   const attack = await withAgents('attack', brief);
   const stop = `a member starts to overwrite ${attack.objects} objects: quarantined on all nodes after ${attack.seconds?.toFixed(1) ?? 'no'} s; undo reverts ${attack.reverted}, and ${attack.intact} are intact`;
@@ -40,7 +40,7 @@ export async function runHonest({ brief }: SuiteOptions): Promise<SuiteResult> {
   };
 }
 
-/** Tune on `--brief`, which has its own seeds. */
+/** Scores Sentinel's detection on simulated meshes. Tune thresholds only with `--brief`, which has its own seeds. */
 export function runDetection({ brief }: SuiteOptions): SuiteResult {
   const detection = brief ? scoreDetection(100, 'tuning') : scoreDetection(1_000, 'scoring');
   const { attacks, falseEpisodes, confounders } = detection;

@@ -33,7 +33,10 @@ const bench: Feature = {
   service: () => Promise.resolve({ start: () => ({ rpc: { 'bench.plain': handler, 'bench.counted': handler } }) }),
 };
 
-/** Calls per CPU second. In a phase with Sentinel every call is recorded as an activity. That phase includes Sentinel's start, so it overstates the cost. */
+/**
+ * Measures the RPC calls per CPU second with Sentinel on and off. With Sentinel, every call is recorded as an activity,
+ * and Sentinel's start is included, so the cost is overstated.
+ */
 export async function measureThroughput(
   pairs: number,
 ): Promise<{ readonly on: number; readonly off: number; readonly loss: number }> {

@@ -19,7 +19,7 @@ export interface Home {
   readonly devices: readonly Device[];
 }
 
-/** The image serves its version as its page. */
+/** Pushes a container image that serves its own version as its web page. */
 export async function pushVersion(laptop: Host, version: string, padding?: Buffer): Promise<void> {
   const image = { name: `localhost/meter:${version}`, text: version, padding: padding ?? Buffer.alloc(0) };
   await sh(laptop, 'robonet image push -', await tinyImage(image));
@@ -36,7 +36,7 @@ export class Device {
     this.#laptop = laptop;
   }
 
-  /** Resolves when the command has reported success. */
+  /** Deploys this version of the app to the remote device. Resolves when `app up` has reported success. */
   async deploy(version: string): Promise<void> {
     const { name } = this.host;
     const meter = {
@@ -63,13 +63,13 @@ export class Device {
     return sh(this.#laptop, `robonet run --on ${this.host.name} -- true`);
   }
 
-  /** Both directions at its own interface, which includes multicast on its LAN. */
+  /** Returns the bytes sent and received at the remote device's own interface, which includes multicast on its LAN. */
   async interfaceBytes(): Promise<number> {
     return Number(await sh(this.host, "awk '/ eth0:/ {print $2 + $10}' /proc/net/dev"));
   }
 }
 
-/** The devices join and get their apps from their sites. */
+/** Creates the main site's mesh, and the remote devices, each of which joins and gets its app from its own site. */
 export async function setUpHome(lab: Lab, memberKind: HostKind, deviceNames: readonly string[]): Promise<Home> {
   const laptop = await lab.addHost({ name: 'laptop', maker: 'dell', ownsKey: true, programs: laptopPrograms() });
   const members = await lab.addHosts(['a', 'b', 'c'].map((name) => ({ name, kind: memberKind })));

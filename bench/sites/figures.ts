@@ -3,7 +3,7 @@ export const PARTS = ['idle', 'layer', 'outages', 'fleet'] as const;
 
 export interface Settings {
   readonly parts: readonly string[];
-  /** Of the household. */
+  /** The number of apps that run at the main site. */
   readonly apps: number;
   readonly idleSeconds: number;
   readonly layerBytes: number;

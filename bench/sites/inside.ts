@@ -1,4 +1,4 @@
-/** `inside.ts SETTINGS`, in the lab. Each part has a device and a link of its own, and they run at once. */
+/** `inside.ts SETTINGS`, in the lab. Each part has its own remote device and link, and the parts run at once. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appImage } from '#bench/household/apps.ts';
@@ -9,7 +9,7 @@ import { Lab } from '#test/lan/lab/lab.ts';
 import { type Device, type Home, pushVersion, setUpHome, TRANSFER_MS_MAX } from './device.ts';
 import type { Figures, Settings } from './figures.ts';
 
-/** After their first minute, new replicas are recorded as stable. */
+/** The wait before idle traffic is measured. New replicas are recorded as stable after their first minute. */
 const SETTLE_MS = 75 * SECOND;
 const UP_MS = 20 * SECOND;
 const DOWN_MS = 10 * SECOND;
@@ -53,7 +53,7 @@ async function measureIdle({ laptop, members }: Home, device: Device): Promise<v
   const perDay = (bytes: number): number => (bytes / 1e6) * (DAY / (idleSeconds * SECOND));
   report(`idle beside ${apps} apps, MB a day on the link`, perDay((await device.site.bytes()) - linkBefore));
   report("the same at the device's interface", perDay((await device.interfaceBytes()) - interfaceBefore));
-  // A device that has lost its mesh would be quiet too.
+  // Check that the remote device is still reachable, because a disconnected node would cause little traffic too.
   await device.runCommand();
 }
 

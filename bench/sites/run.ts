@@ -5,7 +5,9 @@ import { SECOND } from '#core/time/time.ts';
 import { stagedUpdate } from '#test/sim/agents/fleet.ts';
 import { type Figures, figureTable, PARTS, type Settings } from './figures.ts';
 
-/** Each list has a mesh of its own, so that the deployments of one do not count as the other's idle traffic. */
+/**
+ * The parts that share a lab. The idle part has its own mesh, so that other deployments do not count as its traffic.
+ */
 const LABS = [['idle'], ['layer', 'outages']];
 
 async function measureFleet(sizes: readonly (10 | 100)[]): Promise<Figures> {

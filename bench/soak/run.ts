@@ -10,14 +10,14 @@ export interface Sample {
   readonly residentMb: number;
   readonly openFiles: number;
   readonly stateMb: number;
-  /** The state, by file or folder. */
+  /** The size of each file and folder of the node's state, by path. */
   readonly partsMb: Readonly<Record<string, number>>;
 }
 
 export interface Soak {
   readonly uses: number;
   readonly failures: readonly string[];
-  /** One for each node and round, oldest first. */
+  /** One sample for each node and round, oldest first. */
   readonly samples: readonly Sample[];
 }
 

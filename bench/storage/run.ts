@@ -1,6 +1,6 @@
 /**
- * What an idle node writes to its card in a day: a founder with linked members in virtual time, on the driver's own disk
- * layer; and what the same appends cost the block device on a real file system, where the kernel counts it.
+ * Measures what an idle node writes to its disk in a day. A node with linked peers runs in virtual time on the driver's
+ * real disk layer, and the kernel counts what those appends cost the block device.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,10 +9,10 @@ import { createNodeCrypto } from '#core/node/crypto.ts';
 import { HOUR } from '#core/time/time.ts';
 import { freshFolder, IDLE_BUDGET, type IdleNode, measureIdleWrites } from '#test/kit/idle-writes.ts';
 
-/** One mesh. */
+/** The daily writes of an idle node in one mesh. */
 export interface StorageRow {
   readonly peers: number;
-  /** With several the node leads them. */
+  /** The number of voters. If there are several, the measured node is their leader. */
   readonly voters: number;
   readonly bytesPerDay: number;
   readonly confirmationsPerDay: number;

@@ -13,7 +13,10 @@ import { startSyntheticMesh } from './synthetic-mesh.ts';
 const NODES = 500;
 const WATCH_MS = 6_000;
 
-/** The browser's Event Timing measures from an input to the next paint; it reports nothing under 16 ms. */
+/**
+ * A browser script that records the longest time from an input to the next paint. Event Timing reports nothing under 16
+ * ms.
+ */
 const OBSERVE = `
   window.slowestInput = 16;
   new PerformanceObserver((list) => list.getEntries().forEach(({ duration, interactionId }) => interactionId && (slowestInput = Math.max(slowestInput, duration))))

@@ -45,7 +45,7 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
     aid: `${peer.aid}${index}`,
     capabilities: peer.capabilities && { ...peer.capabilities, labels: { site: `shop-${index % 10}` } },
   }));
-  // The first is in the middle of an update.
+  // The first app is in the middle of an update.
   const apps = ['meter', 'kiosk'].map((name, number) => ({
     name,
     version: 'new',

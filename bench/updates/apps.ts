@@ -4,7 +4,7 @@ import { type Engine, POSTGRES, SQLITE } from '#bench/volumes/database.ts';
 export interface App {
   readonly name: string;
   readonly engine: Engine;
-  /** Runs the SQL that follows it. */
+  /** The shell command that runs SQL, given as its next argument, on the app's database. */
   readonly sql: string;
   readonly serve: string;
   readonly container: object;
@@ -52,7 +52,7 @@ export const APPS: readonly App[] = [
 
 export interface Failure {
   readonly name: string;
-  /** What follows the migration. Default: it serves. */
+  /** The script that the bad version runs after its migration. By default it serves normally. */
   readonly script?: string;
   readonly container: object;
   readonly settings?: object;
@@ -88,7 +88,7 @@ export function oldVersion(app: App): string {
   return composeOf(app, `${app.sql} '${schema}'; ${app.serve}`, { restart: 'always' });
 }
 
-/** It prints `marker` once it has migrated. */
+/** Returns the Compose file of a version that migrates the database, prints `marker`, and then fails as specified. */
 export function badVersion(app: App, { script = app.serve, container, settings }: Failure, marker: string): string {
   return composeOf(
     app,

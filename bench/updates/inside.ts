@@ -31,7 +31,7 @@ async function start(stage: Stage, app: App): Promise<Running> {
   return { ...app, client: new Client(app.engine, stage.lab.hosts), version: view?.version };
 }
 
-/** Returns the time of the migration. */
+/** Deploys a bad version, and returns the time at which it migrated the database, in milliseconds since 1970. */
 async function migrate(stage: Stage, app: Running, failure: Failure, round: number): Promise<number> {
   const marker = `migrated-${app.name}-${round}`;
   const holder = await stage.holderOf(app.name);
@@ -76,7 +76,10 @@ async function badUpdates(stage: Stage, app: Running): Promise<BadUpdate[]> {
   return outcomes;
 }
 
-/** One cut interrupts the updates of all apps. With three nodes, the holder stays off until they have failed over. */
+/**
+ * Interrupts an update of every app with one power cut. With three nodes, the holder stays off until the apps have
+ * failed over.
+ */
 async function cutPower(stage: Stage, apps: readonly Running[]): Promise<BadUpdate[]> {
   const holder = stage.host(nodes === 1 ? 'a' : 'b');
   const times = await Promise.all(
@@ -98,7 +101,10 @@ async function lostWrites(stage: Stage, { name, engine, client }: Running): Prom
   return client.commits.filter(({ id }) => !stored.has(String(id))).length;
 }
 
-/** Ten GETs a second through the proxy, while a variable of the web container changes. */
+/**
+ * Updates a variable of the example app's web container, and counts the failures among ten GETs a second through the
+ * proxy.
+ */
 async function updateExample(stage: Stage): Promise<MeshFigures['gets']> {
   const host = stage.host('a');
   const image = readFileSync((await debianImages()).miniflux);

@@ -7,9 +7,15 @@ import { debianImages } from '#test/lan/lab/debian-images.ts';
 export interface BadUpdate {
   readonly engine: string;
   readonly failure: string;
-  /** The new version had migrated, and the old one then served the old schema, with no command. */
+  /**
+   * Whether the update was rolled back automatically: after the new version's migration, the old version served the old
+   * schema again.
+   */
   readonly isUndone: boolean;
-  /** From the new version's first exit until the next acknowledged write. */
+  /**
+   * The time from the new version's first exit until the next acknowledged write; null for other kinds of failure, or
+   * without a rollback.
+   */
   readonly downMs: number | null;
 }
 
@@ -23,7 +29,10 @@ export interface MeshFigures {
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-/** A round is eight bad updates: two for each engine on each mesh. The last one of each app includes a power cut. */
+/**
+ * Runs the update benchmark. A round is eight bad updates: two for each database on each mesh. Each app's last update
+ * includes a power cut.
+ */
 export async function run({ brief, rounds, nodes }: SuiteOptions): Promise<SuiteResult> {
   await debianImages();
   // The meshes run at the same time, because an update is mostly waiting.

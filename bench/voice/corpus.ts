@@ -1,4 +1,7 @@
-/** What the voice benchmark says. Thresholds are tuned only on `TUNING`; `SCORED` has other node names and sentences. */
+/**
+ * The sentences that the voice benchmark speaks. Thresholds are tuned only on `TUNING`; `SCORED` has other node names
+ * and sentences.
+ */
 
 export interface Corpus {
   readonly nodes: readonly string[];

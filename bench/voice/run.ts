@@ -49,7 +49,7 @@ type Row = readonly [measure: string, robonet: string, peer: string];
 const share = (results: readonly boolean[]): string => `${results.filter(Boolean).length} of ${results.length}`;
 const voiceAt = (index: number): string => VOICES[index % VOICES.length] ?? '';
 
-/** `--brief` runs the tuning clips instead of the scored ones. */
+/** Measures the accuracy of speech recognition. `--brief` runs the tuning clips instead of the scored clips. */
 export function runAccuracy(options: SuiteOptions): Promise<SuiteResult> {
   const { brief } = options;
   return measure(options, async (setting) => {
@@ -94,7 +94,10 @@ async function measure(
   }
 }
 
-/** A command is right if it is acted on at once, without a question, and has the plan of the typed request. */
+/**
+ * Scores the spoken commands under one condition. A command is right if it is acted on at once, without a question, and
+ * has the plan of the typed request.
+ */
 async function commands(setting: Setting, name: string, manner: Manner, offset: number, voices: number): Promise<Row> {
   const ours: boolean[] = [];
   const theirs: boolean[] = [];
@@ -140,7 +143,10 @@ async function humanChallenges(setting: Setting): Promise<Row> {
   return ['Challenges accepted, human speaker, 20 dB', share(ours), share(theirs)];
 }
 
-/** Each clip is tried as if the talk key had been pressed, and as background sound. */
+/**
+ * Counts how often unrelated speech and music are taken as a request. Each clip is tried as if the talk key had been
+ * pressed, and as background sound.
+ */
 async function unrelatedSpeech(setting: Setting, isTuning: boolean): Promise<Row[]> {
   const { phrasebook, settings } = setting.surroundings;
   const prompts = readdirSync(PROMPTS).filter((file) => file.endsWith('.g722'));
@@ -202,7 +208,7 @@ async function wakePhrase(setting: Setting, isTuning: boolean): Promise<Row> {
   return ['Wake phrase heard, clean', share(results), '-'];
 }
 
-/** From a complete recording to the finished audio of the answer. */
+/** Measures the time from a complete recording to the finished audio of the answer. */
 async function latency({ agent, folder, corpus }: Setting): Promise<Row> {
   const input = join(folder, 'in.wav');
   const out = join(folder, 'out.wav');
@@ -228,7 +234,10 @@ async function hear({ agent, surroundings }: Setting, samples: Int16Array, gramm
     : { text: '', confidence: 0, prefixConfidence: 0 };
 }
 
-/** The plan id or the command that the dialogue acts on. Undefined if it asks or refuses instead. */
+/**
+ * Returns the plan id or the command that the dialogue acts on for a transcript. Undefined if it asks a question or
+ * refuses instead.
+ */
 async function meaningOf(
   { agent, surroundings }: Setting,
   decoded: Omit<Transcript, 'prefixConfidence'>,
@@ -249,7 +258,9 @@ async function meaningOf(
   return plan.kind === 'plan' ? plan.id : undefined;
 }
 
-/** pocketsphinx with its default settings on the whole clip. It never rejects anything. */
+/**
+ * Transcribes a whole clip with pocketsphinx alone, at its default settings, for comparison. It never rejects a clip.
+ */
 async function peer({ folder }: Setting, samples: Int16Array, grammar: Grammar): Promise<string> {
   writeFileSync(join(folder, 'clip.wav'), encodeWav(samples));
   writeFileSync(join(folder, 'grammar'), toJsgf(grammar));

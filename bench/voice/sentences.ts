@@ -1,4 +1,7 @@
-/** Freely worded speech, and speech that must offer no change. The engine and the dialogue are the product's; the mesh has only names. */
+/**
+ * Scores the recognition of freely worded speech, and of speech that must not lead to a change. It uses the real speech
+ * engine and dialogue, with a mesh that consists only of names.
+ */
 import { features } from '#agent/features.ts';
 import { loadNames } from '#agent/features/interfaces/language/live-names.ts';
 import { loadVocabularies } from '#agent/features/interfaces/language/planner.ts';
@@ -39,7 +42,7 @@ export async function loadPhrasebook(): Promise<Phrasebook> {
   );
 }
 
-/** As after a key press. The voices take turns. */
+/** Synthesises a text and transcribes it, as after a press of the talk key. `index` selects the voice. */
 export async function hear(text: string, index: number, grammar: Grammar): Promise<Transcript> {
   const [utterance] = utterancesOf(
     speak(text, { voice: VOICES[index % VOICES.length] ?? '' }),
@@ -49,7 +52,10 @@ export async function hear(text: string, index: number, grammar: Grammar): Promi
   return recognize(utterance.samples, grammar, 'en', new AbortController().signal);
 }
 
-/** The free decoding can only confirm a change or rule it out, so it is left out unless a confirmed one would be offered. */
+/**
+ * Like `hear`, but faster. Decoding without the grammar can only confirm or rule out a change, so it is skipped unless
+ * a change would be offered.
+ */
 export async function hearIfOrder(text: string, index: number, phrasebook: Phrasebook): Promise<Transcript> {
   const grammar = phrasebook.directGrammar();
   const heard = await hear(text, index, { ...grammar, words: undefined });
@@ -58,7 +64,7 @@ export async function hearIfOrder(text: string, index: number, phrasebook: Phras
     : heard;
 }
 
-/** What the dialogue acts on, or the choices that it asks about. */
+/** Returns the requests that the dialogue acts on for a transcript or, if `isAsked`, the choices that it offers. */
 export async function meaningsOf(
   decoded: Transcript,
   phrasebook: Phrasebook,
@@ -93,7 +99,7 @@ export async function meaningsOf(
   return { isAsked: pending !== null, meanings: (await Promise.all(requests.map(meaningOf))).flat() };
 }
 
-/** As `language.plan` reads it, which refuses what needs a terminal. */
+/** Parses a sentence as `language.plan` does, which refuses a command that needs a terminal. */
 async function readSpoken(sentence: string): Promise<Reading> {
   const reading = withoutTerminal(await readOnNamedMesh(sentence));
   const needsTerminal = reading.kind === 'graph' && reading.intent?.command !== undefined;
@@ -120,7 +126,7 @@ async function meaningOf(request: Request): Promise<Meaning[]> {
   );
 }
 
-/** `--brief` takes every tenth sentence. */
+/** Runs the benchmark of spoken sentences. `--brief` takes every tenth sentence. */
 export async function run({ brief, say }: SuiteOptions): Promise<SuiteResult> {
   const phrasebook = await loadPhrasebook();
   const sentencesOf = (set: string): ReturnType<typeof blindSentences> =>

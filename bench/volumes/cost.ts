@@ -34,7 +34,7 @@ async function totalsOf(host: Host): Promise<Usage> {
   const script = `sync -f ${DISK}; journalctl -q | wc -l; cat /sys/block/$(basename $(findmnt -no SOURCE ${DISK} | head -1))/stat`;
   const [journalLines = 0, ...device] = (await host.check(['sh', '-ec', script])).trim().split(/\s+/).map(Number);
   const processes = await host.processes();
-  // With the time of children that have ended. systemd is their last parent.
+  // The CPU time includes that of ended children, which finally accrues to systemd.
   const stats = [host.path('/proc/1/stat'), ...processes.map(({ pid }) => `/proc/${pid}/stat`)].map((path) => {
     try {
       return readFileSync(path, 'utf8');

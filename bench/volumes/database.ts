@@ -14,13 +14,19 @@ const CONNECT_MS = 300;
 export interface Engine {
   readonly name: string;
   readonly port: number;
-  /** What follows `robonet service run NAME`. */
+  /** Returns the arguments that follow `robonet service run NAME` to start this database. */
   readonly words: (volumeOptions: string) => readonly string[];
-  /** Begins each session, and prints nothing. SQLite opens its files only then, so a health check's connection writes nothing. */
+  /**
+   * The SQL that begins each session and prints nothing. SQLite opens its files only then, so a health check's
+   * connection writes nothing.
+   */
   readonly prelude: string;
-  /** The time for that. While a container starts, Podman accepts connections to its port and never answers them. */
+  /**
+   * The timeout for the response to `prelude`. While a container starts, Podman accepts connections to its port and
+   * never answers them.
+   */
   readonly greetingMs: number;
-  /** Prints `ok` for an intact database. */
+  /** The SQL that prints `ok` if the database is intact. */
   readonly check: string;
 }
 
@@ -88,7 +94,7 @@ class Session {
     return session;
   }
 
-  /** The server ends the session at the first error. */
+  /** Runs SQL and returns its rows. Throws on a timeout or an SQL error, at which the server closes the connection. */
   async query(sql: string, timeoutMs = RESPONSE_MS): Promise<string[]> {
     const timer = setTimeout(() => this.close(), timeoutMs);
     this.#socket.write(`${sql}\nselect 'end';\n`);
@@ -114,7 +120,7 @@ export async function query(engine: Engine, host: Host, sql: string): Promise<st
   return session.query(sql, 600_000).finally(() => session.close());
 }
 
-/** Times are by the wall clock, which all hosts share. */
+/** An acknowledged commit. Its times are milliseconds on the wall clock, which all hosts share. */
 export interface Commit {
   readonly id: number;
   readonly host: Host;
@@ -122,14 +128,14 @@ export interface Commit {
   readonly acknowledgedAt: number;
 }
 
-/** A text of that row, which can be found in the database's files. */
+/** Returns the text stored in the row with this id, which can be searched for in the database's files. */
 export const noteOf = (id: number): string => `commit-${id}-of-the-benchmark`;
 
 let nextId = 1;
 
-/** Tries ten commits a second on every host, so that it would notice a second writer. */
+/** A database client that tries ten commits a second on every host, so that it would notice a second writer. */
 export class Client {
-  /** In the order of their acknowledgements. */
+  /** The acknowledged commits, in the order of their acknowledgements. */
   readonly commits: Commit[] = [];
   #isStopped = false;
   readonly #loops: readonly Promise<void>[];

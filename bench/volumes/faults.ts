@@ -25,10 +25,13 @@ const KEPT_WITHIN_MS = 30_000;
 interface Database {
   readonly service: string;
   readonly engine: Engine;
-  /** The commits that it held after the last fault, and the times of the losses that were reported until then. */
+  /**
+   * The commits that the database held after the last fault. `reported` has the start times of the losses reported
+   * until then.
+   */
   held: readonly Commit[];
   reported: readonly number[];
-  /** Before the present fault. */
+  /** The volume's epoch before the current fault. */
   epoch: number;
 }
 
@@ -96,7 +99,10 @@ async function eventsOf({ lab }: Stage): Promise<string> {
   return (await Promise.all(lab.hosts.filter(({ isOn }) => isOn).map(on))).join('');
 }
 
-/** Brings the databases onto one node. */
+/**
+ * Moves all databases onto one node that fits the fault's target. Returns that holder, and the node that will get the
+ * fault.
+ */
 async function gather(
   stage: Stage,
   databases: readonly Database[],
@@ -118,7 +124,7 @@ async function gather(
   return { holder, victim: target === 'holder' ? holder : leader };
 }
 
-/** Returns what ends the fault. */
+/** Injects a fault into a host, and returns a function that ends the fault. */
 async function inject({ lab }: Stage, kind: Fault['kind'], host: Host): Promise<() => Promise<unknown>> {
   if (kind === 'power cut') return host.powerCut().then(() => () => host.powerOn());
   if (kind === 'partition') {
@@ -130,7 +136,10 @@ async function inject({ lab }: Stage, kind: Fault['kind'], host: Host): Promise<
   return () => host.run(['systemctl', 'kill', '--signal=CONT', 'robonet']);
 }
 
-/** The clients can reach the holder in a partition too, and keep trying it after its return. */
+/**
+ * Injects a fault into `victim` while clients write, and returns its effect on each database. The clients can reach the
+ * holder in a partition too, and keep trying it after its return.
+ */
 async function suffer(
   stage: Stage,
   databases: readonly Database[],
@@ -219,7 +228,7 @@ function epochOn(holder: Host, service: string): number {
   return Math.max(...lives.map((path) => Number(path.split('-').at(-1))));
 }
 
-/** Whether a snapshot of unreplicated changes on its node has that commit. */
+/** Whether a lost commit is still in a snapshot of unreplicated changes on the node that acknowledged it. */
 function isKept(service: string, { id, host }: Commit): Promise<boolean> {
   const look = async (): Promise<boolean> => {
     const paths = globSync(`${service}.*/snapshots/*-unreplicated`, { cwd: host.path(POOL) }).sort((a, b) =>

@@ -1,11 +1,17 @@
 /** What the scripts inside the lab report. */
 export interface Fault {
   readonly kind: 'frozen agent' | 'partition' | 'power cut';
-  /** It ends at a random moment around the end of the lease. Otherwise it ends after the failover. */
+  /** Whether the fault ends at a random moment around the lease's expiry, instead of after the failover. */
   readonly isBrief: boolean;
-  /** The node that meets it: whichever holds the databases, or the leader in one of these roles. */
+  /**
+   * The node that gets the fault: whichever holds the databases, or the mesh's leader while it is their holder or a
+   * standby.
+   */
   readonly target: 'holder' | 'leading holder' | 'leading standby';
-  /** A standby has just returned, so the holder still renews its lease through the quorum. */
+  /**
+   * Whether the fault comes just after a standby has returned, while the holder still renews its lease through the
+   * quorum.
+   */
   readonly isSoon: boolean;
 }
 
@@ -16,22 +22,28 @@ export type Violation = (typeof VIOLATIONS)[number];
 export interface Effect {
   readonly engine: string;
   readonly failovers: number;
-  /** From the fault until the first commit on another node. Null if the holder stayed. */
+  /** The time from the fault until the first commit on another node; null if the holder stayed. */
   readonly downMs: number | null;
   /** The longest time without a commit. */
   readonly pauseMs: number;
-  /** From the first lost commit to the last, the part of that after the fault, and the bound that `status` states. */
+  /**
+   * The time from the first lost commit to the last. `lostAfterMs` is the part after the fault, and `statedMs` the
+   * bound that `status` reports.
+   */
   readonly lostMs: number;
   readonly lostAfterMs: number;
   readonly statedMs: number;
   readonly violations: readonly Violation[];
 }
 
-/** `load` is the machine's load average. `failure` says why the databases did not recover. */
+/**
+ * A fault with its effects. `load` is the machine's load average, and `failure` is the error if the databases did not
+ * recover.
+ */
 export type Outcome = Fault & { readonly load: number; readonly effects: readonly Effect[]; readonly failure?: string };
 
 export interface SizeFigures {
-  /** In MB. */
+  /** The size of the small database and, below, of the large database, in MB. */
   readonly small: number;
   readonly large: number;
   readonly pausesMs: readonly number[];
@@ -39,24 +51,24 @@ export interface SizeFigures {
   readonly largeMs: number;
 }
 
-/** Transactions per second. */
+/** pgbench's transactions per second in each round, on a plain folder and on a replicated volume. */
 export type PgbenchFigures = Readonly<Record<'plain' | 'replicated', readonly number[]>>;
 
 export interface Usage {
-  /** To the data disk. */
+  /** The bytes written to the data disk. */
   readonly writtenBytes: number;
   readonly journalLines: number;
-  /** Of the whole node. */
+  /** The CPU time of the whole node. */
   readonly cpuMs: number;
-  /** Resident, of the agent and the fence. */
+  /** The resident memory of the agent and the fencing process. */
   readonly memoryBytes: number;
 }
 
 export interface CostFigures {
   readonly periodMs: number;
-  /** In the busy period, on the plain folder and on the volume. */
+  /** The number of commits in the busy period: on the plain folder, then on the volume. */
   readonly commits: readonly number[];
-  /** With a plain folder, on the holder, and on the standby. */
+  /** The usage in the busy period of three nodes: the node with a plain folder, the holder, and the standby. */
   readonly busy: readonly Usage[];
   readonly idle: readonly Usage[];
 }
@@ -65,10 +77,10 @@ export interface FullDiskFigures {
   readonly nodes: number;
   /** Where the runaway app writes. */
   readonly place: string;
-  /** The other app's writes. */
+  /** The number of successful writes of the well-behaved app. `failed` counts its failed writes. */
   readonly written: number;
   readonly failed: number;
   readonly hasMoved: boolean;
-  /** On the fullest disk, after the stop. */
+  /** The free space on the fullest disk, after the runaway app was stopped. */
   readonly leftBytes: number;
 }

@@ -38,7 +38,10 @@ await Stage.run(['a', 'b'], 'machine', async (stage) => {
   return { robonet: median(rates.robonet), ssh: median(rates.ssh) };
 });
 
-/** Until the standby has everything that was written before the call, including the wait for the next snapshot. */
+/**
+ * Returns the time until the standby has everything that was written before the call, including the wait for the next
+ * snapshot.
+ */
 async function replicationMs(stage: Stage): Promise<number> {
   const changedAt = performance.now();
   const hasChange = async (): Promise<boolean> => {

@@ -9,7 +9,7 @@ const IMAGE = 'localhost/tiny:1';
 const FREE_MEGABYTES = 1_300;
 const AFTERMATH_MS = 15_000;
 const FILES = { volume: '/data/app.log', 'host path': '/host/app.log', container: '/app.log' };
-/** As process 1 it ignores SIGTERM. */
+/** A script that writes 10 MB/s without end to the file named in /go. As process 1, it ignores SIGTERM. */
 const HOG = `until [ -s /go ]; do sleep 1; done; read file </go
 while :; do sleep 0.5 & busybox dd if=/dev/zero bs=1000000 count=5 >>$$file 2>/dev/null; wait; done`;
 const WRITER = `while sleep 0.2; do

@@ -20,9 +20,12 @@ import { measureLitestream } from './litestream.ts';
 import { readOutcomes } from './outcomes.ts';
 
 const FAULTS = 100;
-/** Each has its own mesh. They run at the same time, because a fault is mostly waiting. */
+/** The databases under test, each in its own mesh. They run at the same time, because a fault is mostly waiting. */
 const SERVICES = ['pg', 'lite'];
-/** A standby applies its log within two minutes, and btrfs tells the disk about freed blocks two minutes later. */
+/**
+ * The wait before idle writes are measured. A standby applies its log within two minutes, and btrfs discards freed
+ * blocks two minutes later.
+ */
 const SETTLING_SECONDS = 300;
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
@@ -58,7 +61,10 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
   };
 }
 
-/** A run that was interrupted continues, if the executable is the same. */
+/**
+ * Injects mixed faults into databases on replicated volumes, and counts the violations. An interrupted run continues,
+ * if the executable is the same.
+ */
 export async function runFaults({ brief }: SuiteOptions): Promise<SuiteResult> {
   const count = brief ? 3 : FAULTS;
   const file = join(DIST, `volume-faults-${hash('sha256', readFileSync(robonetProgram())).slice(0, 12)}.jsonl`);

@@ -24,7 +24,7 @@ await Stage.run(['a', 'b'], 'machine', async (stage): Promise<SizeFigures> => {
   await create(stage, smaller);
   const pausesMs = await move(stage);
   await create(stage, larger);
-  // Both must have the same holder.
+  // Both databases must have the same holder.
   await stage.move('db', (await stage.holderOf('large')).name);
   await stage.until('db answers', async () => query(SQLITE, await stage.holderOf('db'), ''));
   const samples: (readonly [number, number])[] = [];
@@ -32,7 +32,7 @@ await Stage.run(['a', 'b'], 'machine', async (stage): Promise<SizeFigures> => {
     samples.push([await replicate(stage, smaller), await replicate(stage, larger)]);
     say(`replicated in ${samples.at(-1)?.map(Math.round).join(' and ')} ms`);
   }
-  // The first also deletes the snapshots that were taken while the databases grew.
+  // Drop the first sample, which includes deleting the snapshots that were taken while the databases grew.
   samples.shift();
   return {
     small,
@@ -54,7 +54,10 @@ async function create(stage: Stage, { service, engine, megabytes }: Database): P
   say('the standby has them');
 }
 
-/** The time between the last commit on one node and the first on the other. */
+/**
+ * Moves the database between two nodes several times. Returns, for each move, the time from the last commit on the old
+ * node to the first on the new.
+ */
 async function move(stage: Stage): Promise<number[]> {
   const client = new Client(SQLITE, [stage.host('a'), stage.host('b')]);
   const pausesMs: number[] = [];
@@ -80,7 +83,10 @@ async function move(stage: Stage): Promise<number[]> {
   return pausesMs;
 }
 
-/** From the start of a snapshot until the standby has it, which is the copy's age at that moment. The wait for the next round does not count. */
+/**
+ * Changes 1 MB of a database, and returns the time from the start of the snapshot until the standby has it. The wait
+ * for the next snapshot does not count.
+ */
 async function replicate(stage: Stage, { service, engine, megabytes }: Database): Promise<number> {
   const ids = Array.from({ length: ROWS_PER_MB }, (_, index) => (index + 1) * megabytes).join();
   await query(

@@ -16,7 +16,10 @@ import { type Engine, query, SQLITE } from './database.ts';
 export const DISK = '/mnt/disk';
 const WAIT_MS_MAX = 240_000;
 
-/** `machine`: a folder on this machine's disk. `counted`: an ext4 of its own, whose writes can be counted. `memory`: the lab's tmpfs. */
+/**
+ * The kind of data disk that the nodes get. `machine`: a folder on this machine's disk. `counted`: a separate ext4,
+ * whose writes can be counted. `memory`: the lab's tmpfs.
+ */
 type Disks = 'counted' | 'machine' | 'memory';
 
 export const say = (text: string): void =>
@@ -31,7 +34,7 @@ export class Stage {
     this.lab = lab;
   }
 
-  /** Prints what `measure` returns. The node `a` takes the commands. */
+  /** Starts a mesh of these nodes, runs `measure`, and prints its result as JSON. Commands run on the node `a`. */
   static async run(
     names: readonly ['a', ...string[]],
     disks: Disks,
@@ -92,7 +95,10 @@ export class Stage {
     say('the image is stored');
   }
 
-  /** Resolves once it has the table `commits`, with the row 0. On one node, its volume is a plain folder. */
+  /**
+   * Starts a database on these nodes. Resolves once it has the table `commits` with the row 0, and its standbys. On a
+   * single node, its volume is a plain folder.
+   */
   async startDatabase(service: string, engine: Engine, names: readonly string[]): Promise<void> {
     const words = [
       'robonet',

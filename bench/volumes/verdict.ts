@@ -1,17 +1,20 @@
-/** Compares what a client was told during a fault with what the database holds after it. Pure. */
+/** Compares the commits that were acknowledged during a fault with what the database holds after it. Pure. */
 import type { LostWrites } from '#agent/features/deploy/volumes/records.ts';
 import type { Commit } from './database.ts';
 import type { Violation } from './figures.ts';
 
 export interface Evidence {
-  /** The commits that the database held before, and those acknowledged since, in that order. */
+  /** The commits that the database held before the fault. `commits` has those acknowledged since. */
   readonly earlier: readonly Commit[];
   readonly commits: readonly Commit[];
   readonly rows: ReadonlySet<number>;
   readonly isIntact: boolean;
-  /** The failovers that `status` has reported since. An overloaded machine can add one to that of the fault. */
+  /**
+   * The failovers with lost writes that `status` has reported since the fault. An overloaded machine can cause an extra
+   * failover.
+   */
   readonly losses: readonly LostWrites[];
-  /** Further failovers, which lost nothing. */
+  /** The number of further failovers, which lost nothing. */
   readonly lossless?: number;
 }
 

@@ -1,11 +1,11 @@
 /**
- * The message every system carries: one structured object whose JSON text is about the wanted number of bytes, in 500
- * differing copies, so that no codec profits from a cached string. What grows with the size is a list of records, as it
- * is between machines; a single long text would measure memcpy. Deterministic: the same objects in every process.
+ * The message that every system in the wire benchmark carries: an object whose JSON has about the wanted size, in 500
+ * variants, so that no codec profits from a cached string. Larger sizes add records, as in real traffic; a single long
+ * text would only measure memcpy. Every process generates the same objects.
  */
 import { createRng } from '#core/random/random.ts';
 
-/** One line of what grows. */
+/** One sensor reading. Larger payloads hold more of these. */
 export interface Reading {
   readonly at: number;
   readonly sensor: string;
@@ -23,11 +23,14 @@ export interface Payload {
 }
 
 export const PAYLOAD_VARIANTS = 500;
-/** Text beside the readings; what is left of small sizes is text as well. */
+/** The longest filler text, which takes the space that is too small for another reading. */
 const TEXT_BYTES_MAX = 64;
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-/** 500 objects of about `bytes` bytes of JSON each. Make them before measuring: 16 KiB of them is a quarter of a second of work. */
+/**
+ * Returns 500 objects of about `bytes` bytes of JSON each. Call it before measuring, because at 16 KiB it takes a
+ * quarter of a second.
+ */
 export function payloads(bytes: number): readonly Payload[] {
   const rng = createRng(`payload/${String(bytes)}`);
   return Array.from({ length: PAYLOAD_VARIANTS }, (_, index) => {

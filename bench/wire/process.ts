@@ -8,7 +8,9 @@ import { type Payload, payloads } from './payload.ts';
 import type { ClientHandle } from './system.ts';
 import { systems } from './systems.ts';
 
-/** What one measured phase gives; times in milliseconds, CPU in microseconds of user and system time. */
+/**
+ * The result of one measured phase. Times are in milliseconds, and `cpuUs` is user plus system time in microseconds.
+ */
 export interface Phase {
   readonly calls: number;
   readonly wallMs: number;
@@ -51,14 +53,14 @@ if (role === 'server') {
 }
 
 async function measure(client: ClientHandle, wanted: Measure): Promise<Phase> {
-  // Made before the clocks start, and collected: what the harness itself costs is nobody's message.
+  // Build and cache the payloads before the clocks start, so that their cost is not measured.
   const objects = made.get(wanted.bytes) ?? payloads(wanted.bytes);
   made.set(wanted.bytes, objects);
   if (wanted.warmUpMs > 0) await drive(client, objects, wanted.inFlight, wanted.warmUpMs);
   return drive(client, objects, wanted.inFlight, wanted.measureMs);
 }
 
-/** Closed loop: `inFlight` callers, each starting its next call when the last one is answered. */
+/** Runs a closed loop for `forMs`: each of `inFlight` callers starts its next call when its last is answered. */
 async function drive(
   client: ClientHandle,
   objects: readonly Payload[],
@@ -97,14 +99,16 @@ async function drive(
   };
 }
 
-/** CPU of this process and of the broker it started, if any. */
+/** Returns the CPU time of this process and of the broker that it started, if any, in microseconds. */
 function cpuOf(serverAddress: unknown): number {
   const own = process.cpuUsage();
   const { brokerPid } = serverAddress as { brokerPid?: number };
   return own.user + own.system + (brokerPid === undefined ? 0 : brokerCpuUs(brokerPid));
 }
 
-/** utime + stime of /proc/PID/stat, in ticks of 10 ms (proc(5)). */
+/**
+ * Returns a process's user and system CPU time in microseconds. /proc/PID/stat counts it in ticks of 10 ms (proc(5)).
+ */
 function brokerCpuUs(pid: number): number {
   const fields =
     readFileSync(`/proc/${String(pid)}/stat`, 'latin1')

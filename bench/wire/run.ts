@@ -1,6 +1,6 @@
 /**
- * Wire benchmark: requests per second, CPU per request and latency of a request with its answer between two processes,
- * every system in the same run, interleaved round by round; medians and ratios (docs: performance goals in docs/reference/benchmarks.md).
+ * The wire benchmark: measures the rate, CPU time and latency of requests between two processes. All systems run
+ * interleaved in the same run, and it reports medians and ratios. docs/reference/benchmarks.md has the goals.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,9 +24,9 @@ export interface WireRow {
 }
 
 export interface WireOptions {
-  /** Only roboNet and HTTP/JSON, with 256 bytes. */
+  /** Whether to measure only roboNet and HTTP/JSON, with 256 bytes. */
   readonly isBrief: boolean;
-  /** A checkout whose roboNet takes the place of the peers. */
+  /** The path of another roboNet checkout, to compare with instead of the other systems. */
   readonly beside?: string | undefined;
   readonly rounds: number;
   readonly warmUpMs: number;
@@ -45,10 +45,13 @@ interface Running {
 type Sample = Phase & { readonly totalCpuUs: number };
 
 export const OTHER_BUILD = 'other build';
-/** Two builds differ by less than the machine's speed varies, so they run side by side and take short turns. */
+/**
+ * The number and length of the turns when two builds are compared. They differ by less than the machine's speed varies,
+ * so they take short turns.
+ */
 const BUILD_TURNS = { turns: 10, turnMs: 200 };
 
-/** Payload sizes of the issue at 64 in flight, and 256 B alone in flight. */
+/** The measured cases: four payload sizes with 64 requests in flight, and 256 bytes with a single request. */
 const CASES: readonly Pick<Measure, 'bytes' | 'inFlight'>[] = [
   { bytes: 64, inFlight: 64 },
   { bytes: 256, inFlight: 64 },
@@ -95,7 +98,7 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
   });
 }
 
-/** The contestants of a group are running at the same time. */
+/** Returns the systems to measure, in groups whose processes run at the same time. */
 function groupsOf({ isBrief, beside }: WireOptions): readonly (readonly Contestant[])[] {
   if (beside === undefined)
     return systems.filter(({ name }) => !isBrief || /^(HTTP|roboNet)/.test(name)).map((system) => [system]);

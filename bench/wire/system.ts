@@ -5,7 +5,7 @@
 import type { Payload } from './payload.ts';
 
 export interface ServerHandle {
-  /** Passed to the client process as it is (JSON). */
+  /** The server's address, which is passed to the client process as JSON. */
   readonly address: unknown;
   close(): Promise<void>;
 }
@@ -17,11 +17,11 @@ export interface ClientHandle {
 
 export interface WireSystem {
   readonly name: string;
-  /** What the figures of this system include, for the table's footnotes. */
+  /** The protection that this system's figures include, such as `plaintext`. */
   readonly security: string;
-  /** Settings of the engine that the product's own executable has; none where the peer is run as it comes. */
+  /** The V8 flags that the system's own executable has. Absent for a system that runs with Node's defaults. */
   readonly engineFlags?: readonly string[];
-  /** The same for the variables that its service sets. */
+  /** The environment variables that the system's own service sets. */
   readonly environment?: Readonly<Record<string, string>>;
   serve(): Promise<ServerHandle>;
   connect(address: unknown): Promise<ClientHandle>;

@@ -1,13 +1,13 @@
 /** Dispatch beside ssh in a loop and Ansible ad hoc: the same command on the same hosts of a virtual LAN. */
 import { measuredInLab } from '#bench/in-lab.ts';
 
-/** One way to have commands run. */
+/** The result for one way of running commands on hosts. */
 export interface DispatchRow {
-  /** Where. */
+  /** The hosts on which the commands ran, such as `one host` or `all hosts`. */
   readonly what: string;
   readonly how: string;
   readonly commands: number;
-  /** Until all are over, median. */
+  /** The median time until all commands have ended. */
   readonly ms: number;
 }
 
@@ -17,7 +17,7 @@ export interface DispatchOptions {
   readonly say: (line: string) => void;
 }
 
-/** Needs root, Ansible, and the x64 executable in dist/. */
+/** Runs the dispatch benchmark. Needs root, Ansible, and the x64 executable in dist/. */
 export async function runDispatch({ hosts, rounds, say }: DispatchOptions): Promise<readonly DispatchRow[]> {
   say(`dispatch: robonet, ssh and ansible, ${String(hosts)} hosts`);
   return (await measuredInLab('bench/work/inside.ts', String(hosts), String(rounds))) as readonly DispatchRow[];

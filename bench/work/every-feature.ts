@@ -17,14 +17,17 @@ export interface FeatureUse {
 
 interface Mesh {
   readonly socket: string;
-  /** The last member to join, which in a large mesh is a gateway of the object store. */
+  /** The last node to join, which in a large mesh is a gateway of the file store. */
   readonly newest: { readonly name: string; readonly socket: string };
   readonly otherVoterSockets: () => Promise<readonly string[]>;
-  /** Runs before each command. */
+  /** Waits until the mesh is idle. It is called before each command. */
   readonly rest: () => Promise<void>;
 }
 
-/** `folder` takes the commands' files. */
+/**
+ * Runs a command of each everyday feature, and returns each command's time and failure. The commands' files go into
+ * `folder`.
+ */
 export async function useEveryFeature(mesh: Mesh, folder: string): Promise<readonly FeatureUse[]> {
   writeFileSync(join(folder, 'hello.yaml'), WORKFLOW);
   writeFileSync(join(folder, 'numbers'), Array.from({ length: 300_000 }, (_, number) => number).join('\n'));
@@ -41,7 +44,7 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
     'logs --since 1m',
     'alerts',
     'status',
-    // The object store needs other nodes with its key.
+    // The file store needs other nodes that have its key.
     'node verify a1',
     'node verify a2',
     'store put FOLDER/numbers numbers',
@@ -63,7 +66,10 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
   return uses;
 }
 
-/** A mesh that has run for some minutes has promoted further voters, and they must approve some commands. */
+/**
+ * Runs a command, and approves it on the other voters if it requests that. A mesh that has run for some minutes has
+ * promoted further voters.
+ */
 async function runApproved({ socket, otherVoterSockets }: Mesh, words: readonly string[]): Promise<CommandResult> {
   const running = startCommand([robonetProgram(), '--socket', socket, ...words], { timeoutMs: COMMAND_MS_MAX });
   while ((await Promise.race([running.ended, sleep(APPROVAL_POLL_MS)])) === undefined) {

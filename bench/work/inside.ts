@@ -1,6 +1,7 @@
 /**
- * The dispatch benchmark, run inside the lab's namespace: `inside.ts HOSTS ROUNDS`. The same command on the same machines by `robonet run`, by ssh and by Ansible, in turns, from
- * one laptop; each as it is installed, each a program of its own as a person would start it.
+ * The dispatch benchmark, run in the lab: `inside.ts HOSTS ROUNDS`. One laptop runs the same command on the same
+ * machines with `robonet run`, ssh and Ansible in turns. Each has its default settings, and is started as a separate
+ * program, as a person would.
  */
 import { createClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/features/work/tasks/public/task.ts';
@@ -15,10 +16,10 @@ import type { DispatchRow } from './dispatch.ts';
 
 const COMMANDS = 50;
 const AT_ONE_TIME = 16;
-/** What people who care for speed put into their configuration; Ansible does so by itself. */
+/** The ssh options that reuse a connection, as speed-conscious users configure it. Ansible does so by itself. */
 const KEPT = ['-o', 'ControlMaster=auto', '-o', 'ControlPath=/run/ssh-%C', '-o', 'ControlPersist=600'];
 
-/** So many commands in one go, and how often that is measured. */
+/** One way to run a batch of commands, and how many times it is measured. */
 interface Way extends Omit<DispatchRow, 'ms'> {
   readonly times: number;
   readonly run: () => Promise<void>;
@@ -109,7 +110,9 @@ async function measure(laptop: Host, boards: readonly Host[], rounds: number): P
   return ways.map((way) => ({ what: way.what, how: way.how, commands: way.commands, ms: median(took.get(way) ?? []) }));
 }
 
-/** As a program would ask: so many at one time over the local API, each until it is over. */
+/**
+ * Runs the commands through the local API, as a program would, `AT_ONE_TIME` at once, and waits until all have ended.
+ */
 async function atOnce(laptop: Host): Promise<void> {
   const client = createClient(laptop.path('/run/robonet/agent.sock'));
   const order: RunRequest = {

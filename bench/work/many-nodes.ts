@@ -1,4 +1,7 @@
-/** The scatter benchmark, run inside the lab's namespace: `many-nodes.ts NODES ROUNDS`. Agents as built, each with a network of its own; asked over the local API of the first one. */
+/**
+ * The scatter benchmark, run in the lab: `many-nodes.ts NODES ROUNDS`. It starts built agents, each in its own network
+ * namespace, and sends requests for all nodes through the first agent's local API.
+ */
 import type { AgentClient } from '#agent/api/client.ts';
 import { isOver } from '#agent/features/work/tasks/public/task.ts';
 import type { RunAllRequest } from '#agent/features/work/tasks/public/run-all-request.ts';
@@ -70,7 +73,10 @@ try {
   await cluster.stop();
 }
 
-/** A handshake can time out while all agents share this machine's processors. */
+/**
+ * Joins an agent to the mesh, with retries, because a handshake can time out while all agents share this machine's
+ * processors.
+ */
 async function join(port: Port): Promise<void> {
   const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
   const attempt = async (): Promise<boolean> => (await isMember()) || cluster.join(port).then(() => true);
@@ -85,7 +91,10 @@ async function coresInUse(forMs: number): Promise<number> {
   return (processorMs(pids) - before) / (performance.now() - startedAt);
 }
 
-/** All agents share this machine's processors, so each step waits until the work of the last one is done. */
+/**
+ * Waits, for at most `msMax`, until the agents use little CPU. They share this machine's processors, so each step waits
+ * for the previous step's work.
+ */
 async function calm(msMax: number, lookMs: number): Promise<void> {
   for (let waited = 0; waited < msMax; waited += lookMs) if ((await coresInUse(lookMs)) < CALM_CORES) return;
 }

@@ -6,7 +6,7 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const [, , base = '', files = '200', megabytes = '5', rounds = '3'] = process.argv;
 const NAMES = ['a', 'b', 'c'];
-/** For each command: a minute, and two seconds a file. */
+/** The timeout of each command: a minute, plus two seconds per file. */
 const timeoutMs = 60_000 + 2_000 * Number(files);
 const say = (text: string): void =>
   void process.stderr.write(`${(performance.now() / 1_000).toFixed(0).padStart(4)} s  ${text}\n`);
@@ -48,7 +48,7 @@ try {
     }
   process.stdout.write(`${JSON.stringify({ robonet: median(seconds.robonet), parallel: median(seconds.parallel) })}\n`);
 } catch (error) {
-  // Taking the lab down can take long.
+  // Print the error now, because taking the lab down can take long.
   say(String(error));
   throw error;
 } finally {

@@ -4,7 +4,7 @@ import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import { median } from '../statistics.ts';
 
-/** One thing measured. */
+/** One row of the results: what was measured, and its formatted value. */
 export interface WorkRow {
   readonly what: string;
   readonly value: string;
@@ -12,7 +12,7 @@ export interface WorkRow {
 
 const ROUNDS = 200;
 
-/** Nodes of many kinds, none equal to its neighbour. */
+/** Generates the facts of `count` nodes with varied hardware, skills and trust. */
 function meshOf(count: number): readonly NodeFacts[] {
   return Array.from({ length: count }, (_, at) => ({
     aid: `rn1${String(at)}`,

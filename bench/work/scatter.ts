@@ -1,16 +1,16 @@
-/** One question and one command to every node of a large mesh, until the last answer is there. */
+/** Measures a query and a command that are sent to every node of a large mesh, until the last response arrives. */
 import { measuredInLab } from '#bench/in-lab.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 import type { FeatureUse } from './every-feature.ts';
 
-/** One thing asked of all; medians over the rounds. */
+/** The results for one request to all nodes, as medians over the rounds. */
 export interface ScatterRow {
   readonly what: string;
   readonly nodes: number;
-  /** Answers that came; all of them, or the row is worth nothing. */
+  /** The fewest responses in any round. The row is valid only if all nodes responded. */
   readonly answered: number;
   readonly ms: number;
-  /** The slowest round. */
+  /** The time of the slowest round. */
   readonly worstMs: number;
   /** Processor time of all nodes together: they share this machine, which real ones do not. */
   readonly cpuMs: number;
@@ -18,7 +18,7 @@ export interface ScatterRow {
 
 export interface Scatter {
   readonly rows: readonly ScatterRow[];
-  /** Of all agents together. */
+  /** The number of cores that all idle agents use together. */
   readonly idleCores: number;
   readonly uses: readonly FeatureUse[];
 }
@@ -29,7 +29,7 @@ export interface ScatterOptions {
   readonly say: (line: string) => void;
 }
 
-/** Needs root and the x64 executable in dist/. */
+/** Runs the scatter benchmark on a mesh of `nodes` agents. Needs root and the x64 executable in dist/. */
 export async function runScatter({ nodes, rounds, say }: ScatterOptions): Promise<Scatter> {
   say(`scatter: ${String(nodes)} nodes`);
   return (await measuredInLab('bench/work/many-nodes.ts', String(nodes), String(rounds))) as Scatter;

@@ -17,7 +17,10 @@ const TARGET = '/root/large';
 const WITHOUT_AES = 'OPENSSL_ia32cap=~0x200000200000000:~0x60020000000';
 const RUN_MS_MAX = 3_600_000;
 
-/** The service starts an agent with a clean environment, so this one runs in the foreground. */
+/**
+ * Starts an agent that cannot use AES instructions. It runs in the foreground, because the service would clear the
+ * variable.
+ */
 async function startWithoutAes(host: Host): Promise<void> {
   const malloc = Object.entries(MALLOC_ENVIRONMENT).map(([name, value]) => `${name}=${value}`);
   await host.start(['env', ...malloc, WITHOUT_AES, 'robonet', 'agent'], { timeoutMs: RUN_MS_MAX });

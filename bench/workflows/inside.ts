@@ -6,7 +6,7 @@ import { Mesh } from '#bench/pools/mesh.ts';
 const CONCURRENCY = 100;
 
 const [, , rounds = '1', size] = process.argv;
-/** Each run is a chain of empty steps. */
+/** The workloads: how many workflow runs execute at once, each a chain of `steps` empty steps. */
 const LOADS = [
   size === 'brief' ? { runs: 20, steps: 10 } : { runs: 50, steps: 20 },
   { runs: 1, steps: size === 'brief' ? 10 : 50 },
@@ -30,7 +30,7 @@ async function executeChains(runs: number, count: number): Promise<void> {
   await Promise.all(Array.from({ length: runs }, execute));
 }
 
-/** From the first submission until the client has every result. */
+/** Executes the runs, and returns the steps per second from the first submission until the client has every result. */
 async function rate(runs: number, steps: number): Promise<number> {
   const startedAt = performance.now();
   await executeChains(runs, steps);

@@ -3,7 +3,7 @@ import { measuredInLab } from '#bench/in-lab.ts';
 import { median } from '#bench/statistics.ts';
 import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 
-/** `rates` has the steps a second of each round. */
+/** The results for each workload. `rates` has the steps per second of each round. */
 type Figures = readonly { readonly runs: number; readonly steps: number; readonly rates: readonly number[] }[];
 
 export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {

@@ -26,7 +26,10 @@ export const apiMethods: readonly DescribedMethod[] = declared.flat();
 
 type Settings = Pick<z.core.ToJSONSchemaParams, 'io' | 'unrepresentable' | 'override'>;
 
-/** Outputs reuse input schemas, whose limits are no promise about what a newer or older node returns. */
+/**
+ * The JSON Schema keywords that are removed from output schemas. Outputs reuse input schemas, whose limits are no
+ * promise about what a newer or older node returns.
+ */
 const LIMIT_KEYWORDS =
   'minimum maximum exclusiveMinimum exclusiveMaximum minLength maxLength pattern format minItems maxItems propertyNames default readOnly';
 

@@ -1,7 +1,7 @@
 /**
- * Not a contestant: what the platform itself allows. The same bytes over one plain TCP connection, one write per turn of
- * the event loop, a promise per call; no codec (each object is encoded once, before), no crypto, no checks. Whatever runs
- * on Node's sockets and promises stays below this row.
+ * The upper bound for any system on Node's sockets and promises. It echoes the same bytes over one plain TCP
+ * connection, with one write per turn of the event loop and a promise per call. It has no encryption, checks or codec:
+ * each object is encoded only once.
  */
 import { connect, createServer, type Socket } from 'node:net';
 import { assert } from '#core/errors/assert.ts';
@@ -40,7 +40,7 @@ interface Waiting {
   readonly resolve: (payload: Payload) => void;
 }
 
-/** Answers come in the order of the calls, so a queue is all the bookkeeping there is. */
+/** The client of the plain TCP echo. Responses come in the order of the calls, so it needs only a queue. */
 class FloorClient {
   readonly connected: Promise<void>;
   readonly #socket: Socket;

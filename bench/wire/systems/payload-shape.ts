@@ -1,4 +1,7 @@
-/** The benchmark's payload by position, `[id, node, celsius, flags, text, readings]`, as a program on the mesh writes its own shapes. */
+/**
+ * The codec of the benchmark's payload, as the array `[id, node, celsius, flags, text, readings]`. It is written like
+ * the mesh's own codecs.
+ */
 import type { RmpReader } from '#core/msgpack/reader.ts';
 import { readList, type Shape } from '#core/msgpack/shape.ts';
 import type { RmpWriter } from '#core/msgpack/writer.ts';
