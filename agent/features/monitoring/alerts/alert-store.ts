@@ -1,4 +1,7 @@
-/** Alerts, silences and settings in the replicated store. Changes to alerts stay in memory until the store accepts them. */
+/**
+ * Keeps alerts, silences and settings in the key-value store. Changes to alerts stay in memory until the store accepts
+ * them.
+ */
 import type { FeatureStore } from '#agent/platform/store/store.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
 import {
@@ -53,7 +56,7 @@ export class AlertStore {
     return [...this.#unsaved.values()].map(({ alert }) => alert);
   }
 
-  /** Newest first. `overrides` take the place of stored alerts. */
+  /** Returns all alerts, newest first. `overrides` replace the stored alerts with the same id. */
   list(overrides: readonly Alert[] = this.unsaved): readonly Alert[] {
     const all = [...[...this.#stored().alerts.values()].map(({ alert }) => alert), ...overrides];
     return [...new Map(all.map((alert) => [alert.id, alert])).values()].sort((a, b) => b.startedAt - a.startedAt);
@@ -67,15 +70,15 @@ export class AlertStore {
     this.#unsaved.set(alert.id, { alert, revision: this.#entry(alert.id)?.revision ?? 0 });
   }
 
-  /** Brings the local copy up to date. */
+  /** Brings this node's copy of the key-value store up to date, and clears the cache. */
   async sync(): Promise<void> {
     await this.settingsKeys.get('current');
     this.#cache = undefined;
   }
 
   /**
-   * Call when the quorum is back. A node that was merely cut off has raised alerts that nobody received, or that the majority raised too;
-   * those are dropped.
+   * Drops the unsaved new alerts that no receiver got, or that the majority of the mesh raised too. Call it when the
+   * quorum is back, because a node that was merely cut off raises such alerts.
    */
   discardRedundant(): void {
     const stored = [...this.#stored().alerts.values()].map(({ alert }) => alert);
@@ -86,7 +89,10 @@ export class AlertStore {
     }
   }
 
-  /** A change is dropped if another coordinator has changed the alert meanwhile. */
+  /**
+   * Writes the unsaved alerts to the key-value store. A change is dropped if another coordinator has changed that alert
+   * meanwhile.
+   */
   async save(): Promise<void> {
     for (const [id, entry] of [...this.#unsaved]) {
       const { succeeded, revision } = await this.#alertKeys.put(id, entry.alert, { ifRevision: entry.revision });
@@ -98,7 +104,10 @@ export class AlertStore {
     }
   }
 
-  /** Ended silences are kept until there are many, so that a wrong clock does not delete those in force. */
+  /**
+   * Deletes the oldest ended alerts and expired silences beyond their limits. Expired silences are kept until there are
+   * many, so that a wrong clock does not delete those in force.
+   */
   async prune(now: number): Promise<void> {
     const ended = this.list().filter(({ state, pending }) => state !== 'firing' && Object.keys(pending).length === 0);
     for (const { id } of ended.slice(LIMITS.historyMax)) await this.#alertKeys.delete(id);

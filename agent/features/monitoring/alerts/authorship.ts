@@ -1,4 +1,7 @@
-/** Who set the rules and receivers, what they replaced, and what a receiver may therefore do. */
+/**
+ * Tracks who set the alert rules and receivers and which settings they replaced, and decides with whose rights a
+ * receiver delivers.
+ */
 import { advise, remedy } from '#agent/platform/health/remedy.ts';
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -24,18 +27,21 @@ import {
 import { NO_SETTINGS } from './rules.ts';
 
 export const SETTINGS = 'trusted/settings/current';
-/** Written with the settings, in one approved transaction. The approval holds while both keys have the same revision. */
+/**
+ * The store key that approves the receivers' use of secrets. It is written with the settings in one approved
+ * transaction, and is valid while both keys have the same revision.
+ */
 export const APPROVAL = 'approved/receivers';
 const NAME = 'alert rules';
-/** In the history, a silence has this name followed by its id. */
+/** The prefix of a silence's name in the change history; its id follows. */
 const SILENCE = 'silence ';
 const SILENCES = 'trusted/silences/';
-/** `status` shows a silence of everything that has longer to run. */
+/** `status` reports a silence of all alerts if it has more than this time left. */
 const LONG_SILENCE_MS = 7 * DAY;
 const ADOPT = advise`Read \`robonet alerts rules --source\`, then run ${remedy('repairs', 'alerts adopt', ['alerts.adopt', {}], { role: 'admin-key' })}.`;
 
 interface Stored {
-  /** As written, so that fields of a newer agent count for the signature. */
+  /** The stored value, unparsed, so that the signature check also covers fields that a newer agent wrote. */
   readonly raw: Readonly<Record<string, unknown>>;
   readonly settings: AlertSettings;
   readonly author: Author | undefined;
@@ -74,7 +80,10 @@ function storedOf(entry: { readonly value: unknown; readonly revision: number } 
   };
 }
 
-/** Holds the subject of the settings that were in force when this node first ran an agent that asks for approval. */
+/**
+ * Returns the file that holds the digest of the alert settings from before this node's agent required approvals. Those
+ * settings may use secrets without an approval.
+ */
 const inheritedIn = ({ state }: Platform): ReturnType<Platform['state']['file']> =>
   state.file({ name: 'inherited-settings.json' });
 
@@ -83,7 +92,10 @@ function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored
   return author === undefined && inheritedIn(platform).readJson((json) => z.string().parse(json)).value === subject;
 }
 
-/** The platform with which to deliver. Throws if the author's rights have ended, or if nobody approved the receiver's secret. */
+/**
+ * Returns the platform with the rights of the rules' author, for delivering to a receiver. Throws if the author's
+ * rights have ended, or if nobody approved the receiver's secret.
+ */
 export function actingFor(platform: Platform, receiver: Receiver): Platform {
   const stored = storedIn(platform);
   if (hasSecret(receiver) && (stored === undefined || !mayUseSecrets(platform, stored)))
@@ -118,7 +130,10 @@ export class Authorship {
     void loop.run(() => this.#inherit().then(() => this.#observe()));
   }
 
-  /** Resolves with the request if a receiver needs a secret, and so the voters' approval. */
+  /**
+   * Stores new alert settings, signed by `principal`. If a receiver uses a secret, requests the voters' approval
+   * instead and returns the request's ID; otherwise returns null.
+   */
   async apply(settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<string | null> {
     const { store, authority } = this.#platform;
     const stored = toStored(settings);
@@ -138,7 +153,7 @@ export class Authorship {
     });
   }
 
-  /** The settings before the current ones. */
+  /** Returns the alert settings that the current settings replaced. Throws if this node has no record of any. */
   async previous(): Promise<AlertSettings> {
     await this.#platform.store.get(SETTINGS);
     this.#observe();
@@ -249,7 +264,7 @@ export class Authorship {
     const { store, node } = this.#platform;
     const file = inheritedIn(this.#platform);
     if (file.isInUse) return;
-    // Without a quorum, this node's copy has to do.
+    // Without a quorum, fall back to this node's copy of the store.
     if (node.credentials.meshId() !== '' && storedIn(this.#platform) === undefined)
       await store.get(SETTINGS).catch(() => undefined);
     file.writeJson(storedIn(this.#platform)?.subject ?? '');

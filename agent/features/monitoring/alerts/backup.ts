@@ -2,7 +2,10 @@ import type { StateKind } from '#agent/platform/feature.ts';
 import { APPROVAL, secretUsesOf, SETTINGS } from './authorship.ts';
 import { type AlertSettings, alertSettings, fromStored, storedSettings, toStored } from './records.ts';
 
-/** The store has the identities of nodes, and a backup their names. */
+/**
+ * Returns the settings with `change` applied to every node reference. The key-value store refers to nodes by identity,
+ * and a backup by name.
+ */
 function mapNodes(settings: AlertSettings, change: (node: string) => string): AlertSettings {
   return {
     ...settings,

@@ -8,13 +8,19 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export const BLACKOUT_RULE = 'blackout';
-/** A member that has not reported by then counts as having been down. */
+/**
+ * How long after the first node's start to wait for the other nodes. A node that has not reported by then counts as
+ * having been down.
+ */
 const STRAGGLER_MS = 3 * MINUTE;
-/** An orderly stop of all nodes that is shorter than this was a restart. */
+/** An orderly stop of all nodes that is shorter than this counts as a restart, not as a blackout. */
 const RESTART_MS = 10 * MINUTE;
 const SLACK_MS = 5 * SECOND;
 
-/** `keys` has one for the previous run of each node. Any of them identifies the blackout, whichever nodes have reported. */
+/**
+ * Detects from the nodes' reports that all of them were down at once, and returns a summary, or undefined. `keys` has
+ * one key for each node's previous run. Any of them identifies the blackout, whichever nodes have reported.
+ */
 export function findBlackout(
   members: readonly NodeView[],
   checks: ReadonlyMap<string, Check>,
@@ -46,10 +52,11 @@ export function findBlackout(
   const dated = runs.filter(({ aid }) => !misdated.has(aid));
   const lastAt = Math.max(...dated.map(({ at }) => at));
   const now = reports.find(({ aid }) => !misdated.has(aid))?.wall ?? null;
-  // A power cut ends most runs. One node that crashed, or was killed because it stopped too slowly, does not make one.
+  // A power cut ends most runs uncleanly. One node that crashed, or was killed because it stopped too slowly, does not
+  // indicate a power cut.
   const crashed = runs.filter(({ isClean }) => !isClean);
   const isOrderly = 2 * crashed.length <= runs.length;
-  // Each by its own clock, so an offset has no effect.
+  // Each downtime is measured on that node's own clock, so a clock offset has no effect.
   const downtimes = (dated.length > 0 ? dated : runs).map(({ wall, uptimeMs, at }) =>
     wall === null ? 0 : wall - uptimeMs - at,
   );
@@ -69,7 +76,7 @@ export function findBlackout(
   const back = now === null ? `${formatDuration(first.uptimeMs)} ago` : `at ${formatTimestamp(now - first.uptimeMs)}`;
   const after = dated.length === 0 ? '' : ` after ${formatTimestamp(lastAt)}`;
   return {
-    // This node's is last: if it restarts, the next leader no longer sees that key.
+    // This node's key comes last, because the next leader no longer sees it if this node restarts.
     keys: runs
       .toSorted((a, b) => Number(a.node.self) - Number(b.node.self))
       .map(({ aid, at }) => `${aid} ${String(at)}`),

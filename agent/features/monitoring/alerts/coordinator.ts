@@ -26,14 +26,20 @@ export class Coordinator {
   readonly #platform: Platform;
   readonly #store: AlertStore;
   readonly #mesh: MeshWatch;
-  /** By receiver. `at` is infinite while an attempt is under way, so a receiver gets one alert at a time. */
+  /**
+   * The next delivery attempt and the failure count, by receiver key. `at` is infinite while an attempt is under way,
+   * so a receiver gets one alert at a time.
+   */
   readonly #nextAttempt = new Map<
     string,
     { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }
   >();
-  /** By alert id and sequence: when this node first tried to deliver it. Monotonic. */
+  /** When this node first tried to deliver each alert, on the monotonic clock, by alert id and sequence. */
   #firstTried = new Map<string, number>();
-  /** By alert id, sequence and receiver: the deliveries that have failed here, with the e-mail recipients who have it already. */
+  /**
+   * The deliveries that have failed on this node, by alert id, sequence and receiver. Each lists the e-mail recipients
+   * who already have the message.
+   */
   readonly #reached = new Map<string, readonly string[]>();
   #storeFailingSince: number | undefined;
   #blackoutKeys: readonly string[] = [];
@@ -47,7 +53,7 @@ export class Coordinator {
     this.#mesh = mesh;
   }
 
-  /** Resolves after a round that began after this call. */
+  /** Schedules a round of evaluating and delivering alerts. Resolves after a round that began after this call. */
   run(): Promise<void> {
     this.#waiting ??= this.#running.then(async () => {
       this.#waiting = undefined;
@@ -116,7 +122,8 @@ export class Coordinator {
       if (!(await this.#tryStore(() => store.sync()))) return;
       if (this.#role === 'deputy') store.discardRedundant();
     }
-    // A deputy keeps its role through the election that ends an outage, so that it then hands over its alerts.
+    // A node that coordinates without a leader (a deputy) keeps that role through the election that ends an outage, so
+    // that it then hands over its alerts.
     if (mesh.hasLeader || this.#role !== 'deputy') this.#role = role;
     if (role === 'none') mesh.problems.reset();
     else this.#evaluate();
@@ -153,7 +160,10 @@ export class Coordinator {
     this.#blackoutKeys = blackout.keys;
   }
 
-  /** False for a short time while the quorum is in doubt. A full store or a leader that cannot write must not hold back alerts. */
+  /**
+   * Runs a write to the key-value store, and returns whether delivery may proceed. It returns false only for a short
+   * time while the quorum is in doubt, because a full store or a leader that cannot write must not hold back alerts.
+   */
   async #tryStore(action: () => Promise<void>): Promise<boolean> {
     try {
       await action();
@@ -201,7 +211,8 @@ export class Coordinator {
       .flatMap((alert) =>
         Object.keys(alert.pending).map((key) => ({ alert, key, reached: this.#reached.get(`${idOf(alert)} ${key}`) })),
       );
-    // New ones go first and partly delivered ones last, so that a rejected message or recipient does not block the others.
+    // New deliveries go first and partly delivered ones last, so that a rejected message or recipient does not block
+    // the rest.
     const rank = (reached: readonly string[] | undefined): number =>
       reached === undefined ? 0 : reached.length === 0 ? 1 : 2;
     const waiting = new Set(deliveries.map(({ alert, key }) => `${idOf(alert)} ${key}`));
@@ -212,7 +223,8 @@ export class Coordinator {
       if (this.#role === 'deputy' && !unsaved.includes(alert)) continue;
       const receiver = receivers.get(key);
       const attemptAt = this.#nextAttempt.get(key)?.at ?? 0;
-      // The wall clock alone would drop the very alert that says it is wrong.
+      // Check the monotonic clock too: the wall clock alone would drop the very alert which reports that this clock is
+      // wrong.
       const triedMs = mono - (this.#firstTried.get(idOf(alert)) ?? mono);
       const isOverdue =
         triedMs > LIMITS.retryForMs ||

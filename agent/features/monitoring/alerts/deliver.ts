@@ -32,7 +32,10 @@ export async function deliver(
   );
 }
 
-/** The command is an ordinary sandboxed task. */
+/**
+ * Runs a receiver's command as an ordinary sandboxed task, with the alert in `ALERT_*` variables. Throws unless it
+ * exits with 0.
+ */
 async function runCommand(
   { api, members, signal }: Platform,
   receiver: Extract<Receiver, { kind: 'command' }>,

@@ -24,12 +24,18 @@ export interface Observation {
   readonly name: string;
   readonly detail: string;
   readonly plain?: Plain | undefined;
-  /** A subject that the alert does not yet have for this node is news. */
+  /**
+   * The disks or services that are affected on this node. A subject that the alert does not list yet causes a new
+   * notification.
+   */
   readonly subjects?: readonly string[];
   readonly forMs: number;
-  /** Time since `forMs` was measured. */
+  /** The time that has passed since `forMs`, the condition's duration, was measured. */
   readonly ageMs: number;
-  /** Another alert reports its cause, so it starts none. An alert that it has started goes on. */
+  /**
+   * Whether another alert reports the cause of this condition. If so, it starts no alert, but an alert that it has
+   * already started continues.
+   */
   readonly isConsequence?: boolean;
 }
 
@@ -40,14 +46,20 @@ export interface Situation {
   /** The codes of the critical problems. */
   readonly criticalCodes?: readonly string[];
   observe(rule: Rule): readonly Observation[];
-  /** A member without a recent report stays in the alerts that name it. */
+  /**
+   * Whether the rule's condition is unknown on a node, because it has sent no recent report. Such a node stays in the
+   * alerts that name it.
+   */
   isUnknown(rule: Rule, aid: string, subjects?: readonly string[]): boolean;
   newId(): string;
 }
 
 export const receiverKey = (receiver: Receiver): string => hash('sha256', JSON.stringify(receiver)).slice(0, 8);
 
-/** Leaves out paths and arguments, which often hold credentials. Receivers that would share a name are numbered in the order of the file. */
+/**
+ * Returns a receiver's display name: its kind, and its host or program. It omits paths and arguments, which often hold
+ * credentials. Receivers that would share a name are numbered in the order of the file.
+ */
 export function receiverName(receiver: Receiver, { receivers }: Pick<AlertSettings, 'receivers'>): string {
   const plain = (each: Receiver): string =>
     `${each.kind} ${each.kind === 'command' ? (each.command[0] ?? '') : new URL(each.url).host}`;
@@ -73,11 +85,17 @@ export function isSilenced(
   );
 }
 
-/** A blackout stays in `robonet status` until somebody has seen it. */
+/**
+ * Whether an alert can be acknowledged: it is firing, or is an unacknowledged blackout, which stays in `robonet status`
+ * until then.
+ */
 export const canAcknowledge = ({ state, rule, acknowledgedBy }: Alert): boolean =>
   state === 'firing' || (rule === BLACKOUT_RULE && acknowledgedBy === null);
 
-/** Whether the node has acknowledged it without a key since that time, and it would otherwise still show. */
+/**
+ * Whether `node` acknowledged the alert at or after `since` without an operator key, and the alert would still be shown
+ * otherwise.
+ */
 export function isAcknowledgedBy(
   alert: Alert,
   { node, since }: { readonly node: string; readonly since: number },
@@ -156,7 +174,10 @@ export function evaluate(alerts: readonly Alert[], situation: Situation): readon
   });
 }
 
-/** Once one node has also waited for the group, all that are due join together. */
+/**
+ * Returns the nodes that join a rule's alert now. None joins until one has met the condition for the rule's time plus
+ * `groupWaitMs`; then all that have met it for the rule's time join together.
+ */
 function joining(rule: Rule, candidates: readonly Observation[]): readonly Observation[] {
   const due = candidates.filter(({ forMs, isConsequence }) => forMs >= rule.forMs && isConsequence !== true);
   return due.some(({ forMs, ageMs }) => forMs + ageMs >= rule.forMs + LIMITS.groupWaitMs) ? due : [];
@@ -182,7 +203,8 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   if (nodes.length === 0) return resolved(alert, situation);
 
   const summary = summaryOf(rule, nodes, observed);
-  // Other summaries hold figures, whose every change would be written to the store.
+  // Only this rule's summary is kept current. Other summaries hold figures, whose every change would be written to the
+  // store.
   const hasOtherServices = rule.name === 'failed-service' && observed.size > 0 && summary !== alert.summary;
   const plain = plainOf(nodes, observed);
   const isOfMembership = rule.problem === undefined && rule.when === undefined;
@@ -198,7 +220,9 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
     : next;
 }
 
-/** Receivers that were told of an alert also hear of its end, even during a silence. */
+/**
+ * Returns the alert as resolved. If it was ever queued for the receivers, its end is queued too, even during a silence.
+ */
 function resolved({ queuedPlain, ...alert }: Alert, { now, settings }: Situation): Alert {
   // Subjects that a silence has held back must not count as sent.
   const nodes = alert.hasNews ? alert.nodes.map(({ aid, name }) => ({ aid, name })) : alert.nodes;

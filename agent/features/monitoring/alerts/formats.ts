@@ -6,16 +6,16 @@ import type { HttpReceiver } from './records.ts';
 
 const NTFY_PRIORITY = { notice: '3', warning: '4', critical: '5' } as const;
 const NTFY_TAG = { firing: 'warning', resolved: 'white_check_mark', notification: 'bell' } as const;
-/** Gotify's Android app makes a sound from 4 and shows a pop-up from 8. */
+/** Gotify's priority for each severity. Its Android app makes a sound from 4 and shows a pop-up from 8. */
 const GOTIFY_PRIORITY = { notice: 3, warning: 5, critical: 8 } as const;
 const DISCORD_CHARACTERS_MAX = 2000;
 const DISCORD_SUPPRESS_EMBEDS = 4;
 const SLACK_CHARACTERS_MAX = 4000;
 const TELEGRAM_CHARACTERS_MAX = 4096;
-/** ntfy turns a message above 4,096 bytes into an attachment. */
+/** The longest ntfy message. ntfy turns a message above 4,096 bytes into an attachment. */
 const NTFY_CHARACTERS_MAX = 1365;
 
-/** The body repeats a headline that is cut. */
+/** The longest title of a message. A truncated headline is repeated in full in the body. */
 const TITLE_CHARACTERS_MAX = 150;
 
 export interface Message {
@@ -36,7 +36,7 @@ export const deliveryIdOf = ({ id, sequence }: AlertView): string => `${id}-${St
 const ruleLineOf = ({ mesh, alert }: Message): string =>
   `${mesh}: ${alert.rule}${alert.state === 'notification' ? '' : ` ${alert.state}`}`;
 
-/** In the sending node's time zone, which is named because the reader's may differ. */
+/** Rewrites the times in a text in the sending node's time zone. The zone is named, because the reader's may differ. */
 const inLocalTime = (text: string): string =>
   withLocalTimes(text, (at) =>
     new Date(at).toLocaleString('en', { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' }),
@@ -86,7 +86,7 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
       };
     case 'discord':
       append(token);
-      // Without it Discord reports success before it has saved the message.
+      // Without `wait`, Discord reports success before it has saved the message.
       url.searchParams.set('wait', 'true');
       return json({
         content: cut(text.replace(/[\\*_~`|<>#[\]]/g, '\\$&'), DISCORD_CHARACTERS_MAX),

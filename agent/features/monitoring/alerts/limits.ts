@@ -2,46 +2,55 @@
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 export const ALERT_LIMITS = {
-  /** Custom rules. */
+  /** The most custom alert rules. */
   rulesMax: 50,
-  /** Receivers of all kinds. */
+  /** The most receivers, of all kinds together. */
   receiversMax: 10,
-  /** Size of the rules file. */
+  /** The largest rules file. */
   fileBytesMax: 16 * 1024,
   /** Time between evaluations on the coordinator. */
   evaluateMs: 5 * SECOND,
-  /** An alert waits this long for other nodes that cross the same threshold. */
+  /** How long a new alert waits for other nodes to cross the same threshold. */
   groupWaitMs: 12 * SECOND,
-  /** A node counts as offline from its last answer, but from at most this long before that was noticed. */
+  /**
+   * The longest time by which the start of a node's outage is backdated, from when it was noticed to the node's last
+   * response.
+   */
   detectionMsMax: 30 * SECOND,
-  /** Once a node has been offline this long, its failed services count as recovered if they serve elsewhere. */
+  /** How long a node must be offline before its failed services count as recovered, if they run elsewhere. */
   failoverMs: 2 * MINUTE,
-  /** Disks or services that one alert tells apart on a node. */
+  /** The most disks or services that one alert tracks separately on a node. */
   subjectsMax: 20,
-  /** A node's report counts for this long. */
+  /** How long a node's report of exceeded thresholds stays valid. */
   reportValidMs: 35 * SECOND,
-  /** The coordinator asks each member for its problems this often, and whenever a member announces a change. */
+  /**
+   * The time between the coordinator's requests for each node's problems. It also requests them when a node announces a
+   * change.
+   */
   recheckMs: 5 * MINUTE,
-  /** The same for a remote device, which also repeats an unchanged report only this often. */
+  /**
+   * The time between the coordinator's requests for a remote device's problems, and between that device's repeats of an
+   * unchanged report.
+   */
   remoteReportMs: 15 * MINUTE,
-  /** Alerts are sent without being stored once the store has failed for this long. */
+  /** How long writes to the key-value store must fail before alerts are sent without being stored. */
   unstoredMs: 20 * SECOND,
-  /** Members that take turns to send what the coordinator cannot. */
+  /** The most nodes that take turns to send an alert that the coordinator cannot deliver. */
   relaysMax: 4,
   /** Time between requests to the heartbeat URL. */
   heartbeatMs: MINUTE,
-  /** Without a leader for this long, another node coordinates. */
+  /** How long the mesh must be without a leader before another node coordinates alerts. */
   leaderlessMs: 8 * SECOND,
   /** Default time between repeats of an unacknowledged alert. */
   repeatMs: 4 * HOUR,
-  /** One delivery attempt. */
+  /** Timeout for one delivery attempt. */
   deliveryTimeoutMs: 15 * SECOND,
-  /** Longest pause between attempts. */
+  /** The longest pause between delivery attempts. */
   retryMsMax: 5 * MINUTE,
-  /** A delivery is abandoned after this long. */
+  /** How long a failed delivery is retried. */
   retryForMs: DAY,
-  /** Resolved alerts and notifications that are kept. */
+  /** The most resolved alerts and notifications that are kept. */
   historyMax: 100,
-  /** Silences at one time. */
+  /** The most silences in force at one time. */
   silencesMax: 100,
 } as const;

@@ -1,4 +1,7 @@
-/** Which node coordinates alerts, and what it observes: the membership as it sees it, and the other nodes' reports. */
+/**
+ * Determines which node coordinates alerts, and collects the conditions that it evaluates: its own view of the
+ * membership, and the other nodes' reports.
+ */
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
@@ -11,23 +14,35 @@ import { CRITICAL_PROBLEM, membershipConditions, rulesOf } from './rules.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { mayBeAway } from '#agent/platform/peers/absence.ts';
 
-/** A dead node sends one alert: that of the most serious rule which names it. */
+/**
+ * Maps a built-in rule to the more serious rule that suppresses it for the same node, so that a dead node causes only
+ * one alert.
+ */
 const COVERING_RULES: Readonly<Record<string, string>> = { 'quorum-at-risk': 'node-down', 'node-down': 'quorum-lost' };
 
-/** The problems that `status` shows for these rules on metrics. For any other, it shows the alert's summary. */
+/**
+ * The code of the problem that `status` shows for each of these metric rules. For other rules, `status` shows the
+ * alert's summary.
+ */
 const PROBLEM_CODES = new Map([
   ['heat', 'HOT'],
   ['under-voltage', 'UNDER_VOLTAGE'],
 ]);
 
 export class MeshWatch {
-  /** The leader; without a quorum, or if its alerts feature has failed, the first reachable voter. Undefined during an election and outside a mesh. */
+  /**
+   * The node that coordinates alerts: the leader or, without a quorum or if the leader's alerts feature has failed, the
+   * first reachable voter. Undefined during an election and outside a mesh.
+   */
   coordinator: NodeView | undefined;
   hasLeader = false;
   readonly problems: ProblemWatch;
   readonly #platform: Platform;
   readonly #reports = new Map<string, { readonly at: number; readonly breaches: readonly Breach[] }>();
-  /** By rule and node. Every node keeps these timers, so a new leader does not start them again. */
+  /**
+   * Since when each membership rule's condition has held, by rule and node. Every node keeps these times, so a new
+   * leader does not restart them.
+   */
   #conditions = new Map<string, ReadonlyMap<string, { readonly name: string; readonly since: number }>>();
   #ledAt: number;
 
@@ -59,7 +74,7 @@ export class MeshWatch {
       const silentMs = rule === 'node-down' && lastSeen !== null ? Math.max(0, wall - lastSeen) : 0;
       return mono - Math.min(silentMs, LIMITS.detectionMsMax);
     };
-    // A device needs time to reconnect after its relay's return, so its own absence counts only from then.
+    // A remote device needs time to reconnect after its relay returns, so its own absence counts only from then.
     const sinceOf = (rule: string, aid: string): number | undefined =>
       rule === 'node-down' && this.#hasOfflineRelay(aid) ? mono : this.#conditions.get(rule)?.get(aid)?.since;
     const excused = this.problems.excused();
@@ -81,7 +96,10 @@ export class MeshWatch {
     this.#reports.set(from, { at: this.#platform.clock.now().mono, breaches });
   }
 
-  /** A custom rule matches its problem at any severity, and also as a consequence. */
+  /**
+   * Returns the nodes on which a rule's condition holds. A custom rule about a problem matches it at any severity, even
+   * if another alert reports its cause.
+   */
   observe(rule: Rule, settings: AlertSettings): readonly Observation[] {
     const isCustom = settings.rules.includes(rule);
     const isCritical = (name: string, aid: string): boolean =>
@@ -128,7 +146,7 @@ export class MeshWatch {
     return rule.when !== undefined && ageMs > this.#validMsOf(aid) && this.#member(aid) !== undefined;
   }
 
-  /** Only a relay whose own absence is an alert counts. */
+  /** Whether this remote device connects through an offline relay node whose absence raises its own alert. */
   #hasOfflineRelay(aid: string): boolean {
     const relay = this.problems.relayOf(aid);
     return relay !== undefined && this.#conditions.get('node-down')?.has(relay) === true;

@@ -1,4 +1,6 @@
-/** What the commands and the web page both do. */
+/**
+ * The alert actions that the commands and the web page share: reading a rules file, and sending a test notification.
+ */
 import { isPluginMetric } from '#agent/features/monitoring/metrics/public/catalog.ts';
 import type { Api, ApiCaller, CallOptions, OutputOf } from '#agent/platform/contract/contract.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';

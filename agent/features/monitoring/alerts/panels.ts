@@ -53,7 +53,8 @@ async function load({ api }: PanelRequest): Promise<readonly Block[]> {
   const fault = suspended ?? (isFailing ? `${receivers.join(', ')}: a message was not delivered` : undefined);
   const lack = receivers.length === 0 ? 'None yet, so nobody hears of a failure' : fault;
   const state = { text: lack ?? receivers.join(', '), tone: lack === undefined ? 'good' : 'warning' } as const;
-  // Adding one would also resume the suspended receivers, unseen.
+  // Offer no Add while delivery is suspended, because adding a receiver would silently resume the suspended receivers
+  // too.
   const actions = [...(suspended === undefined ? [add] : []), ...(receivers.length === 0 ? [] : [send, edit])];
   return [{ kind: 'details', title: 'Alerts', entries: [['Receivers', state]], actions }];
 }

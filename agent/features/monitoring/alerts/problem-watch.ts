@@ -1,4 +1,7 @@
-/** Turns the mesh-wide list of problems into conditions for alert rules. Only the coordinator asks the members. */
+/**
+ * Turns the mesh-wide list of problems into conditions for alert rules. Only the coordinator requests the other nodes'
+ * problems.
+ */
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import { type Check, type Located, namesOf } from '#agent/features/cluster/status/public/verdict.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -12,20 +15,23 @@ import { COVERED_CODES } from './rules.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
-/** Stands for the node of a problem that is on none. */
+/** The placeholder node for a problem of the whole mesh. */
 const MESH = { aid: '', name: 'mesh' };
 const DETAIL_CHARACTERS_MAX = 300;
-/** A critical consequence that appears this long after its cause is news of the cause's alert. */
+/** A critical consequence that appears this long after its cause makes the cause's alert notify again. */
 const LATE_CONSEQUENCE_MS = 10 * MINUTE;
 
 const keyOf = ({ node, problem }: Located): string => `${problem.code} ${(node ?? MESH).aid}`;
 
-/** A loss outlasts its cause. The cause's alert stores this subject, so that no coordinator sends a second alert. */
+/**
+ * Returns the alert subject for a problem about a volume's lost writes, or undefined for other problems. Such a problem
+ * outlasts its cause, so the cause's alert stores this subject, and no coordinator sends a second alert.
+ */
 function lossSubjectOf({ problem: { code, subject = '' } }: Located): string | undefined {
   return code === 'VOLUME_CHANGES_LOST' ? `loss ${subject}` : undefined;
 }
 
-/** Services that fare alike share a line. */
+/** Returns one line of text per problem. Services with the same problem share a line. */
 function linesOf(problems: readonly Located[]): readonly string[] {
   return [...Map.groupBy(problems, ({ problem }) => problem.summary ?? problem.text)].map(([text, group]) => {
     const services = group.flatMap(({ problem }) => (problem.summary === undefined ? [] : (problem.service ?? [])));
@@ -38,7 +44,7 @@ export class ProblemWatch {
   problems: readonly Located[] = [];
   readonly #platform: Platform;
   readonly #health: HealthInterface;
-  /** Members that have announced a change since they were last asked. */
+  /** The nodes that have announced a change since their problems were last requested. */
   readonly #changed = new Set<string>();
   #since = new Map<string, number>();
   /** The subjects of the critical alerts that were queued for delivery. */
@@ -49,7 +55,7 @@ export class ProblemWatch {
     this.#health = health;
   }
 
-  /** Differs whenever this node has gained or lost a problem. */
+  /** Returns a fingerprint of this node's problems, which changes whenever it gains or loses a problem. */
   ownDigest(): string {
     return this.#health
       .ownReport()
@@ -65,13 +71,13 @@ export class ProblemWatch {
     this.#changed.add(aid);
   }
 
-  /** Whether a critical problem of the node says why the service does not serve. */
+  /** Whether a critical problem on the node explains why the service is down. */
   isDown(service: string, aid: string): boolean {
     const critical = this.problems.filter(({ node, problem }) => node?.aid === aid && problem.severity === 'critical');
     return critical.some(({ problem }) => problem.explains?.includes(fact('serving', service)));
   }
 
-  /** The identity of the offline member through which this offline device connects. */
+  /** Returns the identity of the offline relay node that makes this remote device unreachable, or undefined. */
   relayOf(aid: string): string | undefined {
     const down = this.problems.find((each) => keyOf(each) === `NODE_DOWN ${aid}`);
     return down?.problem.isUnreachable === true ? down.causes?.[0]?.node?.aid : undefined;
@@ -83,7 +89,10 @@ export class ProblemWatch {
     return !this.isUnknown(MESH.aid) && !failed.some((each) => facts.includes(each));
   }
 
-  /** Does not wait for the members; their answers count from the next call on. */
+  /**
+   * Updates the list of problems, and requests new reports from the nodes that are due. It does not wait for them;
+   * their responses count from the next call on.
+   */
   refresh(alerts: readonly Alert[]): void {
     const sent = alerts.filter(({ severity, hasNews }) => severity === 'critical' && !hasNews);
     this.#sent = new Set(sent.flatMap(({ nodes }) => nodes.flatMap(({ subjects = [] }) => subjects)));
@@ -98,13 +107,13 @@ export class ProblemWatch {
     this.#since = new Map(keys.map((key) => [key, this.#since.get(key) ?? mono]));
   }
 
-  /** Call when this node stops coordinating. */
+  /** Clears the problems and their start times. Call it when this node stops coordinating. */
   reset(): void {
     this.#since.clear();
     this.problems = [];
   }
 
-  /** The sentences under which `status` lists the node's problems with this code. */
+  /** Returns the plain-language text that `status` shows for a node's problems with this code, or undefined. */
   plainOf(code: string, aid: string): Plain | undefined {
     return this.#plainOf(this.problems.filter((each) => keyOf(each) === `${code} ${aid}`));
   }
@@ -117,7 +126,7 @@ export class ProblemWatch {
     return joinPlain(listed.flatMap(({ plain }) => plain ?? []));
   }
 
-  /** What follows from the absence of a node, for its alert. */
+  /** Describes the problems that a node's absence causes, as the detail and the subjects of its alert. */
   consequencesOf(aid: string): Pick<Observation, 'detail' | 'subjects'> {
     const key = `NODE_DOWN ${aid}`;
     const following = this.problems.filter(({ causes = [] }) => causes.some((cause) => keyOf(cause) === key));
@@ -133,7 +142,10 @@ export class ProblemWatch {
     return { detail: lines.join('; ').slice(0, 2 * DETAIL_CHARACTERS_MAX), ...(subjects.length > 0 && { subjects }) };
   }
 
-  /** `isReportedDown` tells whether a node's absence has an alert. */
+  /**
+   * Returns one observation for each node that has a problem with this code. `isReportedDown` returns whether a node's
+   * absence has its own alert.
+   */
   observe(code: string, isCriticalOnly: boolean, isReportedDown: (aid: string) => boolean): readonly Observation[] {
     const hasAlert = ({ node, problem }: Located): boolean =>
       problem.code === 'NODE_DOWN'
@@ -170,7 +182,10 @@ export class ProblemWatch {
     });
   }
 
-  /** A problem has ended only if its node says so, and has run long enough to have found it again. */
+  /**
+   * Whether it is still unknown if a node's problems have ended. They have ended only if the node reports so, and has
+   * run long enough to have found them again.
+   */
   isUnknown(aid: string): boolean {
     const { members } = this.#platform;
     if (members.online().some((node) => !this.checks.has(node.aid))) return true;

@@ -4,7 +4,10 @@ import type { KeyPath } from '#core/node/user-files/value-reader.ts';
 import { type Parsed, problem } from '#core/terminal/parsed.ts';
 import { type Receiver, severity } from './records.ts';
 
-/** Collects a problem at a place in the file, and returns the value if there is one. */
+/**
+ * Returns a parsed value or, if parsing failed, records the problem at this path of the rules file and returns
+ * undefined.
+ */
 export type Check = <Value>(path: KeyPath, result: Parsed<Value>) => Value | undefined;
 
 export const level = severity.describe('notice, warning or critical');

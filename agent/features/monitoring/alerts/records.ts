@@ -1,4 +1,4 @@
-/** What alerts keep in the replicated store. */
+/** The schemas of the alert settings, alerts and silences in the key-value store. */
 import { plainSchema } from '#agent/features/cluster/status/public/plain.ts';
 import * as z from 'zod';
 import { authorSchema } from '#agent/platform/authority/author.ts';
@@ -10,15 +10,15 @@ export const OPERATORS = ['>=', '<=', '!=', '=', '>', '<'] as const;
 
 export const rule = z.object({
   name: z.string().max(64),
-  /** Absent in the built-in rules about membership. */
+  /** The rule's condition on a metric. Absent in the built-in rules about membership, and in rules about a problem. */
   when: z.object({ metric: z.string(), operator: z.enum(OPERATORS), threshold: z.number() }).optional(),
-  /** Instead of `when`: the code of a problem in `robonet status`. */
+  /** The code of the problem in `robonet status` on which the rule fires, instead of a `when` condition. */
   problem: z.string().max(64).optional(),
   forMs: z.number().min(0),
-  /** How long it keeps firing after the condition has ended. */
+  /** How long the rule keeps firing after its condition has ended. */
   keepMs: z.number().min(0).optional(),
   severity,
-  /** Identities; absent for all nodes. */
+  /** The identities of the nodes that the rule applies to; absent for all nodes. */
   on: z.array(z.string()).optional(),
   summary: z.string().max(200).optional(),
 });
@@ -46,11 +46,14 @@ export const alertSettings = z.object({
   receivers: z.array(receiver).max(LIMITS.receiversMax),
   repeatMs: z.number().min(MINUTE),
   heartbeat: url.optional(),
-  /** The file as it was typed. */
+  /** The text of the rules file, as the user wrote it. */
   source: z.string().max(LIMITS.fileBytesMax),
 });
 
-/** Earlier agents ignore all settings if `receivers` holds a kind that they do not know, so later kinds are stored beside it. */
+/**
+ * The stored form of the alert settings. Earlier agents ignore all settings if `receivers` holds an unknown kind, so
+ * receivers of newer kinds are stored in `laterReceivers`.
+ */
 export const storedSettings = alertSettings.extend({ laterReceivers: z.array(receiver).optional() });
 
 export function toStored(settings: AlertSettings): z.output<typeof storedSettings> {
@@ -79,21 +82,24 @@ export const alertRecord = z.object({
   id: z.string(),
   sequence: z.int(),
   rule: z.string(),
-  /** The code of the problem that it is about. */
+  /** The code of the problem that the alert is about. */
   problem: z.string().optional(),
   state: z.enum(['firing', 'resolved', 'notification']),
   severity,
   summary: z.string(),
   plain: plainSchema.optional(),
-  /** While it fires: what the receivers were told last. `plain` can change without a message. */
+  /**
+   * The plain-language text that was last queued for the receivers, while the alert fires. `plain` can change without a
+   * new message.
+   */
   queuedPlain: plainSchema.optional(),
   nodes: z.array(z.object({ aid: z.string(), name: z.string(), subjects: z.array(z.string()).optional() })),
   startedAt: z.number(),
   endedAt: z.number().nullable(),
   acknowledgedBy: z.string().nullable(),
-  /** Where and when it was last acknowledged, if that was without a key. */
+  /** The node on which the alert was last acknowledged, and when, if that was done without an operator key. */
   unsigned: z.object({ node: z.string(), at: z.number() }).nullish(),
-  /** It has news that a silence holds back. */
+  /** Whether the alert has a change that a silence has kept from being sent. */
   hasNews: z.boolean(),
   /** When `sequence` was last queued for delivery. */
   queuedAt: z.number().nullable(),

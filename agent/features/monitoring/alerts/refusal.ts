@@ -1,8 +1,8 @@
-/** The receiver was reached and did not accept the alert, so sending it from another node would not help. */
+/** The error for a receiver that was reached but did not accept the alert. Sending from another node would not help. */
 export class Refusal extends Error {
-  /** How long the receiver asked to be left alone. */
+  /** How long the receiver asked the sender to wait before a retry; 0 if it did not ask. */
   readonly retryAfterMs: number;
-  /** The recipients of an e-mail who did get it. */
+  /** The e-mail recipients who did get the message. */
   readonly accepted: readonly string[];
 
   constructor(message: string, retryAfterMs = 0, accepted: readonly string[] = []) {

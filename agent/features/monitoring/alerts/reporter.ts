@@ -1,4 +1,7 @@
-/** Tells the coordinator which thresholds this node exceeds, and when its problems change. A healthy node sends nothing. */
+/**
+ * Reports to the coordinator which thresholds this node exceeds, and when its problems change. A healthy node sends
+ * nothing.
+ */
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -15,7 +18,7 @@ export class Reporter {
   readonly #mesh: MeshWatch;
   #breaches: readonly Breach[] = [];
   #reportedDigest = '';
-  /** What the coordinator last got of the breaches. */
+  /** A digest of the exceeded thresholds that the coordinator last received, and when they were sent. */
   #sent = { digest: '', at: -Infinity };
   #isSubscribed = false;
 
@@ -35,7 +38,10 @@ export class Reporter {
       });
   }
 
-  /** Alerts must work while the metrics feature does not, to report just that. */
+  /**
+   * Subscribes to this node's metric samples, unless that is done or the metrics feature has failed. Alerts must keep
+   * working without that feature, to report its failure.
+   */
   #subscribe(): void {
     const { members, use } = this.#platform;
     if (this.#isSubscribed || hasFailedFeature(members.self(), 'metrics')) return;
@@ -61,7 +67,10 @@ export class Reporter {
     );
   }
 
-  /** A remote device sends only the changes that can begin or end an alert. */
+  /**
+   * Reports the exceeded thresholds to the coordinator. A remote device sends only changes that can begin or end an
+   * alert, and an occasional repeat.
+   */
   async #sendBreaches(rules: readonly Rule[]): Promise<void> {
     const { members, clock } = this.#platform;
     const due = this.#breaches.filter(({ rule, forMs }) =>
@@ -84,7 +93,7 @@ export class Reporter {
       await rpc.call(coordinator.aid, 'alerts.report', { breaches: [...this.#breaches], hasNewProblems });
       return true;
     } catch (error) {
-      // The coordinator also asks by itself, and reports a node that does not answer.
+      // The coordinator also polls the nodes, and reports a node that does not respond.
       log('debug', `alerts: ${messageOf(error)}`);
       return false;
     }

@@ -10,7 +10,7 @@ import {
 import { APPROVAL, SETTINGS } from './authorship.ts';
 import { fromStored, type Receiver, storedSettings } from './records.ts';
 
-/** The rest of an address may hold a token. */
+/** Returns only the host of a URL, because the rest may hold a token. */
 const hostOf = (url: string): string => new URL(url).host;
 
 function effectOf(receiver: Receiver, { nameOf }: WriteContext): Effect {
@@ -33,6 +33,6 @@ export const rules: readonly WriteRule[] = [
       ...(heartbeat === undefined ? [] : [change(`send a heartbeat to ${hostOf(heartbeat)}`)]),
     ];
   }),
-  // It approves only the settings that the same transaction writes.
+  // The approval key needs no description, because it covers only the settings that the same transaction writes.
   onPut(APPROVAL, z.unknown(), () => []),
 ];

@@ -111,7 +111,10 @@ export function readRulesFile(
   return problems.length > 0 ? { problems: problems.sort((a, b) => a.line - b.line) } : { settings };
 }
 
-/** A rule with the name of a default rule changes only the keys that it has. */
+/**
+ * Converts one entry of the rules file to a rule. An entry with the name of a default rule changes only the keys that
+ * it has.
+ */
 function readRule(
   entry: z.output<typeof ruleEntry>,
   members: readonly Member[],

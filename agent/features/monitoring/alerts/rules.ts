@@ -17,9 +17,9 @@ import type { AlertSettings, Breach, Rule } from './records.ts';
 
 const above = (metric: MetricName, threshold: number): Rule['when'] => ({ metric, operator: '>', threshold });
 
-/** Stands for one rule per code of a critical problem, named after the code. */
+/** The name of the default rule that expands to one rule for each code of a critical problem, named after that code. */
 export const CRITICAL_PROBLEM = 'critical-problem';
-/** Other rules alert about these. */
+/** The problem codes that the `critical-problem` rule skips, because other rules alert about them. */
 export const COVERED_CODES = ['ALERT_FIRING', 'ISOLATED', 'QUORUM_UNREACHABLE', 'QUORUM_STALLED', 'REPAIR_OFFERED'];
 
 export const DEFAULT_RULES: readonly Rule[] = [
@@ -78,7 +78,10 @@ export const NO_SETTINGS: AlertSettings = {
   source: '',
 };
 
-/** A custom rule replaces the default of the same name. */
+/**
+ * Returns the rules in effect: the default and custom rules that are not disabled. A custom rule replaces the default
+ * of the same name.
+ */
 export function rulesOf({ rules, disabled }: AlertSettings): readonly Rule[] {
   return [...DEFAULT_RULES.filter(({ name }) => !rules.some((custom) => custom.name === name)), ...rules].filter(
     ({ name }) => !disabled.includes(name),
@@ -122,7 +125,7 @@ function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number
   return results[operator];
 }
 
-/** Follows the rules on metrics through the samples of one node. */
+/** Tracks how long the condition of each metric rule has held, through the samples of one node. */
 export class ThresholdTracker {
   #held = new Map<
     string,
@@ -150,7 +153,7 @@ export class ThresholdTracker {
       if (metric === undefined || rule.when === undefined) return [];
       const key = `${rule.name} ${conditionText(rule)}`;
       const { when } = rule;
-      // A plugin's query can have several rows, and one is enough.
+      // A plugin's query can have several rows, and the rule holds if any row meets the condition.
       const [series = '', value] =
         Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && holds(when, each)) ?? [];
       let held = before?.get(key);

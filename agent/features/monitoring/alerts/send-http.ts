@@ -7,7 +7,10 @@ import { Refusal } from './refusal.ts';
 
 const BODY_CHARACTERS_MAX = 2000;
 
-/** Throws unless the status is 2xx. From an API, a web page is no success either: it comes from a login portal or a wrong address. */
+/**
+ * Sends an HTTP request, and throws unless the status is 2xx. With `isApi`, an HTML response is a failure too, because
+ * it comes from a login portal or a wrong address.
+ */
 export async function sendHttp(
   url: URL,
   request: OutgoingRequest,
@@ -43,7 +46,10 @@ async function startOf(response: IncomingMessage): Promise<string> {
   return text;
 }
 
-/** Slack answers with one word, and the others with JSON. Other bodies are left out, because they may repeat the request's token. */
+/**
+ * Extracts the reason and the retry delay from an error response. Slack sends one word, and the other services JSON.
+ * Any other body is ignored, because it may repeat the request's token.
+ */
 function explanationIn(body: string): { readonly reason: string; readonly retryAfter?: unknown } {
   try {
     const fields = JSON.parse(body) as Record<string, unknown> & {

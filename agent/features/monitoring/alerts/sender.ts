@@ -1,4 +1,7 @@
-/** Sends an alert from this node and, if this node cannot, from another: its clock, network or disk may be what the alert is about. */
+/**
+ * Sends an alert from this node or, if that fails, from another node, because this node's clock, network or disk may be
+ * what the alert is about.
+ */
 import type { OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health/health.ts';
@@ -11,10 +14,13 @@ import type { ProblemWatch } from './problem-watch.ts';
 import type { Receiver } from './records.ts';
 import { Refusal } from './refusal.ts';
 
-/** Null if the receiver accepted the alert. */
+/** Why a delivery failed; null if the receiver accepted the alert. */
 export type Failure = OutputOf<Rpc['alerts.relay']>;
 
-/** `reached` are the recipients of an e-mail who accepted it in an earlier attempt. */
+/**
+ * Delivers an alert from this node, and returns the failure or null. `reached` lists the e-mail recipients who got it
+ * in an earlier attempt.
+ */
 export async function sendHere(
   platform: Platform,
   receiver: Receiver,
@@ -36,7 +42,10 @@ export async function sendHere(
   }
 }
 
-/** Successive attempts use different members. */
+/**
+ * Delivers an alert from this node and, if the receiver is unreachable, through another node. Successive values of
+ * `attempt` choose different nodes.
+ */
 export async function send(
   platform: Platform,
   { checks }: ProblemWatch,
@@ -47,7 +56,8 @@ export async function send(
 ): Promise<Failure> {
   const failure = await sendHere(platform, receiver, alert, reached);
   if (failure === null || failure.isRefusal) return failure;
-  // A member that reports its health also knows this call. Voters come first, because they may read the receivers' secrets.
+  // A node that reports its health also supports `alerts.relay`. Voters come first, because they may read the
+  // receivers' secrets.
   const others = platform.members
     .online()
     .filter(

@@ -20,7 +20,7 @@ import { CRITICAL_PROBLEM, rulesOf } from './rules.ts';
 import { sendHere } from './sender.ts';
 import { missingReceiver, pendingOf, problemsOf, watchChanges } from './views.ts';
 
-/** Bounds the work under an accelerated clock. */
+/** The shortest real time between evaluations, which bounds the work under an accelerated clock. */
 const TIMER_MS_MIN = 100;
 const LIST_TIMEOUT_MS = 500;
 const COORDINATOR_ATTEMPTS = 30;
@@ -62,7 +62,10 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
   const silenceView = ({ id, rule, aid, until, by }: Silence & { readonly id: string }): SilenceView => {
     return { id, rule, node: members.list().find((node) => node.aid === aid)?.name ?? aid, until, by };
   };
-  /** Waits out an election. Both calls that use it are idempotent. */
+  /**
+   * Calls `call` with the coordinator's identity, and retries while the coordinator is being elected or changes. The
+   * call must be idempotent.
+   */
   const atCoordinator = async <Result>(
     signal: AbortSignal,
     call: (aid: string) => Promise<Result>,

@@ -10,7 +10,7 @@ import type { AlertView } from './contract.ts';
 import { receiverKey, receiverName } from './engine.ts';
 import type { Alert, AlertSettings } from './records.ts';
 
-/** `status` already reports these conditions. */
+/** The rules whose alerts `status` does not list, because it already reports their conditions as problems. */
 const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'heat', 'under-voltage']);
 
 const acknowledgement = (alert: string): Remedy =>
@@ -84,7 +84,7 @@ function blackoutProblem({ summary }: Alert): Problem {
   };
 }
 
-/** The firing alerts, then each change, oldest first. */
+/** Yields the firing alerts, then each alert that changes, oldest first. */
 export async function* watchChanges(
   list: () => Promise<readonly AlertView[]>,
   signal: AbortSignal,

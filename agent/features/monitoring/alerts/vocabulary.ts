@@ -120,7 +120,10 @@ function alertsAnswer(
   );
 }
 
-/** "Did any alert fire?" also asks for the resolved ones. */
+/**
+ * Answers a question about alerts. A question in the past tense, such as "Did any alert fire?", also covers resolved
+ * alerts.
+ */
 async function alertsInTense(
   list: OutputOf<Api['alerts.list']>,
   asked: Parameters<typeof alertsAnswer>[1],

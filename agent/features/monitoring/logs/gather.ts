@@ -1,4 +1,7 @@
-/** Asks all reachable members, a few at a time, and merges their lines in this node's time. */
+/**
+ * Queries the logs of all reachable nodes, a few at a time, and merges their lines with times converted to this node's
+ * clock.
+ */
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -11,12 +14,15 @@ import { inOrder, keyOf, matches } from './lines.ts';
 const CLOCK_PROBES = 4;
 
 interface Answered {
-  /** How far each answering node's clock is ahead, by identity. */
+  /** How far each responding node's clock is ahead of this node's, by identity. */
   readonly aheadMs: ReadonlyMap<string, number>;
   readonly silent: readonly NodeView[];
 }
 
-/** As in NTP, the probe with the shortest round trip counts, and the error is at most half of it. */
+/**
+ * Returns how far a node's clock is ahead of this node's, in milliseconds. As in NTP, the probe with the shortest round
+ * trip counts, and the error is at most half of it.
+ */
 export async function measureClock({ rpc }: Platform, { aid, self }: NodeView, signal: AbortSignal): Promise<number> {
   let best = { tripMs: Number.POSITIVE_INFINITY, aheadMs: 0 };
   for (let probe = 0; probe < CLOCK_PROBES && !self; probe += 1) {
@@ -58,7 +64,10 @@ interface Gathered {
   readonly aheadMs: Answered['aheadMs'];
 }
 
-/** Holds about twice `limit` lines, however many nodes answer. */
+/**
+ * Collects the newest matching log lines from all nodes. It keeps only about twice `limit` lines in memory, however
+ * many nodes respond.
+ */
 export async function gather(platform: Platform, scan: Scan, signal: AbortSignal): Promise<Gathered> {
   const { streams, redactor } = platform;
   const limit = scan.limit + 1;
@@ -66,7 +75,10 @@ export async function gather(platform: Platform, scan: Scan, signal: AbortSignal
     inOrder([...new Map(lines.map((line) => [keyOf(line), line])).values()]).slice(-limit);
   let originals: readonly Line[] = [];
   let copies: readonly Line[] = [];
-  /** By run, the last line that its own node has. Copies count only beyond it, because their times are less exact. */
+  /**
+   * The sequence number of the last line that a node itself returned, by run of its agent. Peers' copies count only
+   * beyond it, because their times are less exact.
+   */
   const lastOriginal = new Map<string, number>();
   const { aheadMs, silent } = await askAll(platform, signal, async ({ aid }, ahead) => {
     const shifted = { ...scan, from: scan.from && scan.from + ahead, to: scan.to && scan.to + ahead, limit };

@@ -16,7 +16,10 @@ const PRIORITIES = { error: 3, warning: 4, notice: 5, info: 6, debug: 7 } as con
 type UnitLine = OutputOf<Api['logs.unit']>;
 type JournalLine = Pick<UnitLine, 'at' | 'level' | 'text'> & { readonly cursor: string };
 
-/** While following, a node's error is given once, until it answers again. */
+/**
+ * Yields the journal lines of a systemd unit from the nodes. While following, a node's error is yielded once, until it
+ * responds again.
+ */
 export async function* readUnit(
   { members, streams, clock }: Platform,
   { nodes, follow, ...query }: ParsedInputOf<Api['logs.unit']>,

@@ -6,10 +6,16 @@ import type { Scan } from './contract.ts';
 /** Events that every node observes by itself, at about the same time. */
 const OBSERVED = /^(MEMBER_|VOTERS_|LEADER_CHANGED|COMMAND_(?!TURN))/;
 const OBSERVED_WITHIN_MS = 5_000;
-/** Events that every node reads from the replicated log. One that was away records them when it catches up, however late. */
+/**
+ * Matches the events that every node reads from the mesh log. A node that was offline records them when it catches up,
+ * however late.
+ */
 const REPLICATED =
   /^(VOTERS_|COMMAND_(?!TURN|REFUSED|FORWARDED)|WORKFLOW_(SAVED|REMOVED|FAILED|MISSED)|SCHEDULE_|SERVICE_CHANGED|ALERT_(RULES_CHANGED|SILENCE)|PLUGIN_SUSPENDED)/;
-/** Their text names the request, so a repetition is a replay of the log after a restart. */
+/**
+ * Matches the events that happen once per request. Their text names the request, so a repetition is a replay of the
+ * mesh log after a restart.
+ */
 const UNIQUE = /^COMMAND_(REQUESTED|APPROVED|VETOED|EXPIRED|DONE|STOPPED|OUTCOME)$/;
 
 export function matches({ level, text }: Line, filter: Pick<Scan, 'level' | 'text'>): boolean {
@@ -18,7 +24,7 @@ export function matches({ level, text }: Line, filter: Pick<Scan, 'level' | 'tex
 
 export const keyOf = ({ aid, run, sequence }: Line): string => `${aid} ${run} ${String(sequence)}`;
 
-/** By time, except that the lines of one run of an agent keep their own order when its clock was set back. */
+/** Sorts log lines by time. The lines of one run of an agent keep their own order, even if its clock was set back. */
 export function inOrder(lines: readonly Line[]): readonly Line[] {
   const corrected = [...Map.groupBy(lines, ({ aid, run }) => `${aid} ${run}`).values()].flatMap((own) => {
     let latest = Number.POSITIVE_INFINITY;
@@ -32,7 +38,10 @@ export function inOrder(lines: readonly Line[]): readonly Line[] {
   return corrected.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
 }
 
-/** Shows an event that several nodes recorded once, at its first time. `lines` are in order. */
+/**
+ * Merges an event that several nodes recorded into one entry, at its first time, with the names of those nodes. `lines`
+ * must be sorted.
+ */
 export function mergeShared(
   lines: readonly Line[],
 ): readonly { readonly line: Line; readonly nodes: readonly string[] }[] {
@@ -56,7 +65,10 @@ export function mergeShared(
   return events;
 }
 
-/** The time between two runs of an agent, and after the last line of a node that did not answer. `lines` are in order. */
+/**
+ * Returns the periods without a record: between two runs of an agent, and after the last line of an unreachable node.
+ * `lines` must be sorted.
+ */
 export function gapsOf(
   lines: readonly Line[],
   unreachable: readonly string[],

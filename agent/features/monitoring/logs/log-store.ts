@@ -1,4 +1,4 @@
-/** The lines of this node and the copies that it holds for peers, all in this node's time. */
+/** Stores this node's log lines and the copies that it holds for peers, all with times on this node's clock. */
 import type { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -46,7 +46,9 @@ export class LogStore {
       .unref();
   }
 
-  /** Never throws: the agent must outlive a full or broken disk. */
+  /**
+   * Writes the pending lines to the database. It never throws, because the agent must survive a full or broken disk.
+   */
   flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -56,7 +58,10 @@ export class LogStore {
     return this.#flushing;
   }
 
-  /** Newest first, a page at a time. Text is masked before it is matched, so a search cannot confirm a secret. */
+  /**
+   * Yields the matching lines in pages, newest first. Text is masked before it is matched, so a search cannot confirm a
+   * secret.
+   */
   async *scan(scan: Scan): AsyncGenerator<readonly Line[]> {
     const { from = 0, to = Number.MAX_SAFE_INTEGER, aids, eventsOnly } = scan;
     let left = scan.limit;
@@ -107,7 +112,10 @@ export class LogStore {
   }
 }
 
-/** Takes from the node that uses the most space, so that one node's flood does not erase the lines of the others. */
+/**
+ * Deletes the oldest fifth of the lines of the node that uses the most space, so that one node's flood does not erase
+ * the other nodes' lines.
+ */
 function dropOldest(database: DatabaseSync): void {
   database.exec(`
     WITH largest AS (SELECT aid, count(*) AS count FROM lines GROUP BY aid ORDER BY sum(length(text) + 100) DESC LIMIT 1)

@@ -16,23 +16,29 @@ interface Asked {
   readonly range: TimeRange;
   readonly self: string;
   readonly isAboutOutages: boolean;
-  /** With `changes` these come first, and with `failures` they are left out. */
+  /**
+   * What the question is about. With `changes`, the answer lists changes first; with only `failures`, it leaves them
+   * out.
+   */
   readonly focus?: readonly string[] | undefined;
 }
 
-/** What the events within the period do not show. */
+/** The context that an answer needs besides the events within the period. */
 interface Background {
   /** The events before the period. */
   readonly earlier: readonly Line[];
   readonly members: readonly { readonly name: string; readonly isOnline: boolean }[];
-  /** Those of now. */
+  /** The problems that the mesh has now. */
   readonly problems: readonly { readonly text: string; readonly nodes: readonly string[] }[];
   readonly isOver?: boolean;
-  /** Sentences from other records than the log. */
+  /** Sentences about failures that are recorded outside the log. */
   readonly failures?: readonly string[];
 }
 
-/** An event about a member, or an alert, does not concern the node that only recorded it. */
+/**
+ * Whether an event is about this node. An alert or an event about another node does not concern the node that only
+ * recorded it.
+ */
 function concerns(line: Line, node: string, members: Background['members']): boolean {
   const text = textOf(line);
   const code = line.code ?? '';
@@ -46,7 +52,10 @@ function concerns(line: Line, node: string, members: Background['members']): boo
   );
 }
 
-/** A start before the node became a member, or its first one just after, follows no outage. */
+/**
+ * Whether an agent's start belongs to its installation, and so follows no outage: it came before the node joined, or is
+ * its first start just after.
+ */
 function isInstallation(start: Line, known: readonly Line[]): boolean {
   const own = known.filter(({ node }) => node === start.node);
   const joinedAt = own.find(({ code }) => code === 'JOINED' || code === 'MESH_FOUNDED')?.at ?? -Infinity;
@@ -68,7 +77,7 @@ export function timelineAnswer(
     const member = members.find(({ name }) => name === node);
     return member !== undefined && (isOver || !member.isOnline);
   };
-  // Events are missing between the two lists if the later one is cut.
+  // If the period's events are truncated, some are missing between the two lists, so the earlier events are not used.
   const known = truncated ? all : [...earlier, ...all];
   const outages = outagesOf(known, self).filter((outage) => isAsked(outage.node) && reachesIn(outage));
   const isUnlisted = (node: string, at: number): boolean =>

@@ -8,9 +8,9 @@ import { errors } from './errors.ts';
 import { askAll, gather } from './gather.ts';
 import { LOG_LIMITS as LIMITS } from './public/limits.ts';
 
-/** A task that another mesh asked for has the first digits of the request's id. */
+/** How many leading digits of a federated mesh's request id form the id of the task that it starts. */
 const TASK_DIGITS = 16;
-/** Events name a request by its first digits. */
+/** How many leading digits of a request's id appear in events. */
 const SHORT_DIGITS = 8;
 const EVENTS_MAX = 100;
 
@@ -35,7 +35,7 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
   if (ids.size > 1) throw new Fault(errors['RN-TRACE-001'], `${String(ids.size)} ids begin with ${id}`);
   const unreachable = silent.map(({ name }) => name);
 
-  // A step that waits for another node is explained by that node's own steps.
+  // A step that waits for another node is not chosen as the slowest, because that node's own steps explain it.
   const reporters = new Set(steps.map(({ node }) => node));
   const [slowest] = steps
     .filter(({ peer }) => peer === null || !reporters.has(peer))
@@ -78,7 +78,10 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
   }
 }
 
-/** Another mesh reveals nothing of its nodes, so the request is one step. */
+/**
+ * Returns the trace step of a request to a federated mesh, or none if `id` is no such request. The other mesh reveals
+ * nothing of its nodes, so the request is one step.
+ */
 function borderSteps({ node }: Platform, id: string): readonly Step[] {
   try {
     const { by, to, job, at, answeredAt, state, why } = node.federation.asked(id);

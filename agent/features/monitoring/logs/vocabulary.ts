@@ -46,7 +46,10 @@ function timelineInput({ nodes, range }: Asked): InputOf<Api['logs.timeline']> {
   return { from: range.from, to: range.to, nodes: nodes?.slice(), limit: LIMITS.linesMax };
 }
 
-/** Only the other nodes have recorded that a node was offline. */
+/**
+ * Returns the function that answers a question about outages or about all events. It reads the timeline of all nodes,
+ * because only the other nodes record that a node was offline.
+ */
 const answerAbout =
   (subject: 'outages' | 'everything') =>
   async (own: OutputOf<Api['logs.timeline']> | undefined, asked: Asked, context: AnswerContext): Promise<Answer> => {
@@ -88,7 +91,7 @@ function linesAnswer(
   };
 }
 
-/** A node whose log is off has no lines either. */
+/** Answers with the result of a log search, plus a caveat about nodes whose log is turned off and so has no lines. */
 async function searchAnswer(
   found: Parameters<typeof linesAnswer>[0],
   what: string,

@@ -3,7 +3,10 @@
 const BLOCKS = ' ▁▂▃▄▅▆▇█';
 export const NO_DATA = '·';
 
-/** `height` lines, top first, from 0 to `top`. Every known value has a visible bar. */
+/**
+ * Draws a bar chart as `height` lines of text, top line first, scaled from 0 to `top`. Every value except null has a
+ * visible bar.
+ */
 export function drawBars(values: readonly (number | null)[], top: number, height: number): readonly string[] {
   const levels = values.map((value) =>
     value === null ? null : Math.max(1, Math.round((value / (top || 1)) * height * 8)),

@@ -1,4 +1,4 @@
-/** Takes snapshots of the machine and the agent, and turns two of them into values. */
+/** Takes snapshots of the machine's and the agent's counters, and computes metric values from two snapshots. */
 import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/cluster/hardware/contract.ts';
 import { percentUsed } from '#agent/lib/facts/filesystems.ts';
@@ -10,12 +10,15 @@ import type { MetricName, Parts, Values } from './public/catalog.ts';
 import { type DeviceCounters, type Filesystem, Machine, type MachineSnapshot } from './machine.ts';
 
 export interface Snapshot extends MachineSnapshot {
-  /** Since the process started. */
+  /** The time since the agent's process started. */
   readonly uptimeMs: number;
-  /** The hardware watch polls more often, so it also sees short voltage drops. */
+  /**
+   * The hardware conditions that hold now, such as under-voltage. The hardware feature polls more often than metrics
+   * are sampled, so it also sees short voltage drops.
+   */
   readonly conditions: readonly ConditionKind[];
   readonly nodesUp: number;
-  /** From the other features. */
+  /** The metric samples that the other features provide. */
   readonly samples: readonly Sample[];
   readonly agent: {
     readonly cpuSeconds: number;
@@ -48,7 +51,10 @@ export function createCollector(platform: Platform, { facts, watch }: HardwareIn
   };
 }
 
-/** What the process has sent to block devices, in whole pages. */
+/**
+ * Returns the bytes that this process has written to block devices, in whole pages, or null if the kernel does not
+ * count them.
+ */
 function writtenBytes(): number | null {
   try {
     return Number(/^write_bytes: (\d+)/m.exec(readFileSync('/proc/self/io', 'latin1'))?.[1]);
@@ -58,7 +64,7 @@ function writtenBytes(): number | null {
   }
 }
 
-/** Of space or inodes, whichever runs out first. */
+/** Returns how full a file system is, as the higher percentage of its space and its inodes. */
 const usedPercent = (filesystem: Filesystem): number => Math.max(...Object.values(percentUsed(filesystem)));
 const fullestOf = ({ filesystems }: Snapshot): Filesystem | undefined =>
   filesystems.toSorted((a, b) => usedPercent(b) - usedPercent(a))[0];

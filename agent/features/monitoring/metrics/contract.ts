@@ -7,7 +7,7 @@ import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import type { Parts, Reading, Values } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
-/** By metric name (catalog.ts). A metric that the machine has no sensor for is absent. */
+/** The values of a node's metrics, by name (catalog.ts). A metric that the machine has no sensor for is absent. */
 const values = z.record(z.string(), z.number());
 
 const workloads = z
@@ -41,7 +41,10 @@ const history = z.object({
   sources: z.array(z.string()).describe('the nodes that supplied samples'),
 });
 
-/** Per day, extrapolated from the time since the agent started, without the periods of large transfers. */
+/**
+ * The resources that the agent itself uses. The figures per day are extrapolated from the time since it started,
+ * without the periods of large transfers.
+ */
 const nodeCost = z.object({
   uptimeMs: z.number(),
   cpuPercent: z.number().describe('of one core'),

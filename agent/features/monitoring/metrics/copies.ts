@@ -1,4 +1,7 @@
-/** Copies this node's samples to its holders and accepts theirs. A holder that was away or is new receives what it lacks. */
+/**
+ * Copies this node's samples to the peers that hold its history, and accepts the copies that peers send. A peer that
+ * was offline or is new receives what it lacks.
+ */
 import type { ParsedInputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
@@ -12,7 +15,10 @@ import { packRows, unpackRows } from './rows.ts';
 export class Copies {
   readonly #platform: Platform;
   readonly #store: HistoryStore;
-  /** The newest sample that each holder has of this node, and that this node has of each peer, by node and step. */
+  /**
+   * The time of this node's newest sample that each peer holds, by peer and step. `#held` has the same for the peers'
+   * samples held here.
+   */
   readonly #sent = new Map<string, number>();
   readonly #held = new Map<string, number>();
   readonly #busy = new Set<string>();
@@ -28,7 +34,10 @@ export class Copies {
     return rankHolders(online, owner).slice(0, COPIES);
   }
 
-  /** Call after `reading` has been added to the store. */
+  /**
+   * Sends a new sample, and any that they lack, to the peers that hold this node's history. Call it after `reading` has
+   * been added to the store.
+   */
   send(stepMs: number, reading: Reading): void {
     const { members, log } = this.#platform;
     if (members.self().access?.rights.read !== true) return;

@@ -33,7 +33,10 @@ function add(a: Usage, b: Usage, sign: 1 | -1 = 1): Usage {
   };
 }
 
-/** Adds the period between two snapshots to `transfers` if it had more traffic than the mesh's own messages explain. */
+/**
+ * Returns `transfers` plus the usage between two snapshots if that period had more traffic than the mesh's own messages
+ * explain. Otherwise returns it unchanged.
+ */
 export function countTransfer(transfers: Usage, before: Counters, after: Counters): Usage {
   const period = add(usageOf(after), usageOf(before), -1);
   const ownBytesMax = (LIMITS.ownBytesPerSecondMax * after.nodesUp * Math.max(period.ms, LIMITS.sampleMs)) / SECOND;

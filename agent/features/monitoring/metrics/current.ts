@@ -1,4 +1,4 @@
-/** The current values of all nodes, requested only while somebody asks for them. */
+/** Caches the current metric values of all nodes, and requests them only when a client reads them. */
 import type { OutputOf, Rpc } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
@@ -23,7 +23,10 @@ export class CurrentValues {
     this.#platform = platform;
   }
 
-  /** A request that takes longer than `waitMs` continues, and serves the next caller. */
+  /**
+   * Returns every node's latest values, after waiting at most `waitMs` for fresh ones. A slower request continues, and
+   * serves the next caller.
+   */
   async read(waitMs: number, skipRemote = false): Promise<readonly NodeAnswer[]> {
     const { members, streams } = this.#platform;
     const ageOf = (aid: string): number => Math.abs(systemClock.wall() - (this.#answers.get(aid)?.at ?? 0));

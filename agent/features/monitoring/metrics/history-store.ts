@@ -9,7 +9,7 @@ import type { Reading } from './public/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 
-/** Ordered by time, so that a batch touches only the last pages. */
+/** The database schema. Samples are ordered by time, so that a batch touches only the last pages. */
 const MIGRATIONS = [
   `CREATE TABLE nodes (id INTEGER PRIMARY KEY, aid TEXT NOT NULL UNIQUE);
    CREATE TABLE samples (step INTEGER, at INTEGER, node INTEGER, data BLOB NOT NULL, PRIMARY KEY (step, at, node)) WITHOUT ROWID`,
@@ -32,7 +32,7 @@ interface Row extends Series {
 type HistoryPlatform = Pick<Platform, 'state' | 'log'> & Partial<Pick<Platform, 'signal'>>;
 
 export class HistoryStore {
-  /** Why the last write failed. */
+  /** Why the history could not be written or read; null once a write has succeeded. */
   failure: string | null = null;
   readonly #platform: HistoryPlatform;
   readonly #database: HistoryDatabase;
@@ -70,7 +70,10 @@ export class HistoryStore {
     return Math.max(0, ...[...stored, ...this.#pendingOf(series)].map(({ at }) => at).filter((at) => at <= until));
   }
 
-  /** Never throws: the agent must outlive a full or broken disk. */
+  /**
+   * Writes the pending samples to the database, and retries later on a failure. It never throws, because the agent must
+   * survive a full or broken disk.
+   */
   async flush(): Promise<void> {
     if (this.#pending.length === 0) return;
     const batch = new Set(this.#pending);

@@ -1,4 +1,7 @@
-/** Assembles a node's history from the node and its holders, each of which may fill the others' gaps. */
+/**
+ * Assembles a node's metrics history from the node itself and the peers that hold copies, each of which may fill gaps
+ * in the rest.
+ */
 import type { Api, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
@@ -19,7 +22,7 @@ export async function readHistory(
   const stepMs = sinceMs > LIMITS.detailedQueryMsMax ? LIMITS.rollupMs : LIMITS.sampleMs;
   const period = { from: to - sinceMs, to, sampleMs: stepMs };
   const online = members.online();
-  // The next in rank hold what was sent while a holder was away.
+  // Also query the next peers in rank, which hold the samples sent while a regular holder was offline.
   const sources = [...online.filter((node) => node.aid === aid), ...rankHolders(online, aid).slice(0, 2 * COPIES)];
   const byTime = new Map<number, Reading>();
   const suppliers = new Set<string>();

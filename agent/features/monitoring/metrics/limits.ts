@@ -6,29 +6,35 @@ export const METRICS_LIMITS = {
   sampleMs: 10 * SECOND,
   /** How long single samples are kept. */
   samplesKeptMs: DAY,
-  /** Older history is kept as means over this period. */
+  /** The period over which samples are averaged for the long-term history. */
   rollupMs: 5 * MINUTE,
-  /** How long the means are kept. */
+  /** How long the averages are kept. */
   rollupsKeptMs: 30 * DAY,
   /** Time between writes to the disk. Peers receive each sample at once. */
   flushMs: 10 * MINUTE,
-  /** Size of the history on one node, copies included. */
+  /** The largest size of the history on one node, including the copies of peers' samples. */
   databaseBytesMax: 32 * 1024 * 1024,
-  /** Samples that wait in memory while the disk cannot be written. */
+  /** The most samples that wait in memory while the disk cannot be written. */
   pendingRowsMax: 4_000,
-  /** Samples in one message. */
+  /** The most samples in one message. */
   rowsPerMessage: 400,
-  /** Values of plugins that each sample keeps, the first by name. Alert rules see all. */
+  /** The most plugin values that each stored sample keeps, the first by name. Alert rules see all values. */
   pluginSeriesMax: 24,
-  /** Longer periods are drawn from the means. */
+  /** The longest period that is drawn from single samples. Longer periods use the averages. */
   detailedQueryMsMax: 12 * HOUR,
-  /** Current values are requested again when they are older than this. */
+  /**
+   * How often `top` refreshes, and how long it waits for the nodes' current values. Values are reused for half this
+   * time.
+   */
   currentMs: 2 * SECOND,
-  /** How long a peer may take to answer. */
+  /** How long a peer may take to respond. */
   peerTimeoutMs: 3 * SECOND,
   /** The default port of the Prometheus endpoint. */
   port: 7_419,
-  /** Per node online. A sample period with more mesh traffic counts as a transfer, which `metrics --cost` leaves out. */
+  /**
+   * The most mesh traffic per online node that counts as the agent's own. A sample period with more counts as a
+   * transfer, which `metrics --cost` leaves out.
+   */
   ownBytesPerSecondMax: 10_000,
   /** The most that an idle node in a mesh of five writes per day, with all features. */
   writeBudgetBytesPerDay: 50_000_000,

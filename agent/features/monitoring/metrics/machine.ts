@@ -10,7 +10,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 const SECTOR_BYTES = 512;
-/** USER_HZ is 100 on ARM64 and x86-64. */
+/** The clock ticks per second in /proc/stat (USER_HZ), which is 100 on ARM64 and x86-64. */
 const TICKS_PER_SECOND = 100;
 const DISCOVERY_MS = 5 * MINUTE;
 const LIST_FAILED_UNITS = [
@@ -27,7 +27,7 @@ export interface Filesystem extends Usage {
   readonly mount: string;
 }
 
-/** Bytes since boot. */
+/** The bytes that a disk has read and written, or a network interface has received and sent, since boot. */
 export interface DeviceCounters {
   readonly device: string;
   readonly input: number;
@@ -45,7 +45,9 @@ export interface MachineSnapshot {
   readonly failedUnits: readonly string[];
 }
 
-/** What changes only when a device is attached. */
+/**
+ * The machine's sensors, disks and network interfaces. They change only when hardware is attached, so they are cached.
+ */
 interface Layout {
   readonly at: number;
   readonly sensors: Sensors;

@@ -21,7 +21,7 @@ import { drawBars, NO_DATA } from './chart.ts';
 import type { History } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
-/** The columns beside a chart. */
+/** The terminal columns that are reserved for the text beside a chart. */
 const MARGIN = 42;
 const CHART_LINES = 8;
 const GAPS_SHOWN = 5;

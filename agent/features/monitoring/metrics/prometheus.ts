@@ -8,7 +8,7 @@ import type { Snapshot } from './collector.ts';
 
 type Value = number | boolean | null | undefined;
 
-/** A value that is not known gives no sample. */
+/** Returns a Prometheus sample named `robonet_NAME`, or no sample if the value is unknown. */
 function sample(name: string, help: string, value: Value, labels: Record<string, string> = {}): readonly Sample[] {
   if (value === null || value === undefined) return [];
   return [

@@ -1,4 +1,7 @@
-/** Samples this node on a timer, computes the five-minute means, and passes both to the store and the holders. */
+/**
+ * Samples this node's metrics on a timer, computes five-minute averages, and passes both to the local history and to
+ * the peers that hold copies.
+ */
 import type { Platform } from '#agent/platform/feature.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -11,14 +14,14 @@ import type { HistoryStore } from './history-store.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { floorTo, meanOf } from './series.ts';
 
-/** Bounds the work under an accelerated clock. */
+/** The shortest real time between samples, which bounds the work under an accelerated clock. */
 const TIMER_MS_MIN = 100;
 
 export class Recorder {
   readonly listeners: Parameters<MetricsInterface['onSample']>[0][] = [];
   /** The snapshot of the latest sample. */
   previous: Snapshot;
-  /** What the agent used during transfers, up to `previous`. */
+  /** The agent's resource use during large transfers, up to the latest sample. `metrics --cost` subtracts it. */
   transfers = NO_USAGE;
   readonly #platform: Platform;
   readonly #collect: () => Snapshot;
@@ -44,7 +47,7 @@ export class Recorder {
     await this.#store.flush();
   }
 
-  /** Samples fall on multiples of the interval, so that those of all nodes line up. */
+  /** Schedules the next sample. Samples fall on multiples of the interval, so that those of all nodes line up. */
   #schedule(): void {
     const { clock, config, log } = this.#platform;
     const { wall } = clock.now();

@@ -47,7 +47,7 @@ function addPluginValues(rows: readonly Row[], bytes: Buffer): void {
     }
 }
 
-/** Skips the metrics of newer agents, and stops at a damaged row. */
+/** Decodes the samples that `packRows` wrote. It skips the metrics of newer agents, and stops at a damaged row. */
 export function unpackRows(bytes: Uint8Array): readonly Reading[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const readings: Row[] = [];

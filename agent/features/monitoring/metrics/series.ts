@@ -9,7 +9,7 @@ import {
 } from './public/catalog.ts';
 import type { History } from './contract.ts';
 
-/** A late timer skips a sample or two; that is no outage. */
+/** How many samples must be missing in a row to count as a gap. A late timer can skip one or two. */
 const GAP_STEPS = 3;
 
 export const floorTo = (at: number, stepMs: number): number => Math.floor(at / stepMs) * stepMs;
@@ -34,7 +34,7 @@ interface Period {
   readonly sampleMs: number;
 }
 
-/** At most `points` steps, each a whole number of samples long. */
+/** Averages the samples into at most `points` chart columns, each a whole number of sample intervals long. */
 export function toColumns(
   readings: readonly Reading[],
   { from, to, sampleMs }: Period,
@@ -58,7 +58,10 @@ export function toColumns(
   };
 }
 
-/** `readings` are in order. The end of a node that is down is a gap however short it is. */
+/**
+ * Returns the periods without samples. `readings` must be sorted by time. If the node is down, the time since its last
+ * sample is a gap however short it is.
+ */
 export function findGaps(
   readings: readonly Reading[],
   { from, to, sampleMs }: Period,

@@ -14,7 +14,7 @@ import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { Recorder } from './recorder.ts';
 import { packRows } from './rows.ts';
 
-/** A rate over a shorter time is mostly rounding. */
+/** The shortest time over which a rate is computed. Over a shorter time, it would be mostly rounding error. */
 const RATE_MS_MIN = 200;
 const OVERVIEW_WAIT_MS = 500;
 const ENDPOINT = 'prometheus';
@@ -142,9 +142,10 @@ async function overviewOf(current: CurrentValues, copies: Copies): Promise<reado
   const others = nodes
     .flatMap(({ answer, stale }) => (stale ? [] : (answer?.workloads ?? [])))
     .filter(({ kind }) => kind !== 'task');
-  // Services have a figure of their own.
+  // Services are counted in a separate item of the overview.
   const counts = countWorkloads(others.filter(({ kind }) => kind !== 'service'));
-  // A node is never its own holder, so the node that is itself the first choice of holder has the fewest.
+  // Count the copies of the node that has the fewest. That is the top-ranked holder, because a node never holds its own
+  // copy.
   const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
   return [
     { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },

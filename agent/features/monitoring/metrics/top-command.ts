@@ -21,7 +21,7 @@ const COLUMNS: readonly (readonly [heading: string, MetricName])[] = [
   ['TASKS', 'tasks'],
 ];
 const SORT_KEYS: Readonly<Record<string, string>> = { n: 'name', c: 'cpu', m: 'memory', d: 'disk', t: 'temperature' };
-/** The alternate screen, without cursor and line wrapping. */
+/** The escape sequence that switches to the terminal's alternate screen, and turns off the cursor and line wrapping. */
 const ENTER_SCREEN = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const LEAVE_SCREEN = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 

@@ -31,7 +31,7 @@ const ALSO = `${CHART}, history, use, usage, used, using, high, low, average, me
   getting, become, percent, hit, under, heavy, pressure, reading, data, figure, number, time, stay, normal, ok, ever, record, much, lot, jump, drop, fall,
         shrink, gone up, gone down, gotten, behave, like, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
         run out, running out, nearly, almost, hard, work, handle, move, push, transfer, send, receive, serve, usually, typically`;
-/** "Prometheus" alone may be a service. */
+/** The phrases that name the Prometheus endpoint. "Prometheus" alone is not among them, because it may be a service. */
 const ENDPOINT =
   'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
@@ -56,7 +56,10 @@ function inputOf({ nodes, range }: Asked, now: number): { node: string | undefin
   return { node: nodes?.[0], sinceMs: Math.min(30 * DAY, Math.max(MINUTE, now - range.from)) };
 }
 
-/** Without a name, the question is about all nodes. */
+/**
+ * Answers a question about the metrics history with each metric's peak, low and average. A question that names no node
+ * is about all nodes.
+ */
 async function answerOf(first: History, asked: Asked, { api, members }: AnswerContext): Promise<Answer> {
   const { nodes = members, measures = ['cpu', 'memory', 'disk', 'temperature'], range, extreme } = asked;
   const { sinceMs } = inputOf(asked, (first.times.at(-1) ?? range.from) + first.stepMs);

@@ -1,4 +1,4 @@
-/** Workloads in a few words. Pure. */
+/** Summarises the workloads that run on nodes as short text. Pure. */
 import type { NodeMetrics } from './contract.ts';
 
 type Listed = NonNullable<NodeMetrics['workloads']>;
@@ -10,14 +10,16 @@ const NOUNS: Readonly<Record<string, string>> = {
   voice: 'speech engine',
 };
 
-/** Such as "2 service replicas, 1 plugin". */
+/** Counts the workloads by kind, as in "2 service replicas, 1 plugin". */
 export function countWorkloads(workloads: Listed): string {
   return [...Map.groupBy(workloads, ({ kind }) => kind)]
     .map(([kind, { length }]) => `${String(length)} ${NOUNS[kind] ?? kind}${length === 1 ? '' : 's'}`)
     .join(', ');
 }
 
-/** Such as "service web, worker thumbs". Many are counted instead. */
+/**
+ * Lists the workloads by name, as in "service web, worker thumbs". If there are more than three, counts them instead.
+ */
 export function nameWorkloads(workloads: Listed): string {
   return workloads.length > NAMED_MAX
     ? countWorkloads(workloads)

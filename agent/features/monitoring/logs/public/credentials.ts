@@ -1,4 +1,4 @@
-/** Credentials that the secret store does not know, in the forms that commands and URLs give them. */
+/** The patterns of credentials in commands and URLs. They mask credentials that are not stored as secrets. */
 const CREDENTIALS = [
   /(rnj1\.)[\w.-]+/g,
   /(\bBearer )[\w.~+/=-]+/gi,

@@ -2,9 +2,9 @@ import { momentWords } from '#agent/platform/contract/answers.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { Line } from './line.ts';
 
-/** Nodes notice the same change at different times. */
+/** The tolerance when outages are compared, because nodes notice the same change at different times. */
 const NOTICE_MS = 5_000;
-/** The others may see a node again this long before or after it logs its start. */
+/** How long before or after a node logs its start the other nodes may see it online again. */
 export const START_MS = 60_000;
 
 export interface Outage {
@@ -17,7 +17,10 @@ export interface Outage {
 
 export const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
 
-/** A node that was cut off reports all others as down. The larger side is believed, and between equal sides that of `self`. */
+/**
+ * Derives the nodes' outages from their membership events. A node that was cut off reports all other nodes as down, so
+ * the larger side is believed, or the side of `self` if both are equal.
+ */
 export function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
   const outages: Outage[] = [];
   for (const line of lines) {

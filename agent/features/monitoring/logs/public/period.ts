@@ -13,7 +13,10 @@ interface Events {
   readonly truncated: boolean;
 }
 
-/** `caveats` say what the log cannot know. Add them with `withCaveats`. */
+/**
+ * Reads the events before a period, and returns them with caveats about what the log cannot show. Add the caveats to an
+ * answer with `withCaveats`.
+ */
 export async function readAround(
   within: Events,
   period: Period,
@@ -33,14 +36,20 @@ export async function unloggedNodes(api: AnswerContext['api']): Promise<readonly
   return nodes.filter(({ settings }) => settings.some(({ value }) => value === false)).map(({ node }) => node);
 }
 
-/** The caveat for the nodes whose log is off. It comes first if the question is about one of them. */
+/**
+ * Returns a caveat that names the nodes whose log is turned off, if any. `withCaveats` puts it first if the question is
+ * about such a node.
+ */
 export function unloggedCaveats(unlogged: readonly string[], nodes: readonly string[] | undefined): readonly string[] {
   const asked = unlogged.filter((node) => nodes?.includes(node) ?? true);
   if (asked.length > 0) return [`${UNKNOWN} what happened on ${listOf(asked)}, where the log is turned off.`];
   return unlogged.length === 0 ? [] : [`The log is turned off on ${listOf(unlogged)}, so events may be missing.`];
 }
 
-/** That nothing is known is the answer, and comes first. */
+/**
+ * Adds caveats to an answer. A caveat which says that the answer is unknown comes before the text, and the others after
+ * it.
+ */
 export function withCaveats(answer: Answer, caveats: readonly string[]): Answer {
   const { lead = [], notes = [] } = Object.groupBy(caveats, (caveat) =>
     caveat.startsWith(UNKNOWN) ? 'lead' : 'notes',

@@ -3,7 +3,10 @@ import { formatBytes } from '#core/terminal/size.ts';
 
 export type Unit = 'percent' | 'bytes' | 'bytes/s' | 'celsius' | 'watts' | 'seconds' | 'count' | 'flag';
 
-/** Stored samples list their values in this order, so add new metrics only at the end. */
+/**
+ * The built-in metrics, with their titles and units. Stored samples list their values in this order, so add new metrics
+ * only at the end.
+ */
 export const METRICS = {
   cpu: { title: 'CPU', unit: 'percent' },
   load: { title: 'Load', unit: 'count' },
@@ -29,7 +32,10 @@ export const METRICS = {
 export type MetricName = keyof typeof METRICS;
 export const METRIC_NAMES = Object.keys(METRICS) as readonly MetricName[];
 
-/** A plugin's metric. With a label, as in `robonet_plugin_water_degrees_celsius:tank`, it is one row of the query. */
+/**
+ * The name of a plugin's metric. With a label, as in `robonet_plugin_water_degrees_celsius:tank`, it names one row of
+ * the plugin's query.
+ */
 export type PluginMetric = `robonet_plugin_${string}`;
 export type SeriesName = MetricName | PluginMetric;
 
@@ -42,7 +48,7 @@ export function isSeriesOf(series: string, metric: string): boolean {
   return series === metric || series.startsWith(`${metric}:`);
 }
 
-/** The name of a plugin's metric ends with its unit. */
+/** Returns a metric's title and unit. For a plugin's metric they come from its name, which ends with the unit. */
 export function describeMetric(name: SeriesName): { readonly title: string; readonly unit: Unit } {
   if (!isPluginMetric(name)) return METRICS[name];
   const [metric = '', ...label] = name.slice('robonet_plugin_'.length).split(':');
@@ -51,12 +57,12 @@ export function describeMetric(name: SeriesName): { readonly title: string; read
   return { title: [metric.replace(`_${unit}`, '').replaceAll('_', ' '), label.join(':')].join(' ').trim(), unit };
 }
 
-/** A metric that the machine has no sensor for is absent. */
+/** The values of one sample, by metric name. A metric that the machine has no sensor for is absent. */
 export type WritableValues = Partial<Record<MetricName, number>> & Record<PluginMetric, number>;
 export type Values = Readonly<WritableValues>;
 
 export interface Reading {
-  /** The node's wall clock. */
+  /** When the sample was taken, in milliseconds on the node's wall clock. */
   readonly at: number;
   readonly values: Values;
 }
