@@ -1,4 +1,7 @@
-/** The commands that change operators and the approval policy. The approvals feature cannot import the drivers of changes. */
+/**
+ * The commands that change operators and the approval policy. They are here because the approvals feature cannot import
+ * the code that runs changes.
+ */
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, machineFailed, notApproved, reasonOption } from '#agent/cli/options.ts';
 import { changeCommand } from '#agent/features/cluster/changes/public/command.ts';

@@ -83,7 +83,10 @@ export const revokeOperator = defineChange({
   },
 });
 
-/** One request needs no operation. */
+/**
+ * Revokes an operator without taking over what they have set up. That is a single request, so it is not run as an
+ * operation.
+ */
 async function revokeOnly(
   operator: OperatorView,
   isOwn: boolean,

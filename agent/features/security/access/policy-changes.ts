@@ -12,7 +12,7 @@ import { ADMIN_QUORUM, commandNameOf, LOG_QUORUM, OPERATIONS } from '#mesh/appro
 
 interface QuorumRule {
   readonly command: string;
-  /** Null restores the default. */
+  /** The number of approvals that the command needs; null restores the default. */
   readonly quorum: number | null;
 }
 

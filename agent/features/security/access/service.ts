@@ -25,7 +25,10 @@ export function start(platform: Platform): Service<'access'> {
   };
 }
 
-/** Only a ban reverts a verification, and `sentinel undo` bans only machines that joined through the suspect. */
+/**
+ * Requires an admin for verifying a node, unless it is already verified or was invited through the caller's node. Only
+ * a ban reverts a verification, and `sentinel undo` bans only machines that joined through the suspect node.
+ */
 function verificationOf({ node }: Platform, { aid, name, access }: NodeView, by: Principal): readonly Touch[] {
   const wasInvitedByCaller = node.credentials.admittedThrough(by.node, 0).members.some((member) => member.aid === aid);
   if (access?.admission === 'verified' || wasInvitedByCaller) return [];

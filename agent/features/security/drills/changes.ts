@@ -54,7 +54,7 @@ async function waitForReport(id: string, { api, signal }: Runner): Promise<Repor
       const { report } = await api.call('drills.report', {}, options);
       if (report?.id === id) return report;
     } catch (error) {
-      // The agent that the client talks to may be the target.
+      // Ignore a failed call, because the client's own agent may be the drill's target.
       if (!isFault(error) || signal.aborted) throw error;
     }
   }

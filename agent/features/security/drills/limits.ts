@@ -1,15 +1,15 @@
-/** Limits of drills. */
+/** Limits of failure drills. */
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 export const DRILL_LIMITS = {
-  /** How long a split or a slow disk lasts. */
+  /** How long the fault of `drill split` or `drill slow-disk` lasts. */
   faultMs: 15 * SECOND,
-  /** Added to each flush of a slow disk. */
+  /** The delay that `drill slow-disk` adds to each flush. */
   diskDelayMs: 250,
   /** Time between the approval and the fault, in which the approval is recorded. */
   leadMs: 3 * SECOND,
-  /** How long the observer waits for recovery. */
+  /** How long the observing node waits for the target to recover. */
   recoveryMs: MINUTE,
-  /** Time between the observer's test writes. */
+  /** Time between the observing node's test writes. */
   probeMs: 100,
 } as const;

@@ -1,4 +1,4 @@
-/** The blast radius of a drill and its promised times. Pure. */
+/** Plans a failure drill: what it affects, which node observes it, and the recovery times that it promises. Pure. */
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -9,9 +9,9 @@ import { errors } from './errors.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
 
 const MEMBERSHIP_MS = 10 * SECOND;
-/** A supervisor's pause and the agent's start. */
+/** The time allowed for a killed agent to restart: its supervisor's pause plus its own start. */
 const RESTART_MS = 10 * SECOND;
-/** A write costs at most this many flushes on one node. */
+/** The most disk flushes that one write needs on a node. */
 const FLUSHES_PER_WRITE = 4;
 
 const seconds = (ms: number): string => `${String(ms / SECOND)} s`;

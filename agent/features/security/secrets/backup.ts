@@ -8,9 +8,12 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { errors } from './errors.ts';
 
 const saved = z.object({
-  /** Null is every node but the remote devices. */
+  /** The names of the nodes that can read the secret; null for every node except remote devices. */
   nodes: z.array(z.string()).nullable(),
-  /** Those of them that were remote devices. One that was marked later does not get it back. */
+  /**
+   * The readers that were remote devices at the time of the backup. A node that was marked as remote later does not get
+   * the secret back.
+   */
   devices: z.array(z.string()).optional(),
 });
 
@@ -31,7 +34,7 @@ const secrets: StateKind<z.infer<typeof saved>> = {
         readers.length === members.length && devices.length === 0 ? null : readers.map((node) => node.name).sort();
       if (readers.length === 0)
         return { name, value: { nodes }, omitted: [`the secret ${name}, which no node can read`] };
-      // Each value has an ephemeral key of its own.
+      // The ephemeral key makes the blob's id unique, because it is new for each value of the secret.
       return {
         name,
         value: { nodes, ...(devices.length > 0 && { devices }) },
@@ -43,7 +46,8 @@ const secrets: StateKind<z.infer<typeof saved>> = {
   async *readBlob(platform, id) {
     const [name = '', ephemeralKey] = id.split(' ');
     const service = await platform.use('secrets');
-    // Later runs reuse the blob, so another value under this id would stay in the backup.
+    // Refuse a different value of the secret: later backups reuse the blob, so a wrong value under this id would stay
+    // in them.
     if (platform.store.at('approved/', envelope).local.get(name)?.value.ephemeralKey !== ephemeralKey)
       throw new Fault(errors['RN-SECRET-001'], `${platform.members.self().name} has another version of it`);
     yield Buffer.from(await service.read(name, 'the backup', { allowStale: true, isUse: false }));

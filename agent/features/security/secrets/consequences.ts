@@ -1,11 +1,14 @@
-/** What happens to the secrets that only one node can decrypt when it leaves for good. `secrets.dependants` lists those to change. Pure. */
+/**
+ * Describes which secrets are lost when a node leaves for good, because only that node can decrypt them.
+ * `secrets.dependants` lists the secrets to change. Pure.
+ */
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { appOfSecret, howToReplace } from './public/app-secrets.ts';
 
 export interface ReadableSecret {
   readonly name: string;
-  /** Another member can decrypt it too. */
+  /** Whether another node can decrypt the secret too. */
   readonly hasOtherReader: boolean;
 }
 

@@ -94,26 +94,37 @@ export interface NewSecret {
 
 export interface Secrets {
   /**
-   * Decrypts a secret on this node. `dependant` is a stable label such as `service web`.
-   * It needs a quorum to rule out a revocation, unless `allowStale` is set. With `isUse: false`, it lists no dependant.
+   * Decrypts a secret on this node, and records `dependant`, a stable label such as `service web`, as its user unless
+   * `isUse` is false. It needs a quorum to rule out a revocation, unless `allowStale` is set.
    */
   read(
     name: string,
     dependant: string,
     options?: { readonly allowStale?: boolean; readonly isUse?: boolean },
   ): Promise<string>;
-  /** For `open`. */
+  /** Encrypts a text so that only this node can decrypt it, with `open` and the same label. */
   sealForSelf(label: string, text: string): Envelope;
-  /** What `secrets.set` asks to have approved, with full keys, to be part of another feature's request. */
+  /**
+   * Returns the store writes for which `secrets.set` would request approval, with their full keys, so that another
+   * feature can add them to its own request.
+   */
   writesOf(secret: NewSecret): readonly Write[];
-  /** Decrypts what was sealed with the keys from `secrets.readers`. Undefined if this node is not among them. */
+  /**
+   * Decrypts an envelope that was sealed with public keys from `secrets.readers`. Returns undefined if this node is not
+   * among its readers.
+   */
   open(label: string, sealed: Envelope): string | undefined;
-  /** Identities of the nodes that can read it; empty if it does not exist. */
+  /** Returns the identities of the nodes that can read a secret; empty if the secret does not exist. */
   readers(name: string): readonly string[];
   readableBy(node: string): readonly string[];
-  /** When its present value was set. */
+  /**
+   * Returns when a secret's current value was set, in milliseconds since 1970; undefined if the secret does not exist.
+   */
   setAt(name: string): number | undefined;
-  /** Lets another node read the present value. Call it on a reader, and only with an approval. */
+  /**
+   * Lets another node read a secret's current value. Call it on a node that can read the secret, and only with an
+   * approval.
+   */
   share(name: string, node: string): Promise<void>;
 }
 

@@ -14,7 +14,7 @@ export const secrets: Feature = {
   changes: () => import('./changes.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
-  // A node masks its secrets from the start, not from their first use.
+  // Start as soon as there is a secret, so that a node masks its secrets in logs even before their first use.
   background: ({ store, directory }, wake) => {
     const check = (): void => {
       if (store.local.list('approved/', { limit: 1 }).entries.length > 0) wake();

@@ -1,4 +1,7 @@
-/** Has the redactor mask every secret that this node can read or once could. Old logs outlive a value, so former ones are kept, still encrypted. */
+/**
+ * Registers with the log redactor every secret that this node can read or once could. Old logs outlive a value, so
+ * former values are kept, still encrypted.
+ */
 import type { KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -16,7 +19,7 @@ interface Named {
 export class Masks {
   readonly #platform: Platform;
   readonly #nodeKey: () => KeyObject;
-  /** By ephemeral key, which is new for each value. */
+  /** The secret values that the redactor already masks, by their ephemeral key, which is new for each value. */
   readonly #masked = new Set<string>();
 
   constructor(platform: Platform, nodeKey: () => KeyObject) {

@@ -9,9 +9,12 @@ import { errors } from './errors.ts';
 
 interface Choice {
   readonly nodes: readonly NodeView[];
-  /** Naming a node in an approved command allows it this secret whatever its trust. */
+  /**
+   * Whether the user named these nodes explicitly. A node that is named in an approved command may read the secret even
+   * without enough earned trust.
+   */
   readonly areNamed: boolean;
-  /** Keys from stored secrets, for nodes that are offline. */
+  /** The public keys found in stored secrets, which are used for nodes that are offline. */
   readonly known: readonly Reader[];
 }
 
@@ -24,7 +27,7 @@ export async function collectReaders(
     if (access?.remote === true) return areNamed && access.rights.own;
     if (access?.rights.receivesSecrets === true || (areNamed && !isStrict && access?.rights.host === true)) return true;
     if (!self) return false;
-    // A node does not know the trust that it has earned with others.
+    // A node does not know the trust that it has earned with other nodes, so it asks a peer.
     const peer = members.online().find((other) => !other.self && !isRemote(other));
     return peer === undefined
       ? members.list().filter((other) => !isRemote(other)).length === 1

@@ -9,7 +9,10 @@ import { appOfSecret, howToReplace } from './public/app-secrets.ts';
 
 type Readers = Pick<Secrets, 'readableBy'>;
 
-/** For a node that is not marked, what marking it now would leave. */
+/**
+ * Returns the secrets that a remote device can still decrypt from before it was marked, and that its own apps do not
+ * need. For any other node, returns the secrets that marking it now would leave.
+ */
 export async function leftoverSecrets(
   platform: Platform,
   secrets: Readers,
@@ -17,7 +20,7 @@ export async function leftoverSecrets(
 ): Promise<readonly string[]> {
   const { store } = platform;
   const markedAt = isRemote(node) ? store.raw.local.get(remoteNodeKey(node.aid))?.revision : Infinity;
-  // It has been remote since it joined.
+  // The node has been a remote device since it joined.
   if (markedAt === undefined) return [];
   const apps = await appsFor(platform, node);
   return secrets.readableBy(node.aid).filter((name) => {

@@ -96,7 +96,10 @@ export function start(platform: Platform): Service<'secrets'> {
     leftovers = isRemote(members.self()) ? [] : await leftoverProblems(platform, { readableBy });
   });
 
-  /** A new value is not for a remote device that only had the old one from before its mark. */
+  /**
+   * Returns the nodes that get a secret's next value: its current readers, except remote devices that have it only from
+   * before they were marked.
+   */
   const nextReaders = async (name: string): Promise<readonly string[]> => {
     const kept: string[] = [];
     for (const node of readingMembers(name))
@@ -197,7 +200,9 @@ export function start(platform: Platform): Service<'secrets'> {
   };
 }
 
-/** A lost key is replaced, so that the secrets can be set again. */
+/**
+ * Returns this node's private key for secrets. A missing key is generated anew, so that the secrets can be set again.
+ */
 function nodeKey(state: Platform['state']): KeyObject {
   return state.file({ name: 'node.key' }).open((path) => {
     if (!existsSync(path)) {

@@ -1,6 +1,6 @@
 /**
- * Further readers of a secret's present value. A share wraps the key of the approved ciphertext, so it cannot change the
- * value. Any trusted member can write one, so shares never choose the readers of the next value.
+ * Shares, which let further nodes read a secret's current value. A share wraps the key of the approved ciphertext, so
+ * it cannot change the value. Any trusted node can write a share, so shares never choose the readers of the next value.
  */
 import type { KeyObject } from 'node:crypto';
 import type * as z from 'zod';
@@ -12,12 +12,15 @@ import { Fault } from '#core/errors/fault.ts';
 import { errors } from './errors.ts';
 import { collectReaders } from './readers.ts';
 
-/** `of` is the ephemeral key of the approved envelope, which is new for each value. */
+/**
+ * A secret's key, wrapped for one more reader. `of` identifies the secret's value by the ephemeral key of its approved
+ * envelope.
+ */
 const share = envelope.pick({ ephemeralKey: true, readers: true }).extend({ of: key });
 
 export class Shares {
   readonly #platform: Platform;
-  /** By `NAME/NODE`. */
+  /** The stored shares, under the keys `NAME/NODE`. */
   readonly #shares: FeatureStore<z.infer<typeof share>>;
 
   constructor(platform: Platform) {
@@ -32,7 +35,10 @@ export class Shares {
       .map((entry) => entry.key.slice(name.length + 1));
   }
 
-  /** The approved envelope, unless this node has only a share of it. */
+  /**
+   * Returns the envelope with which this node can decrypt a secret: the approved envelope or, if this node has only a
+   * share, an envelope built from that share.
+   */
   ownEnvelope(name: string, approved: Envelope): Envelope {
     const self = this.#platform.members.self().aid;
     const own = this.#shares.local.get(`${name}/${self}`)?.value;

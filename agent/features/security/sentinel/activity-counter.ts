@@ -1,4 +1,7 @@
-/** Adds up recorded activities until the observer takes them. This is all that runs for each call. */
+/**
+ * Counts each peer's activities until the observer takes the totals. This is the only Sentinel code that runs for each
+ * call.
+ */
 import type { ActivityDetails, ActivityKind } from '#agent/platform/contract/activity.ts';
 import type { Tally } from './activity-profile.ts';
 

@@ -1,4 +1,4 @@
-/** What one peer asks of this node, what is usual for it, and what is new. Pure. */
+/** Tracks the requests that one peer makes to this node, learns their usual volume, and notices new behaviour. Pure. */
 import type { ActivityKind } from '#agent/platform/contract/activity.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { ActivityRecord, Notice } from './model.ts';
@@ -8,16 +8,21 @@ export interface Tally {
   readonly kind: ActivityKind;
   readonly operator: string | null;
   count: number;
-  /** Of `count`, those that deleted or replaced another node's data. */
+  /** How many of the counted requests deleted or replaced another node's data. */
   harmful: number;
-  /** The same, but with a claimed purpose. They are not part of `harmful`. */
+  /**
+   * How many requests deleted or replaced another node's data with a claimed purpose. They are not part of `harmful`.
+   */
   excused: number;
 }
 
 const HOUR_MS = 3_600_000;
 const HOUR_WINDOWS = 60 * LIMITS.minute;
 
-/** `isRelearning`: the peer has a past that this node does not know, so nothing counts as new for a while. */
+/**
+ * Returns an empty activity record. Set `isRelearning` if the peer has a past that this node has no record of, so that
+ * nothing counts as new for a while.
+ */
 export function emptyActivity(isRelearning: boolean): ActivityRecord {
   return { busiestHour: {}, relearningWindows: isRelearning ? LIMITS.relearningWindows : 0, notices: [], hours: [] };
 }
@@ -31,17 +36,17 @@ export class ActivityProfile {
   #refusedIn = -1;
   #index = 0;
 
-  /** Updates `record` in place. */
+  /** Creates a profile that updates `record` in place. */
   constructor(record: ActivityRecord) {
     this.#record = record;
   }
 
-  /** Other nodes' objects that it deleted or overwrote in the last ten minutes. */
+  /** How many stored files of other nodes the peer deleted or overwrote in the last ten minutes. */
   get harm(): number {
     return this.#harm.at(this.#index);
   }
 
-  /** Its requests that were refused in the last ten minutes. */
+  /** How many of the peer's requests were refused in the last ten minutes. */
   get refusals(): number {
     return this.#refusals.at(this.#index);
   }
@@ -50,7 +55,10 @@ export class ActivityProfile {
     return this.#refusedIn === this.#index;
   }
 
-  /** `at` is the wall clock, which only labels the entry. Returns what is new about this activity, if anything. */
+  /**
+   * Records a tally of activity. Returns a notice if it is the first of its kind, unusually large, or a mass deletion
+   * or overwrite; otherwise null. `at` is the wall clock, which only labels the entry.
+   */
   add({ kind, operator, count, harmful, excused }: Tally, at: number): Notice | null {
     this.#log(kind, operator, count, at);
     if (operator !== null) return null;
@@ -91,14 +99,17 @@ export class ActivityProfile {
     if (this.#index % HOUR_WINDOWS === 0) this.learn();
   }
 
-  /** Ends the current hour. */
+  /** Ends the current hour, and updates the peer's busiest hour for each kind of activity. */
   learn(): void {
     const { busiestHour } = this.#record;
     for (const [kind, count] of this.#thisHour) busiestHour[kind] = Math.max(busiestHour[kind] ?? 0, count);
     this.#thisHour = new Map();
   }
 
-  /** The owner has seen it. What it did stays listed and counts as usual. */
+  /**
+   * Clears the peer's notices and recent counts, because the owner has released it. Its activity stays listed and
+   * counts as usual from now on.
+   */
   release(): void {
     this.learn();
     this.#record.notices = [];
@@ -114,7 +125,7 @@ export class ActivityProfile {
       Object.assign(entry, { count: entry.count + count, until: at });
     else hours.push({ kind, operator, count, from: at, until: at });
     if (hours.length <= LIMITS.activityEntriesMax) return;
-    // The most frequent kind gives up its oldest entry, so that routine work does not displace a rare deletion.
+    // Drop the oldest entry of the most frequent kind, so that routine work does not displace a rare deletion.
     const [longest = []] = [...Map.groupBy(hours, (each) => `${each.kind} ${each.operator}`).values()].sort(
       (a, b) => b.length - a.length,
     );

@@ -1,4 +1,6 @@
-/** Judges one peer's traffic, a window at a time, by fixed limits and against its baseline. Pure. */
+/**
+ * Checks one peer's traffic in each sampling window, against fixed limits and against the peer's learnt baseline. Pure.
+ */
 import type { Traffic } from '#mesh/node/state/traffic.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Finding, PeerRecord } from './model.ts';
@@ -8,20 +10,23 @@ type Baseline = PeerRecord['baseline'];
 
 export interface Window {
   readonly index: number;
-  /** Its real length in nominal windows; above 1 after a stall. */
+  /** The window's real duration as a multiple of the nominal duration; above 1 after a stall. */
   readonly length: number;
-  /** Members came or went lately, or the link to this peer was slow. Either multiplies honest gossip. */
+  /** Whether nodes came or went lately, or the link to this peer was slow. Either multiplies legitimate gossip. */
   readonly isUnsettled: boolean;
-  /** A member is down, so each of the others is probed more often. */
+  /** Whether any node is down, in which case each other node is probed more often. */
   readonly isMemberDown: boolean;
-  /** Connections that this machine reset, from anybody. */
+  /** How many TCP connections this machine reset in the window, from any source. */
   readonly closedPorts: number;
 }
 
-/** An anomaly is at least 4 times the mean, and 7 times for the most irregular peer. */
+/**
+ * The range of the factor by which traffic must exceed a peer's mean to be an anomaly: from 4 for a regular peer to 7
+ * for the most irregular.
+ */
 const FACTOR_MIN = 4;
 const FACTOR_MAX = 7;
-/** An anomaly must last this many windows, or two if it exceeds the mean by the factor. */
+/** How many windows an anomaly must last to be reported. Two are enough if it exceeds the mean by `CLEAR_FACTOR`. */
 const HIGH_WINDOWS = 6;
 const CLEAR_FACTOR = 8;
 const UNSETTLED_FACTOR = 4;
@@ -42,13 +47,13 @@ export class Detector {
   #sum = 0;
   #windows = 0;
 
-  /** Updates `baseline` in place. */
+  /** Creates a detector that updates `baseline` in place. */
   constructor(baseline: Baseline) {
     this.#baseline = baseline;
     this.#messagesMax = usualMessagesMax(baseline);
   }
 
-  /** The most serious finding, if any. */
+  /** Checks one window of the peer's traffic, and returns the most serious finding, or null. */
   judge(traffic: Traffic, isLinked: boolean, window: Window): Finding | null {
     const { index, length, closedPorts } = window;
     const volume = this.#judgeVolume(traffic.messages / length, isLinked, window);
@@ -64,7 +69,8 @@ export class Detector {
       exceeds('malformed', 'hard', LIMITS.malformedMax, malformed) ??
       exceeds('methods', 'hard', LIMITS.methodsMax, methods) ??
       volume ??
-      // An upgrade or a user's script can cause these two, and a source address can be forged.
+      // These findings are only advisory: an update or a user's script can cause the first two, and a source address
+      // can be forged.
       exceeds('methods', 'advisory', LIMITS.methodsUsual, methods) ??
       exceeds('refused', 'advisory', LIMITS.refusedMax, traffic.refused / length) ??
       exceeds('ports', 'advisory', LIMITS.portsMax, index - this.#bareAt <= 1 ? closedPorts : 0)

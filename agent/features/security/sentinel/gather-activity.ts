@@ -1,4 +1,4 @@
-/** Asks every node what a member has asked of it, for `robonet sentinel explain`. */
+/** Collects from every node the requests that one node has made to it, for `robonet sentinel explain`. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { PeerView } from './contract.ts';
 

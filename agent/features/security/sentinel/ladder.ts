@@ -1,4 +1,7 @@
-/** The stage that one observer's own findings call for. Pure. */
+/**
+ * Escalates and de-escalates a peer's stage (normal, alert, quarantine, disconnect) from one observer's own findings.
+ * Pure.
+ */
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import { type Finding, isAtLeast, type PeerRecord } from './model.ts';
 
@@ -8,9 +11,9 @@ export function emptyLadder(): Ladder {
   return { stage: 'normal', finding: null, points: 0, quietWindows: 0, quarantines: 0 };
 }
 
-/** Advances by one window, in place. */
+/** Updates a peer's escalation state in place with one window's finding, or null for a quiet window. */
 export function advance(ladder: Ladder, finding: Finding | null, mayEscalate: boolean): void {
-  // An advisory finding neither replaces nor prolongs a more serious one.
+  // An advisory finding neither replaces nor prolongs a more serious finding.
   if (finding === null || (finding.rule === 'advisory' && pointsFor(ladder.finding) > 0)) {
     if (ladder.stage === 'normal') return;
     ladder.quietWindows += 1;
@@ -27,7 +30,10 @@ export function advance(ladder: Ladder, finding: Finding | null, mayEscalate: bo
   ladder.stage = ladder.stage === 'alert' ? 'quarantine' : 'disconnect';
 }
 
-/** Harm cannot wait for the next window: it raises an alert, and above the fixed limit a quarantine, as soon as it is counted. */
+/**
+ * Raises an alert, or above the fixed limit a quarantine, for a peer that has deleted or overwritten `seen` files of
+ * other nodes. It applies at once, because such harm cannot wait for the next window.
+ */
 export function advanceForHarm(ladder: Ladder, seen: number): void {
   if (seen <= LIMITS.harmUsual) return;
   const stage = seen > LIMITS.harmMax ? 'quarantine' : 'alert';
@@ -45,19 +51,23 @@ export function isHeldForHarm({ stage, finding }: Ladder): boolean {
 
 export function pointsFor(finding: Finding | null): number {
   if (finding === null || finding.rule === 'advisory') return 0;
-  // Each violation closes the link for longer, so they cannot come in every window.
+  // Each violation closes the link for longer, so violations cannot occur in every window, and one finding is enough
+  // for a stage.
   if (finding.measure === 'violations') return LIMITS.stagePoints;
   return finding.rule === 'hard' ? LIMITS.hardRulePoints : 1;
 }
 
-/** If the behaviour continues; null if there is no further stage for it. */
+/**
+ * Returns the number of windows until the next stage if the peer's behaviour continues, or null if that behaviour leads
+ * no further.
+ */
 export function windowsToEscalation({ stage, finding, points }: Ladder): number | null {
   return stage === 'disconnect' || finding?.measure === 'harm' || pointsFor(finding) === 0
     ? null
     : Math.ceil((LIMITS.stagePoints - points) / pointsFor(finding));
 }
 
-/** If the behaviour has stopped. */
+/** Returns the number of quiet windows that remain until the peer is back to normal. */
 export function windowsToRelease({ stage, quarantines, quietWindows }: Ladder): number {
   const doublings = quarantines - (stage === 'disconnect' ? 0 : 1);
   return (

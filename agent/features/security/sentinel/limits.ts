@@ -2,76 +2,112 @@
 export const SENTINEL_LIMITS = {
   /** Length of one sampling window. */
   windowMs: 5_000,
-  /** Windows in a minute. */
+  /** The number of sampling windows in a minute. */
   minute: 12,
-  /** Minutes of traffic before a baseline is used. Fixed limits apply at once. */
+  /** The minutes of traffic that are needed before a peer's baseline is used. Fixed limits apply at once. */
   learningMinutes: 60,
-  /** A baseline averages over this many minutes. */
+  /** The minutes over which a peer's baseline is averaged. */
   memoryMinutes: 360,
-  /** A learnt baseline rises by at most this many log units a day (a doubling). */
+  /** The most that a learnt baseline rises in a day, as a natural logarithm (0.7 is a doubling). */
   driftPerDay: 0.7,
-  /** Fewer messages in a window are never an anomaly. */
+  /** The number of messages in a window that is never an anomaly. */
   messagesMin: 20,
-  /** Fixed limit: messages in a window. */
+  /** The fixed limit of a peer's messages in a window. */
   messagesMax: 1_000,
-  /** Distinct unknown methods in a minute; more raise an alert. */
+  /** The number of distinct unknown methods that a peer may call in a minute; more raise an alert. */
   methodsUsual: 8,
-  /** Fixed limit: distinct unknown methods in a minute. */
+  /** The fixed limit of distinct unknown methods that a peer calls in a minute. */
   methodsMax: 20,
-  /** Fixed limit: malformed requests in a minute. */
+  /** The fixed limit of a peer's malformed requests in a minute. */
   malformedMax: 10,
-  /** Fixed limit: protocol violations in ten minutes. */
+  /** The fixed limit of a peer's protocol violations in ten minutes. */
   violationsMax: 2,
-  /** Refused calls in a window; more raise an alert. */
+  /** The number of refused calls that a peer may have in a window; more raise an alert. */
   refusedMax: 500,
-  /** Connections to closed ports in a window; more raise an alert. */
+  /** The number of connections to closed ports that are tolerated in a window; more raise an alert. */
   portsMax: 200,
-  /** Harm and refusals are added up over this many windows (10 minutes). */
+  /** The number of windows over which a peer's deletions, overwrites and refused requests are added up (10 minutes). */
   activityWindows: 120,
-  /** Other nodes' objects that a peer may delete or overwrite in that time; more raise an alert. */
+  /** How many stored files of other nodes a peer may delete or overwrite in 10 minutes; more raise an alert. */
   harmUsual: 100,
-  /** Fixed limit: more of them quarantine it at once. */
+  /**
+   * The fixed limit of other nodes' stored files that a peer deletes or overwrites in 10 minutes; more quarantine it at
+   * once.
+   */
   harmMax: 400,
-  /** Fixed limit: refused requests in that time, on each of at least two nodes. */
+  /**
+   * The fixed limit of a peer's refused requests in 10 minutes. It applies only if it is exceeded on at least two
+   * nodes.
+   */
   refusalsMax: 10,
-  /** An hour with this many times the activity of the peer's busiest hour raises a notice. */
+  /** The factor by which an hour's activity must exceed the peer's busiest hour to raise a notice. */
   volumeFactor: 10,
-  /** Fewer requests of one kind in an hour raise none. */
+  /** The number of requests of one kind in an hour that never raises a notice of unusual volume. */
   volumeMin: 1_000,
-  /** A notice lasts this many windows (24 hours). */
+  /** How many windows a notice lasts (24 hours). */
   noticeWindows: 17_280,
-  /** A notice of mass deletion or overwriting lasts this many (30 days), as long as the store keeps what an undo needs. */
+  /**
+   * How many windows a notice of mass deletion or overwriting lasts (30 days), as long as the file store keeps what an
+   * undo needs.
+   */
   harmNoticeWindows: 518_400,
-  /** After an upgrade or the loss of its records, a node raises no notices about its known peers for this many windows (7 days). */
+  /**
+   * For how many windows a node raises no notices about its known peers after an update from a release without activity
+   * records, or the loss of its records (7 days).
+   */
   relearningWindows: 120_960,
-  /** Hourly activity entries kept per peer. */
+  /** The most hourly activity entries kept per peer. */
   activityEntriesMax: 48,
-  /** A summary is sent again after this many windows, and expires after three times as many. */
+  /**
+   * The number of windows after which an observer sends its summary again. A summary expires after three times as many.
+   */
   summaryWindows: 12,
-  /** Without a link to its author, it expires after this many (1 hour, the length of a first disconnect). */
+  /**
+   * The number of windows after which a summary expires if there is no link to its author (1 hour, the length of a
+   * first disconnect).
+   */
   unlinkedSummaryWindows: 720,
-  /** Points that lead to the next stage. A statistical anomaly scores one per window: 10 minutes. */
+  /**
+   * The points at which a peer reaches the next stage. A statistical anomaly scores one per window, which takes 10
+   * minutes.
+   */
   stagePoints: 120,
-  /** Points per window for breaking a fixed limit: 15 seconds per stage. */
+  /**
+   * The points that a peer gets for each window in which it exceeds a fixed limit, which makes 15 seconds per stage.
+   */
   hardRulePoints: 40,
-  /** Quiet windows that end an alert (2 minutes). */
+  /** The number of quiet windows that end an alert (2 minutes). */
   alertWindows: 24,
-  /** Quiet windows that end a first quarantine (30 minutes). Doubled for a disconnect, and for each repeat. */
+  /**
+   * The number of quiet windows that end a first quarantine (30 minutes). It doubles for a disconnect, and for each
+   * repeat.
+   */
   quarantineWindows: 360,
-  /** The longest hold (24 hours). */
+  /** The most quiet windows that are needed to end a quarantine or a disconnect (24 hours). */
   holdWindowsMax: 17_280,
-  /** Open reports are sent again after this many windows, and expire after three times as many. */
+  /**
+   * The number of windows after which an observer sends an open report again. A report expires after three times as
+   * many.
+   */
   reportWindows: 6,
-  /** Traffic is ignored for this many windows after a release, since it may have been sent or queued before. */
+  /**
+   * For how many windows a peer's traffic is ignored after its release, since it may have been sent or queued before.
+   */
   graceWindows: 4,
-  /** After a local release, other observers' reports are ignored for this many windows (1 hour). */
+  /** For how many windows other observers' reports about a peer are ignored after a local release (1 hour). */
   exemptWindows: 720,
-  /** A report from an observer with less weight counts only if this node sees the anomaly too. */
+  /**
+   * The weight, from its record of confirmed accusations, below which an observer's report counts only if this node
+   * sees the anomaly too.
+   */
   weightMin: 0.3,
-  /** A slower round trip marks a link as degraded. */
+  /** The round-trip time above which a link counts as degraded. */
   slowRttMs: 1_000,
-  /** History entries kept per peer; the oldest go first. */
+  /** The most history entries kept per peer; the oldest are dropped first. */
   historyMax: 12,
-  /** Baselines are saved after this many windows (3 hours), at each change of stage, and when the agent stops. */
+  /**
+   * The number of windows between saves of the baselines (3 hours). They are also saved at each change of stage, and
+   * when the agent stops.
+   */
   saveWindows: 2_160,
 } as const;

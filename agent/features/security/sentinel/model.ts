@@ -19,7 +19,10 @@ export const findingSchema = z.object({
 });
 export type Finding = z.infer<typeof findingSchema>;
 
-/** What an observer signs. `release` is the store revision of the target's latest release, which voids earlier reports. */
+/**
+ * The report about a peer that an observer signs. `release` is the store revision at which the peer was last released
+ * from its restrictions, which voids earlier reports.
+ */
 export const reportSchema = z.object({
   target: z.string(),
   incarnation: amount,
@@ -58,7 +61,10 @@ const SUMMARY_ENTRIES_MAX = 2_000;
 const listOf = <Item extends z.ZodType>(item: Item): z.ZodReadonly<z.ZodArray<Item>> =>
   z.array(item).max(SUMMARY_ENTRIES_MAX).readonly();
 
-/** An observer's open notices, the peers that it refuses repeatedly, and those that it restricts. Each replaces its previous one. */
+/**
+ * The summary that an observer shares: its open notices, the peers that it refuses repeatedly, and the peers that it
+ * restricts. Each summary replaces that observer's previous summary.
+ */
 export const summarySchema = z.object({
   notices: listOf(noticeSchema.extend({ target: z.string() })),
   refused: listOf(z.string()),
@@ -66,7 +72,7 @@ export const summarySchema = z.object({
 });
 export type Summary = z.infer<typeof summarySchema>;
 
-/** What survives a restart, per peer. */
+/** The state that Sentinel saves for each peer, so that it survives a restart. */
 export const recordSchema = z.object({
   baseline: z.object({ minutes: amount, mean: amount, deviation: amount }),
   ladder: z.object({
@@ -79,7 +85,7 @@ export const recordSchema = z.object({
   accusations: z.object({ confirmed: amount, refuted: amount }),
   release: amount,
   history: historySchema,
-  /** Absent in files of earlier releases. */
+  /** The peer's activity record. Absent in files written by earlier releases. */
   activity: activitySchema.optional(),
 });
 export type SavedRecord = z.infer<typeof recordSchema>;

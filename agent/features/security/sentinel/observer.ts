@@ -19,11 +19,11 @@ import { type Doubt, doubtOf, electorateOf, safeguardFor } from './safeguards.ts
 import { ageSummary, isEmpty, isRefusedElsewhere, summaryOf } from './summaries.ts';
 
 export interface ObserverOutput {
-  /** Sign this and send it to the other members. */
+  /** Called with a report about a peer, which the caller must sign and send to the other nodes. */
   report(report: Omit<Report, 'at'>): void;
-  /** The peer's stage or safeguard has changed. */
+  /** Called when a peer's stage, or the safeguard that prevents its restriction, has changed. */
   changed(peer: PeerState): void;
-  /** Send this to the other members. */
+  /** Called with this observer's summary, which the caller must send to the other nodes. */
   summary(summary: Summary): void;
   noticed(peer: PeerState, notice: Notice): void;
   refuted(accuser: PeerState, target: PeerState): void;
@@ -50,7 +50,10 @@ export class Observer {
     return this.peers.find(({ sample }) => sample.aid === aid);
   }
 
-  /** Judges one window. `length` and `closedPorts` are as in the detector's `Window`. */
+  /**
+   * Evaluates one sampling window for all peers, and updates their stages. `length` and `closedPorts` are as in the
+   * detector's `Window`.
+   */
   observe(mesh: MeshSample, length = 1, closedPorts = 0): void {
     this.#index += 1;
     this.#track(mesh);
@@ -81,7 +84,10 @@ export class Observer {
     this.#shareSummary(window.isUnsettled || index % LIMITS.summaryWindows === 0);
   }
 
-  /** Takes what a peer has asked of this node since the last call. `at` is the wall clock. */
+  /**
+   * Records the requests that a peer has made to this node since the last call, and raises any notice, alert or
+   * quarantine. `at` is the wall clock.
+   */
   account(peer: PeerState, tallies: readonly Tally[], at: number): void {
     for (const tally of tallies) {
       const notice = peer.profile.add(tally, at);
@@ -104,7 +110,10 @@ export class Observer {
     if (peer !== undefined) Object.assign(peer, { summary: isEmpty(summary) ? null : summary, summaryWindows: 0 });
   }
 
-  /** Takes a report whose signature has been verified. */
+  /**
+   * Records another observer's report about a peer, whose signature the caller has verified, and re-evaluates that
+   * peer's stage.
+   */
   receive(from: string, report: Report, signed: SignedObject): void {
     const target = this.peer(report.target);
     if (
@@ -114,7 +123,7 @@ export class Observer {
       report.release < target.record.release
     )
       return;
-    // It cites a part of the target's chain that does not exist.
+    // Ignore a report that cites an incarnation which the target has not reached.
     if (target.sample.linkAgeMs !== null && report.incarnation > target.sample.incarnation) return;
     if (report.stage === 'normal') target.testimonies.delete(from);
     else
@@ -130,7 +139,10 @@ export class Observer {
     this.#shareSummary();
   }
 
-  /** `revision` identifies a mesh-wide release; null releases the peer on this node only. */
+  /**
+   * Ends a peer's alerts and restrictions. `revision` is the store revision of a mesh-wide release; null releases the
+   * peer on this node only.
+   */
   release(peer: PeerState, revision: number | null): void {
     if (revision === null) peer.exemptUntil = this.#index + LIMITS.exemptWindows;
     else peer.record.release = revision;
@@ -154,7 +166,10 @@ export class Observer {
     return { measure: 'sweep', rule: 'hard', usualMax: LIMITS.refusalsMax, seen: refusals };
   }
 
-  /** Sends the summary if it has changed, and with `repeats` also an unchanged one that is not empty. */
+  /**
+   * Sends this observer's summary if it has changed. With `repeats`, it also resends an unchanged summary that is not
+   * empty.
+   */
   #shareSummary(repeats = false): void {
     if (!this.#isSummaryStale && !repeats) return;
     this.#isSummaryStale = false;
@@ -213,7 +228,10 @@ export class Observer {
     this.#output.changed(peer);
   }
 
-  /** A node's own findings go as far as a quarantine. A quorum also disconnects, and binds nodes that saw nothing. */
+  /**
+   * Returns the stage that a peer should have before safeguards apply. This node's own findings lead at most to a
+   * quarantine. A quorum of observers can also disconnect the peer, and binds nodes that saw nothing.
+   */
   #wantedStage(peer: PeerState): Stage {
     if (this.#hasQuorum(peer, 'disconnect')) return 'disconnect';
     const own = peer.record.ladder.stage;
@@ -233,7 +251,7 @@ export class Observer {
     return agreeing.length >= needed;
   }
 
-  /** Expires reports, and scores each accusation once. */
+  /** Expires old reports about a peer, and records each accusation once as confirmed or refuted for its author. */
   #reviewTestimonies(target: PeerState): void {
     const isConfirmed = this.#hasQuorum(target, 'quarantine');
     const looksHealthy = target.record.ladder.stage === 'normal' && target.sample.linkAgeMs !== null;

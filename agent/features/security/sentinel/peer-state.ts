@@ -1,4 +1,4 @@
-/** What an observer knows about one peer. */
+/** The state that an observer keeps for one peer. */
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { PeerSample } from '#mesh/node/links/peer-monitor.ts';
 import { ActivityProfile, emptyActivity } from './activity-profile.ts';
@@ -11,9 +11,12 @@ export interface Testimony {
   readonly report: Report;
   readonly signed: SignedObject;
   readonly receivedAt: number;
-  /** Windows for which it has called for a restriction without a quorum, while the peer looked healthy here. */
+  /**
+   * The number of windows in which this report has demanded a restriction without a quorum, while the peer looked
+   * healthy to this node.
+   */
   aloneWindows: number;
-  /** It has entered its author's track record. */
+  /** Whether the report has been counted as confirmed or refuted in its author's record. */
   isScored: boolean;
 }
 
@@ -23,15 +26,18 @@ export class PeerState {
   readonly record: PeerRecord;
   readonly testimonies = new Map<string, Testimony>();
   readonly profile: ActivityProfile;
-  /** The latest that it sent as an observer, and its age. */
+  /**
+   * The latest summary that this peer sent as an observer; null if it was empty or has expired. `summaryWindows` is its
+   * age.
+   */
   summary: Summary | null = null;
   summaryWindows = 0;
   sample: PeerSample;
   detector: Detector;
-  /** The stage in force, after agreement and safeguards. */
+  /** The peer's stage in force, after the other observers' reports and the safeguards are applied. */
   stage: Stage = 'normal';
   withheld: Safeguard | null = null;
-  /** The stage in this node's latest report. */
+  /** The stage that this node last reported for the peer. */
   reported: Stage = 'normal';
   wasUp = false;
   degradedUntil = 0;
@@ -56,13 +62,19 @@ export class PeerState {
     return this.stage === 'quarantine' || this.stage === 'disconnect';
   }
 
-  /** The share of its accusations that others confirmed, with a uniform prior. */
+  /**
+   * The peer's credibility as an observer, from 0 to 1: the share of its accusations that a quorum confirmed, starting
+   * at 0.5.
+   */
   get weight(): number {
     const { confirmed, refuted } = this.record.accusations;
     return (confirmed + 1) / (confirmed + refuted + 2);
   }
 
-  /** The owner accepts its behaviour, so its baseline is learnt anew. */
+  /**
+   * Resets the peer's stage, reports and baseline. The owner has accepted its behaviour, so the baseline is learnt
+   * anew.
+   */
   release(): void {
     this.record.ladder = emptyLadder();
     this.record.baseline = emptyBaseline();

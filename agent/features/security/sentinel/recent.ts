@@ -23,7 +23,7 @@ export class RecentSum {
     this.#span = span;
   }
 
-  /** Returns the new sum. */
+  /** Adds a count to the window `index`, and returns the new sum. */
   add(index: number, count: number): number {
     this.#counts.set(index, (this.#counts.get(index) ?? 0) + count);
     this.#sum += count;

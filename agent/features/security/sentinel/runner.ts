@@ -35,11 +35,16 @@ export class Runner {
   readonly #platform: Platform;
   readonly #file: StateFile;
   readonly #counter = new ActivityCounter();
-  /** The wire calls that only a person or a job makes. Background work is refused too, such as on an invited node. */
+  /**
+   * The wire methods that only a person or a job calls. Only their refusals count as activity, because background work
+   * is refused too, such as on an invited node.
+   */
   readonly #orderedCalls: ReadonlySet<string>;
   #isAccountingDue = false;
   #windows = 0;
-  /** The first save follows the learning time. */
+  /**
+   * The window count at which the records are next saved. The first save comes just after a baseline has been learnt.
+   */
   #saveAt = (LIMITS.learningMinutes + 5) * LIMITS.minute;
   #doubtEventAt = 0;
   #sampledAt = systemClock.mono();
@@ -82,7 +87,7 @@ export class Runner {
     queueMicrotask(() => this.account());
   }
 
-  /** Hands the counted activities to the observer. Those of a new member wait until it has been sampled. */
+  /** Passes the counted activities to the observer. The activities of a new node wait until it has been sampled. */
   account(): void {
     this.#isAccountingDue = false;
     for (const peer of this.observer.peers) {
@@ -91,7 +96,9 @@ export class Runner {
     }
   }
 
-  /** Ends the current window. */
+  /**
+   * Ends the current window: samples the peers' traffic, lets the observer evaluate it, and applies the restrictions.
+   */
   sample(): void {
     const { node, clock } = this.#platform;
     const { observer } = this;
@@ -105,7 +112,8 @@ export class Runner {
     // The node has left its mesh.
     if (mesh === null) observer.peers = [];
     if (mesh == null) return;
-    // Before, for the mode; after, for the releases of peers that are new to the observer.
+    // Decisions are applied before the observation for the mode, and after it for the releases of peers that are new to
+    // the observer.
     this.applyDecisions();
     const known = observer.peers;
     for (const { aid, traffic } of mesh.peers)
@@ -165,7 +173,7 @@ export class Runner {
     const signed = node.monitor?.sign(pack({ ...report, at: clock.now().wall }));
     if (signed === undefined || isRemote(this.#platform.members.self())) return;
     for (const { sample } of this.observer.peers) {
-      // Open reports are repeated, and withdrawn ones expire, so a lost one does no harm.
+      // A lost report does no harm, because open reports are repeated and withdrawn reports expire.
       if (sample.linkAgeMs !== null && sample.aid !== report.target)
         rpc.call(sample.aid, 'sentinel.report', signed).catch(() => undefined);
     }
@@ -173,7 +181,7 @@ export class Runner {
 
   #share(summary: Summary): void {
     if (isRemote(this.#platform.members.self())) return;
-    // A summary is repeated while it is not empty, and expires, so a lost one does no harm.
+    // A lost summary does no harm, because a summary is repeated while it is not empty, and otherwise expires.
     for (const { sample } of this.observer.peers)
       if (sample.linkAgeMs !== null)
         this.#platform.rpc.call(sample.aid, 'sentinel.summary', summary).catch(() => undefined);

@@ -1,4 +1,7 @@
-/** The rules that keep Sentinel from harming the owner. Pure. */
+/**
+ * The safeguards that keep Sentinel from restricting nodes by mistake, breaking the quorum or locking out the owner.
+ * Pure.
+ */
 import type { MemberSample, MeshSample } from '#mesh/node/links/peer-monitor.ts';
 import { pointsFor } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
@@ -6,7 +9,7 @@ import type { PeerState, Safeguard } from './peer-state.ts';
 
 export type Doubt = 'links' | 'suspects' | 'stall';
 
-/** A window this many times too long means that the node itself stalled. */
+/** A window that lasts more than this many times its nominal length means that this node itself stalled. */
 const STALL_LENGTH = 2;
 
 /** Why this node should distrust its own findings, if it should. */
@@ -30,7 +33,7 @@ export function doubtOf(peers: readonly PeerState[], index: number, windowLength
   return suspects > Math.max(1, present / 4) ? 'suspects' : null;
 }
 
-/** What forbids restricting this peer, if anything. */
+/** Returns the safeguard that forbids restricting this peer, or null if it may be restricted. */
 export function safeguardFor(
   target: PeerState,
   peers: readonly PeerState[],
@@ -47,7 +50,10 @@ export function safeguardFor(
   return target.sample.isConsole ? 'console' : null;
 }
 
-/** Whose reports count, and how many must agree: the voters, or in a mesh with fewer than three, all members that the owner admitted. */
+/**
+ * Returns the observers whose reports count, and how many must agree. They are the voters or, with fewer than three
+ * voters, also all nodes that the owner admitted.
+ */
 export function electorateOf({ self, peers }: MeshSample): {
   readonly observers: readonly MemberSample[];
   readonly needed: number;

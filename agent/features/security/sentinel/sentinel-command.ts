@@ -114,7 +114,10 @@ function describeActivity({ kind, count, operator, from, on }: PeerView['activit
   return `${formatRelative(from, systemClock.wall())}: ${ACTIVITIES[kind].unit}: ${count}${operator === null ? '' : `, for operator ${operator}`} (seen by ${on.join(', ')})`;
 }
 
-/** The span reaches back to the latest changes, which may not be the first. */
+/**
+ * Returns a suggested `sentinel undo` command for a peer's changes, if it made any. Its `--since` covers the latest
+ * changes, which may not be the first.
+ */
 function revertCommand({ name, activity }: PeerView): readonly string[] {
   const latest = activity.findLast(({ kind, operator }) => operator === null && !PER_NODE.has(kind));
   if (latest === undefined) return [];

@@ -38,7 +38,10 @@ export function start(platform: Platform): Service<'sentinel'> {
       next: 'Run this command on another node.',
     });
   };
-  /** The owner may ban a node first, and undo its changes afterwards. */
+  /**
+   * Finds a node among the current or the removed members, because the owner may ban a node first and undo its changes
+   * afterwards.
+   */
   const memberOrRemoved = (reference: string): { readonly aid: string; readonly name: string } => {
     try {
       return members.find(reference);

@@ -1,13 +1,13 @@
-/** The latest summary from each other observer. Pure. */
+/** Builds this observer's summary, and evaluates the latest summaries of the other observers. Pure. */
 import type { MemberSample } from '#mesh/node/links/peer-monitor.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { Notice, Summary } from './model.ts';
 import type { PeerState } from './peer-state.ts';
 
 export interface SharedNotice extends Notice {
-  /** The name of the node that it is about. */
+  /** The name of the node that the notice is about. */
   readonly target: string;
-  /** Names of the nodes that saw it, sorted. */
+  /** The sorted names of the nodes that observed the activity. */
   readonly observers: readonly string[];
 }
 
@@ -27,7 +27,10 @@ export function summaryOf(peers: readonly PeerState[]): Summary {
   };
 }
 
-/** Ages the summary that this peer sent. A disconnected node hears nothing more, so a summary lasts longer without a link. */
+/**
+ * Ages a peer's summary by one window, and drops it when it expires. A disconnected node receives no new summaries, so
+ * a summary lasts longer without a link.
+ */
 export function ageSummary(peer: PeerState): void {
   peer.summaryWindows += 1;
   if (
@@ -36,7 +39,7 @@ export function ageSummary(peer: PeerState): void {
     peer.summary = null;
 }
 
-/** Whether another credible node also refuses this peer again and again. */
+/** Whether another linked, unrestricted node also reports that it refuses this peer's requests repeatedly. */
 export function isRefusedElsewhere(target: PeerState, peers: readonly PeerState[]): boolean {
   return peers.some(
     (peer) =>

@@ -1,7 +1,7 @@
 /** The kernel answers each connection to a closed port with a reset, so its count of resets reveals a port scan. */
 import { readFileSync } from 'node:fs';
 
-/** Since boot; 0 on a system that does not tell. */
+/** Returns the number of TCP resets that this machine has sent since boot, or 0 if the kernel does not report it. */
 export function tcpResetsSent(): number {
   try {
     const [names = '', values = ''] = readFileSync('/proc/net/snmp', 'utf8').match(/^Tcp:.*/gm) ?? [];

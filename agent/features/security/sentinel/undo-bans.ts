@@ -1,4 +1,7 @@
-/** Bans the machines that a node admitted without a key. The client does it, because it signs the approvals. */
+/**
+ * Bans the machines that a node admitted without an operator key. This runs in the client, because the client signs the
+ * approvals.
+ */
 import { findMember } from '#agent/features/cluster/changes/public/node-plan.ts';
 import type { RunContext } from '#agent/platform/changes/change.ts';
 import { lossesOfDeparture } from '#agent/features/cluster/members/public/only-copies.ts';
@@ -12,7 +15,7 @@ type Machines = NonNullable<RevertReport['bans']>;
 
 export const bansOf = ({ reports }: UndoResult): Machines => reports.flatMap(({ bans = [] }) => bans);
 
-/** Reports these machines as banned instead of skipped. */
+/** Returns the undo result with these machines listed as banned instead of skipped. */
 export function withBans(result: UndoResult, machines: Machines): UndoResult {
   if (machines.length === 0) return result;
   const changes = machines.map(({ name }) => ({ name, action: 'ban it' }));
@@ -33,7 +36,7 @@ export async function ban(result: UndoResult, confirmed: Machines, context: RunC
     if (!confirmed.some((machine) => machine.aid === aid)) continue;
     try {
       const node = await findMember(api, aid);
-      // The bans before this one may have left it with the last copy.
+      // The earlier bans in this loop may have left this node with the last copy of some data.
       const { losses } = await lossesOfDeparture(api, 'bar', node);
       if (losses.length > 0) {
         const error = `${describeOnlyCopies(name, losses)}. To ban it anyway, run \`robonet node bar ${name}\``;

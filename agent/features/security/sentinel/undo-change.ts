@@ -1,4 +1,4 @@
-/** Reverts what a node has changed, and bans the machines that it admitted without a key. */
+/** Reverts what a node has changed, and bans the machines that it admitted without an operator key. */
 import * as z from 'zod';
 import { consequencesOf } from '#agent/features/cluster/changes/public/node-plan.ts';
 import { defineChange } from '#agent/platform/changes/change.ts';
@@ -57,7 +57,7 @@ export const undoChanges = defineChange({
       const request = { ...scope, node: preview.aid, until: preview.until, dryRun: false };
       result = await ban(await context.api.call('sentinel.undo', request), keepNodes ? [] : bans, context);
     }
-    // The machines that the owner chose to keep are no omission.
+    // Do not list the machines that the owner chose to keep as skipped.
     const left = keepNodes ? withBans(result, bansOf(result)) : result;
     return {
       message: summaryOf(result, scope.sinceMs),

@@ -8,7 +8,10 @@ import type { UndoResult } from './contract.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
 import type { UndoableRecords } from './undoable-records.ts';
 
-/** To the other nodes a revert is a change like any other, so without a key they would quarantine this node half-way. */
+/**
+ * Throws if a revert without an operator key would change more than `harmMax` stored files. The other nodes count a
+ * revert like any other change, and would quarantine this node halfway.
+ */
 export function refuseMassRevert(reports: readonly RevertReport[]): void {
   const count = reports.find(({ what }) => what === 'objects')?.reverted ?? 0;
   if (count <= LIMITS.harmMax) return;
@@ -19,7 +22,10 @@ export function refuseMassRevert(reports: readonly RevertReport[]): void {
   });
 }
 
-/** A feature that fails does not keep the others from reverting. */
+/**
+ * Reverts a node's changes in every feature, and returns the reports and failures. A feature that fails does not stop
+ * the rest.
+ */
 export async function revertEverywhere(
   platform: Platform,
   records: UndoableRecords,
@@ -44,7 +50,7 @@ export async function revertEverywhere(
       result.failures.push({ feature, error: messageOf(error) });
     }
   };
-  // First, because services need their images and names.
+  // Revert the store keys first, because services need their images and names.
   for (const kind of records.kinds) await attempt(kind.feature.name, () => records.revert(kind, request, principal));
   for (const { name, contract } of features) {
     const method = `${name}.revert-node`;

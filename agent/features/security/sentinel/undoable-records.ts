@@ -1,4 +1,4 @@
-/** Follows and reverts the store keys that features declare as `undoable`. */
+/** Records changes to the store keys that features declare as `undoable`, and reverts them. */
 import { isDeepStrictEqual } from 'node:util';
 import { pack, unpack } from '#agent/platform/codec/payload.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -11,18 +11,18 @@ import { KV_OPERATOR_KEY } from '#agent/platform/store/store-quotas.ts';
 import { MINUTE } from '#core/time/time.ts';
 import type { AppliedChange } from '#mesh/store/types.ts';
 
-/** A change that is older when this node sees it is no activity. */
+/** An unverified change counts as its writer's activity only if it is younger than this when this node sees it. */
 const RECENT_MS = 5 * MINUTE;
 const OWN_AGENT: Requester = { name: 'its agent', isVerified: false };
 
-/** Its prefix includes the feature's name. */
+/** A feature's group of undoable keys. Its `prefix` includes the feature's name. */
 type Kind = UndoableKeys & { readonly feature: Feature };
 
 export class UndoableRecords {
   readonly kinds: readonly Kind[];
   readonly #platform: Platform;
   readonly #unsubscribe: () => void;
-  /** Undefined until one of the keys changes, so that a node that uses none has no database. */
+  /** The undo log. It is undefined until an undoable key changes, so that a node that uses none has no database. */
   #log: Promise<UndoLog> | undefined;
 
   constructor(platform: Platform) {
@@ -48,7 +48,7 @@ export class UndoableRecords {
 
   async revert(kind: Kind, request: RevertRequest, by: Principal): Promise<RevertReport> {
     const { prefix, what, isPartial } = kind;
-    // A revert passes none of the checks with which a feature guards these keys.
+    // A revert bypasses the checks with which a feature guards these keys, so it needs an admin.
     const mayRevert = this.#platform.authority.actsAsAdmin(by);
     const platform = this.#platform.platformOf(kind.feature).as(by);
     const prepare: Prepare = async ({ earlier, current, ...rest }) => {
@@ -88,7 +88,7 @@ export class UndoableRecords {
   #attribute({ key, writer }: AppliedChange, requester: Requester | undefined): Requester | undefined {
     const { activity, clock } = this.#platform;
     if (requester === undefined) return this.#kindOf(key)?.hasRoutineWrites === true ? undefined : OWN_AGENT;
-    // Agents of 0.2 reject a summary with a new kind of activity.
+    // Count this as `services`, because agents of release 0.2 reject a summary with a new kind of activity.
     if (requester.isVerified || clock.wall() - (requester.at ?? 0) < RECENT_MS)
       activity.record(writer, 'services', { operator: requester.name ?? undefined });
     return requester;

@@ -18,7 +18,7 @@ const MEASURES: Readonly<Record<Finding['measure'], string>> = {
   sweep: 'refused requests in 10 minutes, with more on other nodes',
 };
 
-/** What the peer did, and the unit in which it is counted. */
+/** The wording for each kind of activity: what the peer did, and the unit in which it is counted. */
 export const ACTIVITIES: Readonly<Record<ActivityKind, { readonly did: string; readonly unit: string }>> = {
   tasks: { did: 'started tasks', unit: 'tasks started' },
   files: { did: 'read files', unit: 'file reads' },
@@ -31,7 +31,10 @@ export const ACTIVITIES: Readonly<Record<ActivityKind, { readonly did: string; r
   refusals: { did: 'had requests refused', unit: 'requests refused' },
 };
 
-/** The others change replicated data, so it does not matter which nodes saw them. */
+/**
+ * The kinds of activity that affect only the node that sees them. The other kinds change replicated data, so it does
+ * not matter which nodes saw them.
+ */
 export const PER_NODE: ReadonlySet<ActivityKind> = new Set(['tasks', 'files', 'secrets', 'refusals']);
 
 const STATES: Readonly<Record<Stage, string>> = {
@@ -71,7 +74,9 @@ export function describeDoubt(doubt: Doubt): string {
   return `network or me, not them: ${DOUBTS[doubt]}, so this node escalates no alert`;
 }
 
-/** This node's finding, or else one from the quorum that binds it. */
+/**
+ * Returns the finding behind a peer's stage: this node's own, or else another observer's. Null if the peer is normal.
+ */
 export function findingOf({ stage, record, testimonies }: PeerState): Finding | null {
   return stage === 'normal' ? null : (record.ladder.finding ?? [...testimonies.values()][0]?.report.finding ?? null);
 }
