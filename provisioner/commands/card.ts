@@ -157,9 +157,10 @@ async function tellMesh(
 async function makeCard(plain: Seed, place: string, runContext: CardContext): Promise<object> {
   const { invocation, context, work, master } = runContext;
   const name = plain.name ?? 'card';
-  const disk = join(work, `${name}.img`);
+  const disk = join(work, `card-${name}.img`);
   const isWritten = invocation.text('write') !== undefined;
   const plan = await planCard(await imagePartition(master), plain);
+  for (const warning of plan.warnings) context.output.note(`warning: ${warning}`);
   // Check the device before requesting an invitation.
   const write = isWritten ? await writeCard(place, (await stat(master)).size, runContext) : null;
   const admission = await withInvitation(plan, runContext, async (invited) => {
