@@ -65,7 +65,7 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
         ...(await openEndpoint()).status(),
         token: endpoint?.issue(principal) ?? null,
       }),
-      'metrics.dependants': (holder) => endpoint?.dependants(holder, 'robonet metrics prometheus status') ?? [],
+      'metrics.dependants': (holder) => endpoint?.dependants(holder, 'robonet prometheus status') ?? [],
       'metrics.serve': async ({ listen }, { principal }) => {
         const opened = await openEndpoint();
         return {
