@@ -29,7 +29,7 @@ async function itemOf(
 
   const digest = records.sourceOf(name)?.digest;
   if (digest !== undefined) {
-    // If it cannot be loaded, reading the blob fails with the cause.
+    // If the source cannot be loaded, reading its blob later fails with the cause.
     const stored = await loadSource(platform, digest).catch(() => undefined);
     const isIncomplete =
       stored !== undefined && (stored.sealed === null ? stored.withheld.length > 0 : isLost(platform, stored));

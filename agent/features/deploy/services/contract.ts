@@ -142,13 +142,13 @@ export const contract = {
       input: z.strictObject({
         name: serviceName,
         spec: serviceSpec,
-        /** Change it only if it is at this revision; 0 if it must be new. */
+        /** Changes the service only if its definition is at this revision. 0 means that the service must be new. */
         ifRevision: z.int().min(0).optional(),
         reason: approvalReason.optional(),
         dryRun: z.boolean().default(false),
-        /** Accept it even if no node can run it now. */
+        /** Accepts the definition even if no node can run it now. */
         skipPlacement: z.boolean().default(false),
-        /** Become its author, even if nothing else changes. */
+        /** Makes the caller the service's author, even if nothing else changes. */
         adopt: z.boolean().default(false),
       }),
       output: applied,
@@ -587,9 +587,9 @@ declare module '#agent/platform/contract/contract.ts' {
   interface Provided {
     services: {
       isOpenToManagers(name: string): boolean;
-      /** It needs a quorum. */
+      /** Returns a service's current definition, or undefined if it has none. Needs a quorum. */
       definitionOf(name: string): Promise<{ readonly revision: number; readonly spec: ServiceSpec } | undefined>;
-      /** One move of `app spread`. */
+      /** Carries out one move that `app spread` has planned. */
       move(move: PlannedMove, caller: Pick<ApiContext, 'principal' | 'signal'>): Promise<void>;
     };
   }

@@ -76,7 +76,9 @@ function without(spec: ServiceSpec, field: string): ServiceSpec {
   return { ...spec, env: omit(spec.env), secrets: omit(spec.secrets) };
 }
 
-/** Takes back what `--port` and `--volume` added. */
+/**
+ * Returns the containers without the port or the mounts that `--port` or `--volume` added, when that field is unset.
+ */
 function containersWithout({ containers, port }: ServiceSpec, field: string): ServiceSpec['containers'] {
   const own = containers?.[MAIN_CONTAINER];
   if (own === undefined) return containers;
@@ -123,7 +125,7 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
   };
 }
 
-/** `--image`, the command, `--volume` and `--port HOST:CONTAINER` describe a service's only container. */
+/** Applies `--image`, the command, `--volume` and `--port HOST:CONTAINER` to the service's only container. */
 function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<ServiceSpec> {
   const image = invocation.text('image');
   const words = invocation.arguments.slice(1);

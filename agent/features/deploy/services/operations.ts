@@ -20,7 +20,7 @@ type Deployment = z.output<typeof deployment>;
 
 interface Observed {
   readonly deployment: Deployment | undefined;
-  /** Null if the app has no definition. */
+  /** The revision and version of the app's stored definition, or null if the app has none. */
   readonly current: { readonly revision: number; readonly version: string } | null;
 }
 
@@ -46,7 +46,10 @@ const change: OperationSteps<ChangeOrder, Observed, 'deploy', Deployment> = {
   },
 };
 
-/** A deployment is lost with the agent until its commit, and has changed nothing by then, so this starts anew. */
+/**
+ * Starts a deployment and follows it until its commit. An uncommitted deployment is lost when the agent stops, and has
+ * changed nothing, so a resumed operation starts a new one.
+ */
 async function deploy(context: StepContext<ChangeOrder, Deployment>): Promise<void> {
   const { input, platform, privateData, signal, save, emit, approved } = context;
   const { name } = input;
@@ -73,13 +76,16 @@ async function deploy(context: StepContext<ChangeOrder, Deployment>): Promise<vo
   await save({ id, isCommitted });
 }
 
-/** By app, whether it has moved. One is skipped if its nodes have failed since the plan. */
+/**
+ * Whether each app has moved, by name. False means that the app was skipped, because one of its nodes has failed since
+ * the plan.
+ */
 const outcomes = z.record(z.string(), z.boolean());
 type Outcomes = z.output<typeof outcomes>;
 
 interface Spread {
   readonly outcomes: Outcomes;
-  /** Nodes that this one has neither heard from nor found to be down. */
+  /** The nodes that this node has neither heard from nor found to be down. */
   readonly uncertain: readonly string[];
 }
 

@@ -116,7 +116,7 @@ function containersTable({ spec: { containers }, replicas }: ServiceView): reado
   ];
 }
 
-/** Summed over the replicas that report them. */
+/** Returns the CPU and memory cells, summed over the replicas that report those values. */
 function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
   const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
     replicas.reduce<number | null>(

@@ -26,7 +26,10 @@ export function confirmNode(invocation: Invocation, context: VerbContext): Promi
   return runChange({ ...changes.confirmNode, run }, input, invocation, context, options);
 }
 
-/** The command makes the requests itself, because the button's operation cannot record `--reason`. */
+/**
+ * Runs `node prepare`. The command makes the approval requests itself, because the operation behind the web page's
+ * button cannot record `--reason`.
+ */
 export function prepareNode(invocation: Invocation, context: VerbContext): Promise<number> {
   const run: typeof changes.prepareNode.run = async (needs, { callApproved }) => {
     for (const { operation } of preparationRequests(needs))

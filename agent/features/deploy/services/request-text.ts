@@ -38,20 +38,26 @@ const FIELDS_IN_SUMMARY = ['on', 'replicas', 'grant'];
 const specIn = (stored: unknown): ServiceSpec | undefined => definition.safeParse(stored).data?.spec;
 const isChanged = (name: string, { names }: WriteContext): boolean => names(KEYS.definitions).includes(name);
 
-/** For `NAME` or `NAME/VERSION`. */
+/**
+ * Accepts, with no text, a write that accompanies a change of the same service's definition. `key` is `NAME` or
+ * `NAME/VERSION`.
+ */
 const bookkeeping = (key: string, context: WriteContext): Explanation =>
   isChanged(key.split('/')[0] ?? '', context) ? [] : undefined;
 
 const ofRemoved = (name: string, { after }: WriteContext): Explanation =>
   after(KEYS.definitions + name) === undefined ? [] : undefined;
 
-/** Marks the effects of a definition that a manager may ask for. */
+/** Marks a definition's effects as ones that a manager may request, unless the definition needs an admin. */
 function ofDefinition(name: string, spec: ServiceSpec, effects: readonly Effect[]): readonly Effect[] {
   const needsAdmin = !serviceName.safeParse(name).success || reachesBeyondItself(name, spec);
   return needsAdmin ? effects : effects.map((effect) => ({ ...effect, managedApps: [name] }));
 }
 
-/** An approval must be for a definition that the approver reads, and for no more replicas. */
+/**
+ * Accepts the write of an approval only if it is for a definition that the approver reads, and for no more replicas
+ * than that has.
+ */
 function approval(key: string, context: WriteContext, replicas = 0): Explanation {
   const [name = ''] = key.split('/');
   const spec = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
@@ -61,7 +67,10 @@ function approval(key: string, context: WriteContext, replicas = 0): Explanation
   return spec !== undefined && [spec, ...fallbacks].some(isCovered) ? [] : undefined;
 }
 
-/** The version from before `app down`, as it differs from the new definition. */
+/**
+ * Describes the version from before `app down`, which returns if the new definition fails, by how it differs from that
+ * definition.
+ */
 function explainFallback(name: string, { replicas, versions }: Placement, context: WriteContext): Explanation {
   const next = isChanged(name, context) ? specIn(context.after(KEYS.definitions + name)) : undefined;
   if (next === undefined || replicas.length > 0) return undefined;
@@ -105,7 +114,7 @@ function explainDefinition(
   { current, ofAnyFeature, nameOf }: WriteContext,
 ): Explanation {
   const stored = specIn(current(KEYS.definitions + name));
-  // A member can store a definition without approval, so only an approved one may shorten the text.
+  // A member can store a definition without approval, so only an approved definition may shorten the text.
   const isApproved =
     stored !== undefined && current(`${APPROVAL_KEYS.approvals}${name}/${versionOf(stored)}`) !== undefined;
   const where = describeNodes({ ...spec, on: spec.on.map((node) => nameOf(node)) });

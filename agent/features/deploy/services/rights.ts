@@ -1,4 +1,4 @@
-/** What the methods of services touch. */
+/** Declares what each method of the services feature touches, for the access policy. */
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Touches } from '#agent/platform/feature.ts';
 import { isFromBackupRunner } from '#agent/platform/definitions/backup-runners.ts';
@@ -13,7 +13,10 @@ export function touchesOf({ platform, permissions }: Parts, jobs: Jobs): Touches
   const exec = app('run commands in it');
   const restart = app('restart its containers');
   const drill = app('start a copy of it');
-  /** The node that serves a manager plans the change, and needs the app's private files for that. */
+  /**
+   * Whether the caller manages the app. The node that serves a manager plans the change, and needs the app's private
+   * files for that.
+   */
   const isPlanning = (name: string, { principal }: PolicyContext): boolean => permissions.isManagedBy(name, principal);
   return {
     'services.exec': exec,

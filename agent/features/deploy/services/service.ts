@@ -101,7 +101,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
     volumes.connect().finally(follow),
   );
   const onChange = (): void => {
-    // A remote device leaves the rest to its rounds, because a fleet changes often.
+    // A remote device leaves the remaining work to its periodic loops, because a mesh of many remote devices changes
+    // often.
     if (isRemote(members.self())) return void health.loop('placing apps').run(() => local.sync());
     scheduling.wake();
     publisher.sync();
@@ -143,7 +144,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   platform.loop('recording the apps that filled a disk', { every: LIMITS.checkMs }, () => parts.diskStops.publish());
   health.loop("resuming this node's services").runUntilDone(() => local.resume());
 
-  /** What the node last published stands in if it does not respond. */
+  /** Returns a node's service folders with data, or the list that it last published if it does not respond. */
   const foldersOn = async (node: string): Promise<readonly DataFolder[]> => {
     if (node === members.self().aid) return folders.list();
     if (!nodes.isOnline(node)) return records.foldersOn(node);

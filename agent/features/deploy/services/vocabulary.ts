@@ -1,4 +1,7 @@
-/** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
+/**
+ * Sentences about the mesh's services. A name that is not a mesh service is looked up among the nodes' systemd
+ * services.
+ */
 import { LOG_LIMITS } from '#agent/features/monitoring/logs/public/limits.ts';
 import { readAround, withCaveats } from '#agent/features/monitoring/logs/public/period.ts';
 import {
@@ -55,22 +58,28 @@ const SERVICE: NameType = {
   sharedNouns: 'app, application',
 };
 const name = { type: SERVICE, isRequired: true } as const;
-/** Two services cannot share an address. */
+/** A slot for exactly one service, because two services cannot share an address. */
 const oneName = { ...name, isSingle: true } as const;
 const STOPPED: NameType = { ...SERVICE, list: stoppedServices };
-/** A stopped app stays defined, so the apps have their own sentence for that. */
+/**
+ * The names of services without containers. Apps have their own sentence for stopping, because a stopped app stays
+ * defined.
+ */
 const WITHOUT_CONTAINERS: NameType = {
   ...SERVICE,
   list: async (api) =>
     (await api.call('services.list', {})).filter(({ spec }) => spec.containers === undefined).map(({ name }) => name),
 };
-/** A service with volumes moves with them. */
+/** The names of services without volumes. A service with volumes is moved by moving its volumes. */
 const STATELESS: NameType = {
   ...SERVICE,
   list: async (api) =>
     (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
 };
-/** A move from one node must not move the replicas on the others. */
+/**
+ * The names of services with one replica and no volumes. A move from one node must not move the replicas on other
+ * nodes.
+ */
 const SINGLE_STATELESS: NameType = {
   ...SERVICE,
   list: async (api) =>
@@ -78,7 +87,7 @@ const SINGLE_STATELESS: NameType = {
       .filter(({ spec }) => spec.volumes === undefined && spec.replicas === 1)
       .map(({ name }) => name),
 };
-/** The nodes are asked about any other port. */
+/** The ports that services declare. A question about any other port goes to the nodes. */
 const PORT: NameType = {
   nouns: 'port',
   list: async (api) => [...new Set((await api.call('services.list', {})).flatMap(portsOf))].map(String),
@@ -86,14 +95,20 @@ const PORT: NameType = {
 };
 const REPLICAS = 'replica, copy, instance';
 const EVERYWHERE = 'all nodes, every node, all machines, every machine, everywhere, across mesh, across cluster';
-/** "Add replicas up to 3" gives a total. */
+/**
+ * A slot for the number of replicas to add or remove. It does not match after words such as "to", because "add replicas
+ * up to 3" gives a total.
+ */
 const step = { type: 'number', notAfter: /\b(to|of|for|replica|instance)( (the|an?|my|our|,))*$/ } as const;
 const requiredStep = { ...step, isRequired: true } as const;
 const count = { type: 'number', isRequired: true } as const;
 
 const isUp = (service: ServiceView): boolean => stateWord(service) === 'healthy';
 
-/** A node keeps the count in memory, and only for the replica that it runs. */
+/**
+ * Describes how often a service has restarted, or returns ''. The count is a lower bound: a node keeps it in memory,
+ * and only for the replica that it runs.
+ */
 function restartWords(name: string, replicas: ServiceView['replicas']): string {
   const restarts = replicas.reduce((sum, replica) => sum + replica.restarts, 0);
   const scope = 'the count covers its present replicas, and can fall when an agent restarts';
@@ -109,7 +124,7 @@ function stateOf(service: ServiceView): string {
   return `${name} is ${state}: ${String(healthy.length)} of ${counted(replicasWanted(service), 'replica')} healthy${where}${why === null ? '' : ` (${why})`}.`;
 }
 
-/** A lower bound, because an agent counts only from its own start. */
+/** Describes a service's uptime. This is a lower bound, because an agent counts only from its own start. */
 function uptimeWords({ name, replicas }: ServiceView): string {
   const spans = replicas.flatMap(({ node, healthyMs }) =>
     healthyMs === undefined ? [] : [`${formatDuration(healthyMs)} on ${node}`],
@@ -153,7 +168,9 @@ async function overviewWithStopped(
   return { text: names.length === 0 ? text : `${text} ${listing('stopped service', names)}`, ...table };
 }
 
-/** Newest first. A restart is stored as an update of the generation. */
+/**
+ * Returns a service's changes in a period, newest first. An update that raises `generation` is reported as a restart.
+ */
 function changesOf(
   all: readonly HistoryEntry[],
   range: TimeRange | undefined,
@@ -262,7 +279,10 @@ const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number
   text: `${name} is set to ${counted(replicas, 'replica')}.`,
 });
 
-/** Never to zero: that takes the service down, and must be said. */
+/**
+ * Restates a relative change of the replica count as a total. Refuses to reach zero, which takes the service down and
+ * must be requested explicitly.
+ */
 function scaledBy(name: string, change: number): Restatement {
   return {
     sentences: async (api) =>
@@ -661,7 +681,7 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: addressAnswer,
     }),
-    // Each of these words is general, so only two lists outweigh the question about the state.
+    // Each of these words is general, so it takes matches in two lists to outrank the question about the state.
     frame({
       method: 'services.list',
       commands: ['service list'],

@@ -5,7 +5,9 @@ import { listOf } from '#agent/platform/contract/answers.ts';
 import type { Answer } from '#agent/platform/contract/vocabulary.ts';
 import type { ServiceView } from '../public/schemas.ts';
 
-/** Undefined if the service has a healthy replica on the node. */
+/**
+ * Returns the state of the service's replica on the node, or `no replica`. Returns undefined if the replica is healthy.
+ */
 function absenceOf({ replicas }: ServiceView, node: string): string | undefined {
   const state = replicas.find((replica) => replica.node === node)?.state;
   return state === 'healthy' ? undefined : (state ?? 'no replica');
@@ -37,7 +39,9 @@ export function nodesWithout(service: ServiceView, members: readonly string[]): 
   return answerOf(`Nodes that are not running ${service.name}`, 'node', absences);
 }
 
-/** What depends on a node. It gives facts, and promises no failover. */
+/**
+ * Describes which services depend on a node, and whether the mesh keeps its quorum without it. Promises no failover.
+ */
 export function dependantsOf(
   node: string,
   services: readonly ServiceView[],

@@ -15,7 +15,10 @@ interface Background {
   readonly self: string;
 }
 
-/** A node that goes offline cannot record that its replicas went with it, so its outage is part of the answer. */
+/**
+ * Describes the problems of a service in a period. Outages of its nodes are included, because a node that goes offline
+ * cannot record that its replicas stopped.
+ */
 export function pastAnswer(
   {
     lines,
@@ -27,7 +30,7 @@ export function pastAnswer(
 ): Answer {
   const isOwn = ({ code, text }: Line): boolean =>
     code?.startsWith('SERVICE_') === true && text.includes(`service ${name} `);
-  // Events are missing between the two lists if the later one is cut.
+  // If `lines` is truncated, events are missing between `earlier` and `lines`.
   const known = truncated ? lines : [...earlier, ...lines];
   const placements = known.filter(
     ({ code, text }) => code === 'SERVICE_PLACED' && text.includes(`service ${name} is placed`),

@@ -1,4 +1,7 @@
-/** Starts an isolated copy of an app on data from a backup, checks it, and removes it. It is no service of the mesh. */
+/**
+ * Runs a backup drill: starts an isolated copy of an app on data from a backup, checks the copy, and removes it. The
+ * copy is not a service of the mesh.
+ */
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { startPeriodOf } from '../public/containers.ts';
@@ -27,10 +30,10 @@ import { endpointsOf, isolated } from '../records/saved-service.ts';
 import { HOST_PATHS, type HostPaths } from '../data/host-paths.ts';
 import { variablesOn, withVariables } from '../records/node-selectors.ts';
 
-/** Longer than any service's name may be. */
+/** The name of the drill's copy. It is longer than a service name may be, so it cannot collide with a service. */
 const COPY = 'temporary-copy-of-an-app-in-a-backup-drill';
 const DEFINITION_BYTES_MAX = 4 * 1024 ** 2;
-/** A drill must not fill the disk under the running apps. */
+/** The disk space that a drill leaves free, so that it does not fill the disk of the running apps. */
 const SPARE_BYTES = 512 * 1024 ** 2;
 
 interface Request {
@@ -53,7 +56,7 @@ export class Drills {
     this.#paths = parts.platform.machine.use(HOST_PATHS);
   }
 
-  /** On the app's own node if it has one, which has its images and secrets. */
+  /** Runs a drill on an online node with Podman. Prefers the app's own node, which has the app's images and secrets. */
   async run(request: Request, { principal, body, signal }: ApiContext): Promise<Result> {
     const { platform, records } = this.#parts;
     const { name } = request;
@@ -82,7 +85,7 @@ export class Drills {
     });
   }
 
-  /** After a crash during a drill. */
+  /** Removes the containers and files that a crash during a drill left behind. */
   removeLeftovers(): Promise<void> {
     return this.#oneAtATime.run(() => this.#remove());
   }
@@ -112,7 +115,10 @@ export class Drills {
     return `healthy on ${platform.members.self().name} with ${formatBytes(bytes)} from the backup${without}`;
   }
 
-  /** Any member could have written the backup, so only a version that is approved gets secrets or grants. */
+  /**
+   * Returns the copy's secrets by variable name. Throws unless its version is approved, because any member could have
+   * written the backup.
+   */
   async #secretsOf(name: string, { spec: saved, secrets: sealed }: DrillCopy): Promise<Record<string, string>> {
     const { platform, permissions } = this.#parts;
     const members = platform.members.list();
@@ -146,7 +152,7 @@ export class Drills {
     return Object.fromEntries(names.map((name) => [name, join(folder, name)]));
   }
 
-  /** By the rules for a new replica. */
+  /** Waits until the copy is healthy by the rules for a new replica. Throws if the copy fails. */
   async #awaitHealth(workload: ServiceWorkload, spec: ServiceSpec, signal: AbortSignal): Promise<void> {
     const { workloads, clock } = this.#parts.platform;
     const health = new Health(startPeriodOf(spec));
@@ -172,7 +178,7 @@ export class Drills {
     }
   }
 
-  /** The copy publishes no port, so the request goes to the container. Returns why it failed. */
+  /** Returns why the port check failed, or null. The copy publishes no port, so the check connects to the container. */
   async #checkPort(spec: ServiceSpec): Promise<string | null> {
     if (spec.port === undefined) return null;
     const { containers, services } = this.#parts.platform.workloads;
@@ -190,7 +196,9 @@ export class Drills {
     return parent && join(parent, 'drill');
   }
 
-  /** The folder is made first and removed last, so without it nothing is left. */
+  /**
+   * Removes the copy. The drill's folder is created first and removed last, so if it is absent, nothing else is left.
+   */
   async #remove(): Promise<void> {
     const folder = this.#folder();
     if (folder === undefined || (await this.#paths.kindOf(folder)) !== 'folder') return;

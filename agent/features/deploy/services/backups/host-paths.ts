@@ -26,7 +26,9 @@ export async function resolveHostPath(platform: Platform, name: string, path: st
   }
 }
 
-/** Returns false, and changes nothing, if the path holds files. */
+/**
+ * Unpacks an archive into a service's host path. Returns false, and changes nothing, if the path already holds files.
+ */
 export async function fillHostPath(
   platform: Platform,
   { name, path }: { readonly name: string; readonly path: string },
@@ -41,7 +43,10 @@ export async function fillHostPath(
   }
 }
 
-/** Any member can write a definition, so only its approval counts. */
+/**
+ * Throws unless the path is an approved host path of the service on this node. The definition alone is not enough,
+ * because any member can write it.
+ */
 function requireGrant(platform: Platform, name: string, path: string): void {
   const records = new Records(platform.store);
   const { spec, author } = records.find(name).value;

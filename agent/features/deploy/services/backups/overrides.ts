@@ -20,7 +20,10 @@ export function overridesOf(
   });
 }
 
-/** Apply it once the service runs: a node is pinned to the version that it has. */
+/**
+ * Returns the restore step that pins or stops a global service on its nodes again. Apply the step once the service
+ * runs, because a node is pinned to the version that it has then.
+ */
 export function planOverrides(name: string, overrides: readonly Override[], { api, report }: Restore): RestoreStep {
   return {
     notes: overrides.flatMap(({ node, isStopped, pin }) => [

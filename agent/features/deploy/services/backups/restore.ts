@@ -76,10 +76,13 @@ export async function planService(item: StateItem<SavedService>, restore: Restor
   };
 }
 
-/** The node that takes the place of the former one, unless only another has the architecture of the images. */
+/**
+ * Returns the node to restore the service on: the replacement of its former node, unless only another node has the
+ * architecture of its images.
+ */
 function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): string {
   const heir = nodes.find(({ name }) => name === nodeFor(node));
-  // An app keeps a remote device that it names, also while that is offline.
+  // An app that names a remote device stays on it, even while the remote device is offline.
   const isKept = heir === undefined || (heir.isRemote === true && spec.mode === 'global');
   if (isKept && spec.on.includes(node)) return nodeFor(node);
   const pins = Object.values(spec.containers ?? {}).flatMap(({ pin }) => pin ?? []);
@@ -89,7 +92,10 @@ function chooseNode({ spec, node }: SavedService, { nodes, nodeFor }: Restore): 
   return (fitting.find(({ name }) => name === nodeFor(node)) ?? fitting[0])?.name ?? nodeFor(node);
 }
 
-/** An app that starts on an empty folder may take its files for deleted. */
+/**
+ * Throws if the node lacks a host path or hardware device that the backup does not supply. An app that starts on an
+ * empty folder may conclude that its files were deleted.
+ */
 async function requirePaths(spec: ServiceSpec, held: readonly string[], node: string, { api }: Restore): Promise<void> {
   const devices = localPathsOf(spec).filter((path) => path.startsWith('/dev/'));
   const paths = [...dataPathsOf(spec).filter((path) => !held.includes(path)), ...devices];
@@ -117,7 +123,9 @@ async function readSource(
   }
 }
 
-/** The restored volumes have those files already. */
+/**
+ * Returns the definition without the owner's files for its volumes, because the restored volumes already contain them.
+ */
 function withoutOwnerFiles(spec: ServiceSpec): ServiceSpec {
   return mapContainers(spec, (each) => ({
     ...each,
@@ -125,7 +133,10 @@ function withoutOwnerFiles(spec: ServiceSpec): ServiceSpec {
   }));
 }
 
-/** The same digests, with the architectures that this mesh has of them, or else the image that was pushed instead. */
+/**
+ * Pins each container to its saved digest, with the architectures that this mesh has for it. If the mesh lacks that
+ * digest, the container's image name is resolved again.
+ */
 async function withCurrentPins(spec: ServiceSpec, { api }: Restore): Promise<ServiceSpec> {
   if (spec.containers === undefined) return spec;
   const images = await api.call('images.list', {});
@@ -137,7 +148,10 @@ async function withCurrentPins(spec: ServiceSpec, { api }: Restore): Promise<Ser
   return { ...spec, containers: Object.fromEntries(containers) };
 }
 
-/** A node writes only a path that is approved, so the service first exists without a replica. */
+/**
+ * Restores the host paths from their archives. A node writes only to an approved path, so the service is first created
+ * and approved with zero replicas.
+ */
 async function fillHostPaths(
   name: string,
   spec: ServiceSpec,
@@ -154,7 +168,7 @@ async function fillHostPaths(
       if (!isFilled) await checkKeptPath(path, node);
     }
   } catch (error) {
-    // Otherwise the next restore would take it for complete. This also runs after Ctrl-C.
+    // Remove the service, or the next restore would consider it complete. This also runs after Ctrl-C.
     await api.call('services.stop', { name }, { signal: new AbortController().signal });
     throw error;
   }

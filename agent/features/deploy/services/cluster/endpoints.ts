@@ -42,7 +42,10 @@ export function publicationFor(name: string, spec: ServiceSpec, page?: ReplicaSt
   return publicationOf(name, spec.publish ?? {}, routeTo(spec, page).http !== undefined);
 }
 
-/** The ports that may have its web page, the likeliest first. A port on a loopback address is meant to stay private. */
+/**
+ * Returns the node's ports that may serve the service's web page, most likely first. By default, ports on a loopback
+ * address are left out, because they are meant to stay private.
+ */
 export function httpPortsOf(
   { publish, port, containers = {} }: ServiceSpec,
   isUsable = (address: string | undefined): boolean => !isLoopback(address),
@@ -55,14 +58,14 @@ export function httpPortsOf(
     .filter(({ host, protocol, address }) => host !== tlsTarget && protocol !== 'udp' && isUsable(address));
   const plain = usable.filter(({ container }) => !NOT_HTTP.has(container));
   const secure = usable.filter(({ container }) => USUALLY_HTTPS.includes(container));
-  // Clients from other networks must not get to a second port while the first is down.
+  // Clients from other networks must not reach a second port while the first is down.
   const candidates = publish?.allow === undefined ? [...plain, ...secure] : plain.slice(0, 1);
   return candidates.flatMap(({ host }) => host ?? []);
 }
 
 export const httpPortOf = (spec: ServiceSpec): number | undefined => httpPortsOf(spec)[0];
 
-/** How proxies reach a replica whose node has found this page. */
+/** Returns the route by which proxies reach a replica. `found` is the web page that the replica's node has detected. */
 export function routeTo(spec: ServiceSpec, found: ReplicaStatus['page']): Route {
   const ports = httpPortsOf(spec);
   const isOnHost = mayHavePageOnHost(spec);
@@ -76,7 +79,10 @@ export function routeTo(spec: ServiceSpec, found: ReplicaStatus['page']): Route 
   return { http, ...options, isLoopbackOnly: isPrivate, avoidsLoopback: isOnHost && bound.length === 0 };
 }
 
-/** The variables that probably hold its own address. Private values are judged by their names alone. */
+/**
+ * Returns the names of the variables that probably hold the service's own address. Private values are judged by their
+ * names alone.
+ */
 export function addressSettingsOf(name: string, { publish, env, containers = {} }: ServiceSpec): string[] {
   const all = [env, ...Object.values(containers).map(({ environment = {} }) => environment)];
   const isOwnHost = (value: unknown): boolean =>
@@ -89,7 +95,7 @@ export function addressSettingsOf(name: string, { publish, env, containers = {} 
 
 export const describePort = ({ port, protocol }: Port): string => `port ${String(port)}/${protocol}`;
 
-/** Its hosts, its address, and each port that it listens on or that the proxy leads to. */
+/** Returns the service's host names, its address, and each port that it listens on or that the proxy forwards to. */
 export function endpointsOf(name: string, spec: ServiceSpec): readonly string[] {
   const occupied = occupiedBy(name, spec).map(describePort);
   if (spec.publish === undefined) return occupied;
@@ -104,7 +110,7 @@ export function endpointsOf(name: string, spec: ServiceSpec): readonly string[] 
   ];
 }
 
-/** What its use of port 80 or 443 means for it and for the `others`. */
+/** Describes how the service's use of port 80 or 443 affects the service and the other publications. */
 export function describeWebPorts(name: string, spec: ServiceSpec, others: readonly Publication[]): string[] {
   const { name: published, ports } = publicationFor(name, spec);
   const hosts = others.flatMap((each) => (each.hasHttp ? [`${each.name}.local`] : [])).join(', ');

@@ -1,4 +1,4 @@
-/** What a global service may be defined as, and why it lacks on a node. */
+/** Validates the definition of a global service, and explains why the service is missing on a node. */
 import { isNodeSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/workloads/containers.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -35,7 +35,10 @@ export function checkMode({ platform, volumes }: Parts, name: string, spec: Serv
     );
 }
 
-/** Whether the node should run the wanted version, and does not. Without a selector, an app expects only nodes with Podman and its devices. */
+/**
+ * Whether the node should run the wanted version of a global service, but does not. An app without a selector is
+ * expected only on nodes that have Podman and its hardware devices.
+ */
 export function isMissingOn({ records }: Parts, node: NodeView, name: string, spec: ServiceSpec): boolean {
   if (!isGlobal(spec) || spec.replicas === 0 || node.capabilities === null || !matches(node, spec)) return false;
   const { replicas, pinned, stoppedOn = [] } = records.placementOf(name);
@@ -48,7 +51,10 @@ export function isMissingOn({ records }: Parts, node: NodeView, name: string, sp
   return hasRuntime && deviceObstacles(node, spec).length === 0 && drain === undefined && mayRunOwn(node);
 }
 
-/** The online nodes whose first replica the scheduler has yet to assign. A new member may not respond for a moment. */
+/**
+ * Returns the names of the online nodes to which the scheduler has yet to assign a replica. A new member counts even if
+ * it does not respond yet.
+ */
 export async function nodesAwaitingReplica(
   parts: Parts,
   name: string,
@@ -71,7 +77,10 @@ export async function nodesAwaitingReplica(
   return names.flat();
 }
 
-/** It runs on no reachable node only because the owner has stopped it there, or expects its nodes to be away. */
+/**
+ * Whether the service runs on no reachable node only because the owner has stopped it there, or expects its nodes to be
+ * away.
+ */
 export function isExpectedlyAbsent({ platform, records }: Parts, name: string, spec: ServiceSpec): boolean {
   if (!isGlobal(spec)) return spec.on.length > 0 && spec.on.every((node) => isAway(platform, node));
   const { replicas, stoppedOn = [] } = records.placementOf(name);
@@ -87,7 +96,10 @@ export function whyUpdateWaits({ records, nodes }: Parts, name: string): string 
   return `its update must first succeed on ${names.join(' or ')}, which ${cause}`;
 }
 
-/** Null if every online node that should run it can. */
+/**
+ * Returns why a global service does not run its wanted version everywhere, or null if every online node that should run
+ * it can.
+ */
 export async function whyIncomplete(
   parts: Parts,
   name: string,
@@ -99,7 +111,7 @@ export async function whyIncomplete(
   const reasons = await Promise.all(
     missing.map(async (node) => {
       const report = await reports(node.aid);
-      // A node that runs no services at all is not expected to.
+      // A node that refuses all services is not expected to run this service.
       const reason =
         report?.refusal === null && (nodes.obstacles(node, name, spec).join(', ') || refusalOf(report, spec));
       return typeof reason === 'string' ? [`${node.name}: ${reason}`] : [];
@@ -114,7 +126,9 @@ export async function whyIncomplete(
   return reasons.flat().join('; ') || whyUpdateWaits(parts, name);
 }
 
-/** Empty unless the present attempt at that version has failed on a node. */
+/**
+ * Describes up to three nodes on which the current attempt to roll out the version has failed. Empty if there are none.
+ */
 export function describeFailures({ records, nodes }: Parts, name: string, version: string): string {
   const reasons = records.failuresOf(name, version).map(({ node, undone }) => {
     const ofData = undone?.withData === true ? '' : ' after its stage, so its data stays';

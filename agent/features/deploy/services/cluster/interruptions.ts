@@ -3,7 +3,7 @@ import { interruptionByRestart } from '#agent/features/cluster/holds/public/inte
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
 import type { Records } from '../records/records.ts';
 
-/** The replacement of a running replica by this version. */
+/** Returns the interruption that replacing a running replica with this version causes, for checking against holds. */
 export function interruptionByUpdate(records: Records, name: string, version: string): Interruption {
   const { last } = records.deploymentsOf(name);
   const deployment = last?.version === version ? last : undefined;

@@ -37,7 +37,10 @@ type Wanted = Pick<
 > &
   Pick<AppVolumes, 'receivers'>;
 
-/** Leftover volumes are placed apart from a service of the same name that has none. No service's name has a slash. */
+/**
+ * Returns the name under which a service's volumes are placed. Leftover volumes get a trailing slash, which no service
+ * name has, so that they are placed separately from a service of the same name without volumes.
+ */
 const appNameOf = (name: string, { use }: Wanted): string => (use === 'removed' ? `${name}/` : name);
 const idsOf = (members: readonly NodeView[]): string[] => members.map(({ aid }) => aid);
 
@@ -47,7 +50,7 @@ export class Layouts {
   readonly #nodes: Nodes;
   readonly #volumes: VolumeLink;
   #last: { readonly revision: number; readonly inputs: string; readonly placed: Placed } | undefined;
-  /** By service and standby, since when that has been unable to take over. */
+  /** The monotonic time since which each standby has been unable to take over, by service and then by standby. */
   readonly #unfitSince = new Map<string, ReadonlyMap<string, number>>();
 
   constructor(platform: Platform, records: Records, nodes: Nodes, volumes: VolumeLink) {
@@ -57,7 +60,7 @@ export class Layouts {
     this.#volumes = volumes;
   }
 
-  /** The same object while nothing has changed. */
+  /** Returns the current placement of all services and volumes. Returns the same object until an input changes. */
   current(): Placed {
     const { members, clock, node } = this.#platform;
     const states = this.#volumes.states();
@@ -83,19 +86,25 @@ export class Layouts {
     return this.current().cluster;
   }
 
-  /** See `Layout.replicas`. It notices only changes of the store since `current`, so asking for each app costs little. */
+  /**
+   * Returns a service's `Layout.replicas`. Recomputes only if the store has changed since the last `current`, so a call
+   * for each app is cheap.
+   */
   replicaOrderOf(name: string): readonly string[] {
     const { layouts } = this.#last?.revision === this.#records.revision ? this.#last.placed : this.current();
     return layouts.get(name)?.replicas ?? [];
   }
 
-  /** The same for a definition that need not be stored yet. */
+  /** Returns the nodes in order of preference for one replica of a definition, which need not be stored yet. */
   rank(name: string, spec: ServiceSpec): readonly string[] {
     const { hosts, apps } = this.cluster();
     return rank(hosts, this.#appOf(name, { ...spec, replicas: 1 }), new Load(apps)).map(({ id }) => id);
   }
 
-  /** Nothing moves between remote devices, so each leaves out the rest of its fleet. */
+  /**
+   * Returns the members that placement considers. A remote device ignores the other remote devices, because nothing
+   * moves between them.
+   */
   #relevant(members: readonly NodeView[]): readonly NodeView[] {
     return isRemote(this.#platform.members.self()) ? members.filter((node) => node.self || !isRemote(node)) : members;
   }
@@ -174,7 +183,10 @@ export class Layouts {
     };
   }
 
-  /** The volumes of a global service get no layout, and so stay on their node without standbys. */
+  /**
+   * Returns what one node's volumes of a global service need. They get no layout, so they stay on their node without
+   * standbys.
+   */
   #wantedOnNode(name: string, { holder }: VolumeState): Wanted {
     const { volumes, replicas = 0 } = this.#records.definitions.local.get(name)?.value.spec ?? {};
     const isPlaced = this.#records.placementOf(name).replicas.some(({ node }) => node === holder);
@@ -185,7 +197,10 @@ export class Layouts {
     return { use: isPlaced ? 'running' : idle, volumes: volumes ?? {}, on, candidates: on, allowed: on, receivers: [] };
   }
 
-  /** Such volumes keep the service's last policy. Their new copies go only to verified members, and a remote device keeps its own. */
+  /**
+   * Returns what the volumes of a removed service need. They keep the service's last policy. New copies go only to
+   * verified members, and a remote device keeps its own volumes.
+   */
   #wantedWithoutService({ holder, standbys, kinds, policy }: VolumeState): Wanted {
     const { on: named = [], copies } = policy ?? {};
     const on = isRemote(this.#nodes.find(holder)) ? [holder] : named;
@@ -224,7 +239,7 @@ export class Layouts {
 const canReplicate = (member: NodeView | undefined): boolean =>
   member?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
 
-/** Undefined until the member has told its capabilities. */
+/** Converts a member to a placement host. Returns undefined until the member has reported its capabilities. */
 function hostOf(member: NodeView): Host | undefined {
   if (member.capabilities === null) return undefined;
   const { memoryBytes, storage, sleeps, drain } = member.capabilities;

@@ -1,6 +1,6 @@
 /**
- * Gives this node's devices to its replicas. A container keeps the device numbers of its start, which the kernel gives
- * to the next device, so a container must stop when one of its devices goes.
+ * Gives this node's hardware devices to its replicas. A container keeps the device numbers that it started with, and
+ * the kernel reuses them for the next device, so a container must stop when one of its devices is unplugged.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,10 @@ import type { Assignment } from '../records/records.ts';
 
 type Mapping = NonNullable<ContainerSpec['devices']>[number];
 
-/** By device name: `PATH INODE`, which differs each time that the device is plugged in, or `MISSING`. */
+/**
+ * A stamp for each device name: either `MISSING`, or `PATH INODE`, which differs each time that the device is plugged
+ * in.
+ */
 type Stamps = ReadonlyMap<string, string>;
 
 const MISSING = 'missing';
@@ -31,7 +34,10 @@ export class LocalDevices {
   readonly awaited = new Map<string, string>();
   readonly #platform: Platform;
   readonly #hardware: HardwareInterface;
-  /** A file for each running service, with a line `DEVICE<tab>STAMP` from its start. It outlasts the agent, but not a boot. */
+  /**
+   * The folder with one file for each running service, holding a line `DEVICE<tab>STAMP` for each device at its start.
+   * The folder survives a restart of the agent, but not a reboot.
+   */
   readonly #folder: string;
 
   constructor(platform: Platform, hardware: HardwareInterface) {
@@ -51,7 +57,7 @@ export class LocalDevices {
     return device !== undefined && (await this.#stampOf(device)) !== MISSING && this.awaited.delete(name);
   }
 
-  /** The devices that were plugged in or unplugged since `record`, even if they are back. */
+  /** Returns the service's devices that were plugged in or unplugged since `record`, even if they are back. */
   async changed(service: string): Promise<readonly string[]> {
     const changed: string[] = [];
     for (const [device, stamp] of this.#read(service))
@@ -63,7 +69,10 @@ export class LocalDevices {
     return existsSync(join(this.#folder, name));
   }
 
-  /** Returns the missing devices. A device that running containers may still use keeps its stamp, until `release`. */
+  /**
+   * Records the stamps of a replica's devices, and returns the missing devices. An existing stamp is kept until
+   * `release`, because running containers may still use that device.
+   */
   async record({ name, spec }: Assignment): Promise<readonly string[]> {
     const earlier = this.#read(name);
     const stamps = new Map<string, string>();
@@ -73,7 +82,7 @@ export class LocalDevices {
     return [...stamps].flatMap(([device, stamp]) => (stamp === MISSING ? device : []));
   }
 
-  /** Call it once no container of the service uses these devices. */
+  /** Forgets the stamps of these devices. Call this once no container of the service uses them. */
   release(service: string, devices: readonly string[]): void {
     this.#write(service, new Map([...this.#read(service)].filter(([device]) => !devices.includes(device))));
   }
@@ -82,7 +91,10 @@ export class LocalDevices {
     rmSync(join(this.#folder, name), { force: true });
   }
 
-  /** Replaces each name by the files that `record` found, so that no container is reused with other numbers. */
+  /**
+   * Replaces each device name in the group with the files that `record` found, so that no container is reused with
+   * other device numbers.
+   */
   resolve(service: string, group: ContainerGroup): ContainerGroup {
     const stamps = this.#read(service);
     const containers = Object.entries(group.containers).map(([name, { spec, image }]) => {
@@ -92,7 +104,10 @@ export class LocalDevices {
     return { ...group, containers: Object.fromEntries(containers) };
   }
 
-  /** The service's device names that fit several attached devices, each with names that tell those apart. */
+  /**
+   * Returns the service's device names that match several attached devices, each with alternative names that
+   * distinguish those devices.
+   */
   ambiguousNames(spec: ServiceSpec): readonly { readonly name: string; readonly choices: readonly string[] }[] {
     const { facts, watch } = this.#hardware;
     return devicesOf(spec).flatMap((name) => {
@@ -115,7 +130,10 @@ export class LocalDevices {
     return [file === source ? given : { ...given, source: file, target }];
   }
 
-  /** udev gives a name to the twin that was plugged in last. A container stays with the device that it has. */
+  /**
+   * Whether the stamped device is still attached, or still missing. udev gives a shared name to the identical device
+   * that was plugged in last, but a container keeps the device that it has.
+   */
   async #isCurrent(name: string, stamp: string): Promise<boolean> {
     const now = await this.#stampOf(name);
     if (now === stamp || now === MISSING || stamp === MISSING) return now === stamp;

@@ -17,7 +17,7 @@ import { meetsNeeds } from '#agent/platform/peers/selection.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { RemoteReports } from './remote-reports.ts';
 
-/** Undefined for a node that does not respond. */
+/** Fetches a node's report. Resolves to undefined if the node does not respond. */
 export type Reports = (node: string) => Promise<NodeReport | undefined>;
 
 export class Nodes {
@@ -26,7 +26,7 @@ export class Nodes {
   readonly #records: Records;
   readonly #secrets: Secrets;
   readonly #volumes: VolumeLink;
-  /** By node, the services on each of its ports at that revision of the store. */
+  /** A cache, by node, of the services that use each port. An entry is valid for one revision of the store. */
   readonly #ports = new Map<string, { readonly revision: number; readonly users: Map<string, { name: string }[]> }>();
 
   constructor(platform: Platform, records: Records, secrets: Secrets, volumes: VolumeLink) {
@@ -53,7 +53,10 @@ export class Nodes {
     return this.#platform.members.get(id)?.liveness === 'up';
   }
 
-  /** As the scheduler has assigned them, except that a replica follows a takeover of its volumes at once. */
+  /**
+   * Returns a service's replicas as the scheduler has assigned them, except that a replica follows a takeover of its
+   * volumes at once.
+   */
   replicasOf(name: string): Placement['replicas'] {
     const { replicas } = this.#records.placementOf(name);
     const [only] = replicas;
@@ -74,7 +77,7 @@ export class Nodes {
     });
   }
 
-  /** Why a node gets no new replica; empty if it can. */
+  /** Returns the reasons why a node cannot get a new replica. Empty if it can. */
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const holder = this.#volumes.holderOf(name, spec);
     const pinned =
@@ -86,12 +89,12 @@ export class Nodes {
     return [...this.misses(runsWithData ? { ...node, conditions: [] } : node, name, spec), ...pinned];
   }
 
-  /** Why a node could not run the service even if it had its data. */
+  /** Returns the reasons why a node could not run the service even if it had the service's data. */
   misses(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     return [...this.#missesBesidesDevices(node, name, spec), ...deviceObstacles(node, spec)];
   }
 
-  /** It could run the service if the devices were moved to it. */
+  /** Whether the node could run the service if the service's hardware devices were moved to it. */
   awaitsDevice(node: NodeView, name: string, spec: ServiceSpec): boolean {
     return deviceObstacles(node, spec).length > 0 && this.#missesBesidesDevices(node, name, spec).length === 0;
   }
@@ -117,17 +120,23 @@ export class Nodes {
     return !this.#isSparedAsEdge(node, spec) && this.#eligibility({ ...node, conditions }, spec).obstacles.length === 0;
   }
 
-  /** Remote devices have stricter rules of their own. */
+  /**
+   * Whether the service is kept off the node because that is an edge node and the mesh has a server. Remote devices
+   * have stricter rules of their own.
+   */
   #isSparedAsEdge(node: NodeView, spec: ServiceSpec): boolean {
     return node.capabilities?.class === 'edge' && !isMeantFor(node, spec) && hasServer(this.#platform.members.list());
   }
 
-  /** Why a node must give up a replica even if no other can take it. */
+  /** Returns the reasons why a node must give up a replica even if no other node can take it. */
   prohibitions(node: NodeView, spec: ServiceSpec): readonly string[] {
     return this.#eligibility(node, spec).prohibitions;
   }
 
-  /** Asks each node at most once. A caller that repeats this gives the age that a remote device's report may have. */
+  /**
+   * Returns a function that fetches each node's report at most once. A caller that polls passes the maximum age of a
+   * cached report from a remote device.
+   */
   reports(remoteAgeMsMax = 0): Reports {
     const asked = new Map<string, ReturnType<Reports>>();
     return (node) => {
@@ -137,7 +146,7 @@ export class Nodes {
     };
   }
 
-  /** Why each of these nodes gets no replica, or null if one of them can take it. */
+  /** Returns why each of these nodes cannot get a replica, or null if one of them can. */
   async whyNone(nodes: readonly NodeView[], name: string, spec: ServiceSpec, reports: Reports): Promise<string | null> {
     const reasons = await Promise.all(
       nodes
@@ -202,7 +211,7 @@ export class Nodes {
     return this.remoteReports.get(node, JSON.stringify([member?.incarnation, own]), ageMsMax, () => this.#ask(node));
   }
 
-  /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
+  /** Requests a node's report. Gives up when the node goes down, so that the wait does not delay a failover. */
   async #ask(node: string): ReturnType<Reports> {
     if (!this.isOnline(node)) return undefined;
     const { rpc, members } = this.#platform;
@@ -222,7 +231,10 @@ export class Nodes {
   }
 }
 
-/** Undefined if the node did not respond. An older agent would start the service without its volumes. */
+/**
+ * Returns why a node refuses the service, null if it accepts, or undefined if it did not respond. An agent that is too
+ * old counts as refusing, since it would start the service without its volumes.
+ */
 export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
   if (report?.refusal === null && spec.mode !== undefined && (report.specFormat ?? 1) < 4)
     return 'its agent is too old; run `robonet update`';
@@ -242,13 +254,18 @@ function containerObstacles({ name, capabilities, access }: NodeView, { containe
 
 type Selection = Pick<ServiceSpec, 'on' | 'mode' | 'volumes'>;
 
-/** Stored definitions name nodes by identity, which survives a rename. */
+/**
+ * Whether the service's `on` list allows the node. Stored definitions name nodes by identity, which survives a rename.
+ */
 export function isSelected(node: NodeView, spec: Selection): boolean {
   if (isRemote(node) && spec.mode !== 'global') return namesRemote(node.aid, spec);
   return spec.on.length === 0 || spec.on.includes(node.aid);
 }
 
-/** A remote device is never a standby, so a service with volumes must name it alone. */
+/**
+ * Whether the service may run on this remote device. A remote device is never a standby, so a service with volumes must
+ * name no other node.
+ */
 export function namesRemote(node: string, { on, volumes = {} }: Selection): boolean {
   return on.includes(node) && (on.length === 1 || Object.keys(volumes).length === 0);
 }

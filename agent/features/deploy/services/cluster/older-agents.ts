@@ -8,7 +8,10 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { isSelected } from './nodes.ts';
 import type { Parts } from './parts.ts';
 
-/** It cannot read a definition with later options, and would stop the service. */
+/**
+ * Throws if an online agent is too old for the definition's options. Such an agent cannot read the definition, and
+ * would stop the service.
+ */
 export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
   // Only a voter can become the scheduler. Another older node gets no replica of a global service.
   const isConcerned = (node: NodeView): boolean =>
@@ -30,7 +33,10 @@ export async function checkAgents(parts: Parts, name: string, spec: ServiceSpec)
   await refuseOlder(parts, readers, `${name} has ${newest.option}`, newest.format);
 }
 
-/** It ignores these options, and would run a one-off command in the live container. */
+/**
+ * Throws if the node's agent is too old for `oneOff` or `archive`. Such an agent ignores them, and would run a one-off
+ * command in the live container.
+ */
 export async function checkExec(parts: Parts, node: string, { oneOff, archive }: ExecOptions): Promise<void> {
   if (oneOff !== true && archive === undefined) return;
   const need = oneOff === true ? 'this needs a one-off container' : 'this copies files of a container';

@@ -22,8 +22,9 @@ import { coversImage, Delegations } from '../records/delegations.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
 
 /**
- * Each is followed by `NAME/VERSION`, and one approved transaction writes all three. Any trusted member can delete the `active` key,
- * which withdraws the approval. Nobody can create it again at the approval's revision.
+ * The key prefixes of an approval, each followed by `NAME/VERSION`. One approved transaction writes all three keys. Any
+ * trusted member can delete the `active` key, which withdraws the approval. Nobody can create it again at the
+ * approval's revision.
  */
 export const APPROVAL_KEYS = {
   approvals: 'approved/',
@@ -38,7 +39,7 @@ export interface Approved {
   readonly author: Author;
 }
 
-/** What an author signs. */
+/** Returns the text that the author of a definition signs. A null `spec` means that the service is stopped. */
 export const subjectOf = (name: string, spec: ServiceSpec | null): string =>
   `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
 
@@ -55,13 +56,13 @@ export class Permissions {
     this.#scopes = platform.store.at(APPROVAL_KEYS.scopes, scope).cached();
   }
 
-  /** Why its replicas must stop, or null. */
+  /** Returns why the replicas of this version must stop because the rights of an author have ended, or null. */
   revocation(name: string, spec: ServiceSpec, author: Author | undefined): string | null {
     const base = this.#baseOf(name, spec);
     return this.#ended(name, spec, author) ?? this.#ended(name, base, this.#scopeOf(name, base)?.value.author);
   }
 
-  /** Why no replica may start, or null. */
+  /** Returns why no replica of this version may start, or null if replicas may start. */
   refusal(name: string, spec: ServiceSpec, author: Author | undefined, replicas: number): string | null {
     return (
       this.revocation(name, spec, author) ??
@@ -76,7 +77,7 @@ export class Permissions {
     );
   }
 
-  /** The services that stop, or need a review, when the holder's rights end. */
+  /** Returns the services that stop, or need a review, when the holder's rights end. */
   dependants(holder: Holder): Dependant[] {
     return this.#records.all().flatMap(({ key: name, value, revision }) => {
       const authors = this.#authorsOf(name, value).filter((each) => dependsOn(each, holder));
@@ -90,12 +91,15 @@ export class Permissions {
     });
   }
 
-  /** An older agent marks no service as protected. */
+  /** Whether the service is marked as protected, or has a privileged version in use. An older agent writes no mark. */
   isProtected(name: string): boolean {
     return isProtected(this.#platform, name) || this.#versionsInUse(name).some(isPrivileged);
   }
 
-  /** Other features read only the mark. An older agent wrote none, and a modified one can delete it. */
+  /**
+   * Marks each privileged service as protected. Other features read only the mark, which an older agent did not write
+   * and a modified agent can delete.
+   */
   async addMissingMarks(): Promise<void> {
     for (const { key, value } of this.#records.all()) if (isPrivileged(value.spec)) await protect(this.#platform, key);
   }
@@ -104,12 +108,15 @@ export class Permissions {
     return { kind: 'app', name, action, isProtected: this.isProtected(name) };
   }
 
-  /** Whether it is protected, and the principal is no admin. */
+  /** Whether the service is protected and the principal is not an admin. */
   isClosedTo(name: string, principal: Principal): boolean {
     return this.isProtected(name) && !this.#platform.authority.actsAsAdmin(principal);
   }
 
-  /** Whether it has no grant and is not reserved. A removed app counts as it last was, because its data stays. */
+  /**
+   * Whether the app has no grant and is not reserved. A removed app is judged by its last definition, because its data
+   * stays.
+   */
   isOpenToManagers(name: string): boolean {
     const last =
       this.#records.definitions.local.get(name)?.value.spec ??
@@ -123,7 +130,7 @@ export class Permissions {
     return isManager && deviceOf(this.#platform, by.key)?.isConfirmed === true && this.isOpenToManagers(name);
   }
 
-  /** Whether it is protected after this change. Null is a stop. */
+  /** Whether the service is protected after this change. A null `spec` means that the service is stopped. */
   protects(name: string, spec: ServiceSpec | null, by: Principal): boolean {
     return (
       this.isProtected(name) ||
@@ -137,7 +144,7 @@ export class Permissions {
       : [];
   }
 
-  /** Before `spec` becomes the definition. */
+  /** Whether `spec` needs a new approval before it can become the service's definition. */
   needsApproval(name: string, spec: ServiceSpec): boolean {
     if (!isPrivileged(spec)) return false;
     if (this.refusal(name, spec, undefined, spec.replicas) !== null) return true;
@@ -147,14 +154,17 @@ export class Permissions {
     return this.#scopeOf(name, this.#baseOf(name, spec)) === undefined && spec.replicas > current.replicas;
   }
 
-  /** Whether it had an approval, which may have ended since. */
+  /** Whether this version has had an approval, which may have ended since. */
   wasApproved(name: string, spec: ServiceSpec): boolean {
     return [spec, this.#baseOf(name, spec)].some(
       (each) => this.#platform.store.local.get(`${APPROVAL_KEYS.approvals}${name}/${versionOf(each)}`) !== undefined,
     );
   }
 
-  /** For an approved transaction. Only those can delete approvals, so each one cleans up after the earlier ones. */
+  /**
+   * Returns the writes that approve these versions, for an approved transaction. The writes also delete unused
+   * approvals, because no other kind of transaction may delete them.
+   */
   approve(name: string, versions: readonly Approved[]): readonly Write<unknown>[] {
     const { store } = this.#platform;
     const idOf = (spec: ServiceSpec): string => `${name}/${versionOf(spec)}`;
@@ -175,7 +185,10 @@ export class Permissions {
     ];
   }
 
-  /** Ends the approval of each version that has a privilege which `next` lacks, except its fallback. Null ends all. */
+  /**
+   * Returns the writes that end the approval of each version with a privilege that `next` lacks, except the version
+   * that `next` would fall back to. A null `next` ends all approvals.
+   */
   withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
     const kept = next === null ? [] : this.#keptBy(name, next);
     const keys = kept.map((spec) => `${APPROVAL_KEYS.active}${name}/${versionOf(spec)}`);
@@ -183,15 +196,18 @@ export class Permissions {
     return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
   }
 
-  /** Ends the approval that `withdraw` left to the fallback, once `current` has outlasted its probation. */
+  /**
+   * Returns the writes that end the approval which `withdraw` left to the fallback version. Call this once `current`
+   * has passed its probation.
+   */
   withdrawFallback(name: string, current: ServiceSpec): readonly Write<unknown>[] {
     const earlier = Object.values(this.#records.placementOf(name).versions);
     return earlier.some((spec) => isPrivileged(spec) && withdraws(current, spec)) ? this.withdraw(name, current) : [];
   }
 
   /**
-   * This node's writes, as the delegate or a witness, if `node` may deploy `spec` without a new approval. Only its
-   * images may differ from `current`'s.
+   * Returns this node's writes, as the delegate or a witness, if `node` may deploy `spec` without a new approval, and
+   * otherwise undefined. Only the images of `spec` may differ from `current`.
    */
   delegatedUpdate(
     node: string,
@@ -246,7 +262,10 @@ export class Permissions {
     );
   }
 
-  /** Undefined if an older agent requested the approval. */
+  /**
+   * Returns the replica count and author that were recorded with a version's approval. Undefined if an older agent
+   * requested the approval.
+   */
   #scopeOf(name: string, spec: ServiceSpec): ReturnType<FeatureStore<z.infer<typeof scope>>['local']['get']> {
     const id = `${name}/${versionOf(spec)}`;
     const entry = this.#scopes.local.get(id);
@@ -255,13 +274,17 @@ export class Permissions {
       : undefined;
   }
 
-  /** A lost phone must not stop the apps. An admin approved a manager's grant, but an admin device approved its own. */
+  /**
+   * Whether the service keeps running after its author's paired browser is revoked, so that a lost phone does not stop
+   * the apps. A manager's grant survives, since an admin approved it. An admin's grant does not, since the same browser
+   * approved it.
+   */
   #survivesRevocation(name: string, spec: ServiceSpec, author: Author | undefined): boolean {
     const role = deviceOf(this.#platform, author?.key)?.role;
     return role === 'manager' || (role === 'admin' && !reachesBeyondItself(name, spec));
   }
 
-  /** Of the definition, and of the request that approved it. */
+  /** Returns the authors of the definition and of the request that approved it. */
   #authorsOf(name: string, { spec, author }: Definition): readonly Author[] {
     return [author, this.#scopeOf(name, this.#baseOf(name, spec))?.value.author].filter((each) => each !== undefined);
   }

@@ -12,7 +12,10 @@ import { matches } from './nodes.ts';
  */
 export type Presence = 'placed' | 'absent';
 
-/** Undefined if the service is not global, or if its `on` or `needs` leaves the node out. */
+/**
+ * Returns a global service's presence on a node. Undefined if the service is not global, or if its `on` or `needs`
+ * excludes the node.
+ */
 export function presenceOn(
   node: NodeView,
   spec: ServiceSpec,
@@ -24,8 +27,9 @@ export function presenceOn(
 }
 
 /**
- * Which of a node's own clients its proxy keeps from the replicas on other nodes. `specsHere` are the node's services.
- * A container with its own network needs no rule for an absent service, because it gets no route to it (peers.ts).
+ * Returns which local clients a node's proxy must not forward to replicas on other nodes. `specsHere` returns the
+ * node's services. A container with its own network needs no rule for an absent service, because it gets no route to
+ * that service (peers.ts).
  */
 export function confinementOf(
   presence: Presence | undefined,

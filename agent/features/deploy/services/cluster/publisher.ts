@@ -1,4 +1,7 @@
-/** Tells the ingress feature which services are published, and how their replicas are. It starts that feature only if one is. */
+/**
+ * Reports the published services and the health of their replicas to the ingress feature. Starts that feature only if a
+ * service is published.
+ */
 import type { Ingress } from '#agent/features/deploy/ingress/contract.ts';
 import {
   type Backend,
@@ -38,7 +41,10 @@ import { isPrivileged, portsOf } from '../public/versions.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 
 const STARTING_POLL_MS = 500;
-/** When many replicas start at once, frequent questions would take the processor from them. */
+/**
+ * The polling interval for each starting replica. When many start at once, frequent polling would take processor time
+ * from them.
+ */
 const POLL_MS_PER_STARTING = 100;
 const WEB_PORTS = [HTTP_PORT, HTTPS_PORT].map((port) => describePort({ port, protocol: 'tcp' }));
 
@@ -47,7 +53,7 @@ type Reported = Pick<
   'name' | 'version' | 'runningVersion' | 'state' | 'detail' | 'page' | 'isServing' | 'isUpdating' | 'withheld'
 >;
 
-/** Counters differ in every report, and change no publication. */
+/** Returns a replica's report without its counters, which differ in every report and affect no publication. */
 function withoutCounters(replica: Reported): Reported {
   const { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld } = replica;
   return { name, version, runningVersion, state, detail, page, isServing, isUpdating, withheld };
@@ -59,12 +65,15 @@ export class Publisher {
   readonly #nodes: Nodes;
   readonly #secrets: Secrets;
   readonly #reports = new Map<string, readonly Reported[]>();
-  /** By service, the last one that was reported. A name keeps its link while its app starts again. */
+  /** The web page that was last reported for each service, so that an app keeps its link while it restarts. */
   readonly #pages = new Map<string, ReplicaStatus['page']>();
-  /** By node, when its agent stopped in order. Its replicas keep running meanwhile. */
+  /** The monotonic time at which each node's agent shut down cleanly. The node's replicas keep running meanwhile. */
   readonly #stoppedAt = new Map<string, number>();
   readonly #asked = new Set<string>();
-  /** When all nodes are asked next. Until then, only those are asked that have a replica that is not healthy. */
+  /**
+   * The monotonic time of the next poll of all nodes. Until then, only nodes with a replica that is not healthy are
+   * polled.
+   */
   #dueAt = -Infinity;
   readonly #loop: ControlLoop;
   #ingress: Ingress | undefined;
@@ -80,7 +89,10 @@ export class Publisher {
     );
   }
 
-  /** Call it before a replica starts: the proxy may have to close that replica's port. */
+  /**
+   * Sends the current services to the ingress feature. Call this before a replica starts, because the proxy may have to
+   * release that replica's port.
+   */
   sync(): void {
     this.#push();
     this.#loop.wake();
@@ -103,7 +115,10 @@ export class Publisher {
     await (await this.#load()).check(wanted);
   }
 
-  /** Only an admin may newly take the proxy's ports, or anything by which a protected service is reached. */
+  /**
+   * Returns the parts of a definition that need an admin: newly taking the proxy's ports, or any name, address or port
+   * by which a protected service is reached.
+   */
   touchesOf(name: string, spec: ServiceSpec): readonly Touch[] {
     const before = this.#lastSpecOf(name);
     const had = before === undefined ? [] : endpointsOf(name, before);
@@ -127,7 +142,7 @@ export class Publisher {
     return touches;
   }
 
-  /** For the plan. */
+  /** Describes, for a deployment's plan, the effects of the service's use of port 80 or 443. */
   effectsOf(name: string, spec: ServiceSpec): string[] {
     return describeWebPorts(
       name,
@@ -151,7 +166,7 @@ export class Publisher {
     );
   }
 
-  /** The published host names, for the containers of this node, which may start before the ingress feature does. */
+  /** Returns the published host names for this node's containers, which may start before the ingress feature does. */
   hosts(): ReturnType<Ingress['hosts']> {
     if (this.#ingress !== undefined) return this.#ingress.hosts();
     return this.#publications().flatMap(({ name, service }) =>
@@ -159,13 +174,13 @@ export class Publisher {
     );
   }
 
-  /** Also of a stopped service. */
+  /** Returns the service's current definition, or its last definition if the service is stopped. */
   #lastSpecOf(name: string): ServiceSpec | undefined {
     const current = this.#records.definitions.local.get(name)?.value.spec;
     return current ?? this.#records.historyOf(name).findLast(({ spec }) => spec !== null)?.spec ?? undefined;
   }
 
-  /** An older agent marks no service as protected. */
+  /** Whether the service is marked as protected or is privileged. An older agent writes no mark. */
   #isProtected(name: string): boolean {
     const spec = this.#lastSpecOf(name);
     return isProtected(this.#platform, name) || (spec !== undefined && isPrivileged(spec));
@@ -178,7 +193,10 @@ export class Publisher {
     return ingress;
   }
 
-  /** Does not wait for the reports, so that a silent node delays no other. */
+  /**
+   * Requests the reports that are due, and returns the milliseconds until the next poll. Does not await the reports, so
+   * that an unresponsive node delays no other.
+   */
   async #poll(): Promise<number> {
     const publications = this.#publications();
     if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0)
@@ -206,7 +224,10 @@ export class Publisher {
     return Math.min(startingMs, Math.ceil(this.#dueAt - now) + 1);
   }
 
-  /** A new agent reports its replicas as starting, or not at all, until it has checked them. */
+  /**
+   * Stores a node's report. A restarted agent lists its replicas as starting, or not at all, until it has checked them,
+   * so their earlier healthy state is kept meanwhile.
+   */
   #onReport(node: string, { replicas }: NodeReport): void {
     const earlier = this.#isRestarting(node) ? (this.#reports.get(node) ?? []) : [];
     const unchecked = earlier.filter(({ name, version, state }) => {
@@ -242,7 +263,10 @@ export class Publisher {
     return replicas.length > 0 && replicas.every(({ node }) => isRemote(this.#nodes.find(node)));
   }
 
-  /** No proxy reaches a replica at another site. */
+  /**
+   * Returns the publications of all published services. Replicas at another site are left out, because no proxy reaches
+   * them.
+   */
   #publications(): readonly Publication[] {
     if (isRemote(this.#platform.members.self())) return [];
     // Of two services on port 80, the first gets the node's address, so a new one must not come first.

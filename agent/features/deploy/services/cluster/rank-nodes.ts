@@ -2,7 +2,10 @@
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Parts } from './parts.ts';
 
-/** The nodes that can start it now, in the given order. Only the holder of its volumes, if it has any. */
+/**
+ * Returns the nodes that can start the service now, in the given order. For a service with volumes, only their holder
+ * qualifies.
+ */
 export function rankNodes(
   { nodes, volumes, layouts }: Parts,
   name: string,
@@ -16,13 +19,16 @@ export function rankNodes(
   });
 }
 
-/** The same, but first where it runs now. */
+/** Returns the nodes of `rankNodes`, with the nodes that run the service now first. */
 export function preferredNodes(parts: Parts, name: string, spec: ServiceSpec): string[] {
   const running = parts.records.placementOf(name).replicas.map(({ node }) => node);
   return rankNodes(parts, name, spec).sort((a, b) => Number(running.includes(b)) - Number(running.includes(a)));
 }
 
-/** For planning: no node could run a definition before its secret is stored. */
+/**
+ * Returns the definition without a secret that is not stored yet. A plan needs this, because no node could run the
+ * definition with that secret.
+ */
 export function withoutSecret(spec: ServiceSpec, pending: string | undefined): ServiceSpec {
   return { ...spec, secrets: Object.fromEntries(Object.entries(spec.secrets).filter(([, name]) => name !== pending)) };
 }

@@ -1,4 +1,7 @@
-/** Which apps are meant for a remote device. A node announces its own labels, so a taken card could claim any. */
+/**
+ * Decides which apps are meant for a remote device. A node announces its own labels, so a stolen remote device could
+ * claim any label.
+ */
 import * as z from 'zod';
 import type { NodeApp, Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -8,13 +11,18 @@ import { isGlobal } from '../public/versions.ts';
 import { Records } from '../records/records.ts';
 import { matches, namesRemote } from './nodes.ts';
 
-/** Followed by a device's identity. Each label is `KEY=VALUE`. */
+/**
+ * The key prefix, followed by a remote device's identity, of the labels that it first reported. Each label is
+ * `KEY=VALUE`.
+ */
 const FIRST_LABELS = 'trusted/first-labels/';
 const labels = z.array(z.string());
 
 const isLabel = (skill: string): boolean => /^(?!skill=|folder=|query=)[^=]+=/.test(skill);
 
-/** Runs on the leader. */
+/**
+ * Records the labels of each newly marked remote device, and deletes the records of former members. Runs on the leader.
+ */
 export async function recordFirstLabels({ store, members }: Platform): Promise<void> {
   const records = store.at(FIRST_LABELS, labels);
   for (const { aid, capabilities } of members.online().filter(isRemote))
@@ -23,7 +31,10 @@ export async function recordFirstLabels({ store, members }: Platform): Promise<v
   for (const { key } of records.local.list('').entries) if (members.get(key) === undefined) await records.delete(key);
 }
 
-/** A remote device keeps only the labels that it had when it was marked, and those that an admin has set. */
+/**
+ * Returns the node without untrusted labels. A remote device keeps only the labels that it had when it was marked, and
+ * those that an admin has set.
+ */
 export async function withKnownLabels({ store, use }: Platform, node: NodeView): Promise<NodeView> {
   const first = isRemote(node) ? store.at(FIRST_LABELS, labels).local.get(node.aid)?.value : undefined;
   if (first === undefined || node.capabilities === null) return node;

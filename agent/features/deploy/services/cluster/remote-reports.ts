@@ -1,26 +1,38 @@
-/** Reuses the reports of remote devices, whose links may be slow and metered. A device tells the leader when its report changes. */
+/**
+ * Caches the reports of remote devices, whose links may be slow and metered. A remote device notifies the leader when
+ * its report changes.
+ */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { NodeReport } from '../public/schemas.ts';
 
-/** A report lasts for this share of the time since its device's work changed, so a stage of an update ends little later. */
+/**
+ * A cached report is valid for this fraction of the time since its node's work last changed, so that caching delays a
+ * stage of an update only slightly.
+ */
 const AGE_SHARE = 0.25;
 
 interface Known {
   readonly work: string;
   readonly changedAt: number;
   readonly report: Promise<NodeReport | undefined>;
-  /** Infinity until then, and -Infinity once it has expired. */
+  /**
+   * The monotonic time of the response. Infinity while the request is pending, and -Infinity once the report has
+   * expired.
+   */
   answeredAt: number;
   isMissing: boolean;
 }
 
 export class RemoteReports {
   readonly #known = new Map<string, Known>();
-  /** By node, its last response, and when it first missed one since. */
+  /** Each node's last report, and the monotonic time at which the node first failed to respond after it. */
   readonly #responses = new Map<string, { readonly report: NodeReport; missedAt?: number }>();
 
-  /** `work` differs whenever the device has restarted or has other assignments. */
+  /**
+   * Returns a node's cached report, or calls `ask` for a new one. `work` must differ whenever the node has restarted or
+   * its assignments have changed.
+   */
   get(node: string, work: string, ageMsMax: number, ask: () => Known['report']): Known['report'] {
     const now = systemClock.mono();
     const last = this.#known.get(node);
@@ -41,7 +53,7 @@ export class RemoteReports {
     return report;
   }
 
-  /** Without the devices that have missed a response since. */
+  /** Returns the last report of each remote device, except those that have failed to respond since. */
   latest(): readonly { readonly node: string; readonly report: NodeReport }[] {
     return [...this.#responses].flatMap(([node, { report, missedAt }]) =>
       missedAt === undefined ? { node, report } : [],
@@ -53,7 +65,10 @@ export class RemoteReports {
     if (known !== undefined) known.answeredAt = -Infinity;
   }
 
-  /** A short outage of its link must not make a device unavailable for an update. */
+  /**
+   * Records a response, and returns the node's last report in place of a missing one for a limited time. A short outage
+   * of its link must not make a remote device unavailable for an update.
+   */
   #bridged(node: string, report: NodeReport | undefined): NodeReport | undefined {
     if (report !== undefined) this.#responses.set(node, { report });
     const last = this.#responses.get(node);

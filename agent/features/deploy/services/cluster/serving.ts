@@ -6,9 +6,9 @@ import { effectiveContainers } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
 export interface HttpTarget {
-  /** Of the node. */
+  /** The port on the node. */
   readonly port: number;
-  /** The container that publishes it. Undefined in the host's network. */
+  /** The container that publishes the port. Undefined if the service uses the host's network. */
   readonly container?: string;
   readonly innerPort: number;
 }
@@ -21,7 +21,10 @@ export function targetAt(spec: ServiceSpec, port: number): HttpTarget {
   return { port, innerPort: port };
 }
 
-/** Without an HTTP port, all containers that clients can reach. */
+/**
+ * Returns the container behind the HTTP port. If no single container is known, returns all containers that clients can
+ * reach.
+ */
 function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly string[] {
   const container = http === undefined ? undefined : targetAt(spec, http).container;
   if (container !== undefined) return [container];
@@ -30,12 +33,12 @@ function frontendsOf(spec: ServiceSpec, http = httpPortOf(spec)): readonly strin
   );
 }
 
-/** The containers in the network of another, such as a VPN client. */
+/** Returns the containers that share the network of the container `owner`, such as a VPN client. */
 export function sharersOf({ containers = {} }: ServiceSpec, owner: string): readonly string[] {
   return Object.entries(containers).flatMap(([name, each]) => (networkOwnerOf(each) === owner ? name : []));
 }
 
-/** It passes its own check, and listens if it publishes ports. */
+/** Whether a container runs, passes its own health check, and listens on the ports that it publishes. */
 export function isWorking({ containers = [], notListening = [] }: ProcessState, container: string): boolean {
   const state = containers.find(({ name }) => name === container)?.state;
   return (state === 'running' || state === 'healthy') && !notListening.some(({ name }) => name === container);
@@ -56,7 +59,7 @@ export function frontendsWork(spec: ServiceSpec, running: ProcessState, http?: n
   return frontends.length > 0 && frontends.every(serves) && whyFrontendIsClosed(spec, running, http) === undefined;
 }
 
-/** Whether a container behind the service's name waits for a device. */
+/** Whether a container behind the service's name is waiting for a hardware device. */
 export function withholdsFrontend(spec: ServiceSpec, withheld: ProcessState['withheld'] = [], http?: number): boolean {
   return withheld.some(({ container }) => frontendsOf(spec, http).includes(container));
 }

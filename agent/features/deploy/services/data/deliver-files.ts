@@ -21,7 +21,9 @@ export async function compareHere(
   return comparison;
 }
 
-/** `paths` are those of the attached volumes. */
+/**
+ * Merges the owner's edits into a replica's volumes before it starts. `paths` holds the folder of each attached volume.
+ */
 export async function deliverFiles(
   platform: Platform,
   records: Records,

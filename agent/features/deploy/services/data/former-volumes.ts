@@ -1,5 +1,5 @@
 /**
- * Keeps a board with a new system from beginning a second set of a global service's volumes, while the set of its former
+ * Keeps a reinstalled machine from creating a second set of a global service's volumes while the set of its former
  * identity has been neither restored nor removed.
  */
 import type { VolumeState } from '#agent/features/deploy/volumes/contract.ts';
@@ -15,14 +15,17 @@ const DEADLINE = { timeoutMs: 5 * SECOND };
 
 export class FormerVolumes {
   readonly #platform: Platform;
-  /** The identities that voters have reported for this board. */
+  /** The former identities that voters have reported for this machine. */
   readonly #reported = new Set<string>();
 
   constructor(platform: Platform) {
     this.#platform = platform;
   }
 
-  /** Undefined if this node has its set of the service, or may create one. */
+  /**
+   * Returns why the replica must wait for its volumes. Undefined if this node has its set of the service's volumes, or
+   * may create one.
+   */
   async waitOf(service: string, states: ReadonlyMap<string, VolumeState>): Promise<Wait | undefined> {
     const { members } = this.#platform;
     const sets = [...states].filter(([set]) => isNodeSet(set) && serviceOfSet(set) === service);
@@ -36,14 +39,20 @@ export class FormerVolumes {
     return isKnown ? undefined : new Wait('quorum', 'the voters have not said whether it replaces a node');
   }
 
-  /** A machine that joins with the host name of an offline member is probably its replacement too. */
+  /**
+   * Whether `holder` is a former identity of this machine. A machine that joins with the host name of an offline member
+   * is assumed to replace that member.
+   */
   #isFormerSelf(holder: string): boolean {
     const { members, node } = this.#platform;
     const { name } = members.get(holder) ?? node.credentials.findRemoved(holder) ?? {};
     return this.#reported.has(holder) || (name !== undefined && isSuffixedName(members.self(), name));
   }
 
-  /** Only the nodes that knew the former system remember its hardware. False if a voter has not answered. */
+  /**
+   * Requests this machine's former identity from the online voters, since only nodes that knew the former system
+   * remember its hardware. Returns false if a voter did not respond.
+   */
   async #askVoters(): Promise<boolean> {
     const { members, rpc } = this.#platform;
     const ask = async (voter: string): Promise<boolean> => {
@@ -53,7 +62,7 @@ export class FormerVolumes {
         return true;
       } catch (error) {
         if (!isFault(error)) throw error;
-        // An older agent has no answer to give.
+        // An older agent lacks this method, which counts as a response.
         return isUnsupportedByPeer(error);
       }
     };

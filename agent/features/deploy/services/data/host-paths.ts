@@ -1,4 +1,6 @@
-/** The port to the node's own folders that apps mount, and to the copies in a drill. It acts as root. */
+/**
+ * The interface to the node's host paths, and to the copies of data in a backup drill. Its implementation acts as root.
+ */
 import { mkdir, stat, statfs } from 'node:fs/promises';
 import { TAR_OPTIONS } from '#agent/features/deploy/volumes/public/tar-options.ts';
 import type { Port } from '#agent/platform/machine/machine.ts';
@@ -8,24 +10,27 @@ import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { HOST_PATHS_SCRIPT } from '../shell/scripts.ts';
 
 export interface HostPaths {
-  /** `unknown` if the lookup fails. A device counts as a file. */
+  /** Returns what is at the path, or `unknown` if the lookup fails. A hardware device counts as a file. */
   kindOf(path: string): Promise<'file' | 'folder' | 'missing' | 'unknown'>;
-  /** For each folder, when a file in its top three levels last arrived or changed; 0 if it has none. */
+  /** Returns for each folder when a file in its top three levels was last added or changed, or 0 if it has no files. */
   changedAt(folders: readonly string[]): Promise<readonly number[]>;
-  /** The path without links. Throws if it or its disk is missing. */
+  /** Returns the path with symbolic links resolved. Throws if the path or its disk is missing. */
   resolve(path: string): Promise<string>;
-  /** A tar archive. Throws if the path or its disk is missing. */
+  /** Streams the path as a tar archive. Throws if the path or its disk is missing. */
   pack(path: string): AsyncIterable<Uint8Array>;
-  /** Returns false, and changes nothing, if the path holds files. A broken archive leaves it empty. */
+  /**
+   * Unpacks an archive into the path. Returns false, and changes nothing, if the path holds files. A broken archive
+   * leaves the path empty.
+   */
   fill(path: string, archive: AsyncIterable<Uint8Array>): Promise<boolean>;
   /** Creates a private folder, and returns the free bytes of its disk. */
   create(folder: string): Promise<number>;
-  /** The archive cannot write outside the folder, which must exist. */
+  /** Unpacks a tar archive into an existing folder. The archive cannot write outside the folder. */
   unpack(folder: string, archive: AsyncIterable<Uint8Array>): Promise<void>;
   remove(folder: string): Promise<void>;
 }
 
-/** The agent's unit has its own folders at these paths. */
+/** Matches the temporary folders, where the agent's systemd unit sees private folders instead of the node's. */
 export const PRIVATE_TO_AGENT = /^(?:\/var)?\/tmp\//;
 
 const scriptFor = (action: string, path: string): RootScript => ({
@@ -33,7 +38,10 @@ const scriptFor = (action: string, path: string): RootScript => ({
   words: [action, path, ...TAR_OPTIONS],
 });
 
-/** Calls for one path share a lookup, because each one on a hung mount would block another of the agent's few threads. */
+/**
+ * Wraps `lookUp` so that concurrent calls for one path share a lookup. On a hung mount, each lookup would block another
+ * of the agent's few threads.
+ */
 export function shared<Result>(lookUp: (path: string) => Promise<Result>): typeof lookUp {
   const lookups = new Map<string, Promise<Result>>();
   return (path) => {
@@ -43,11 +51,16 @@ export function shared<Result>(lookUp: (path: string) => Promise<Result>): typeo
   };
 }
 
-/** Asking as root starts a process, so a path that was found counts as present for this long. */
+/**
+ * How long a path that was found as root counts as present. The result is cached because each lookup starts a process.
+ */
 const FOUND_MS = 5 * MINUTE;
 const foundAsRoot = new Map<string, { readonly kind: 'file' | 'folder'; readonly until: number }>();
 
-/** The agent has no capabilities, so it cannot enter a private folder such as a home. */
+/**
+ * Looks up a path as root. The agent has no Linux capabilities, so it cannot enter a private folder such as a home
+ * directory.
+ */
 const lookUpAsRoot: HostPaths['kindOf'] = async (path) => {
   const known = foundAsRoot.get(path);
   if (known !== undefined && systemClock.mono() < known.until) return known.kind;

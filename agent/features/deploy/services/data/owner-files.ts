@@ -15,11 +15,20 @@ const manifest = z.object({
   digest: z.string(),
   hashes: z.array(z.tuple([z.string(), z.string()])),
   executables: z.array(z.string()).default([]),
-  /** Another copy of the project, such as a new clone, may lack files that nobody has deleted. */
+  /**
+   * Identifies the copy of the project that delivered the files. Another copy, such as a new clone, may lack files that
+   * nobody has deleted.
+   */
   origin: z.string().optional(),
-  /** The files that came from the owner and were still in the folder. No other is ever deleted. */
+  /**
+   * The files that came from the owner and were still in the owner's folder at the last delivery. Only these files are
+   * ever deleted.
+   */
   owned: z.array(z.string()).default([]),
-  /** Those of `owned` that came after the first copy. That copy may be the app's data, as after a move from Docker. */
+  /**
+   * The files of `owned` that arrived after the first delivery. The first delivery may be the app's data, as after a
+   * move from Docker.
+   */
   added: z.array(z.string()).default([]),
 });
 type Manifest = z.infer<typeof manifest>;
@@ -27,7 +36,10 @@ type Manifest = z.infer<typeof manifest>;
 const PATHS_PER_SCRIPT = 100;
 const CONFLICTS_SHOWN = 5;
 const MISSING = 'missing';
-/** Of settings and scripts. Any other file, such as a photo or a document, is the app's once it has arrived. */
+/**
+ * Matches the extensions of settings and scripts, which the owner may delete from a volume. Any other file, such as a
+ * photo or a document, belongs to the app once it has arrived.
+ */
 const DELETABLE_EXTENSION = /^(?:|\.(?:conf|cfg|cnf|ini|env|json|toml|xml|ya?ml|properties|rules|sh|js|py|php|lua))$/;
 
 const contentOf = ({ content }: BundledFile): Buffer => Buffer.from(content ?? '', 'base64');
@@ -122,7 +134,10 @@ export async function compareFiles(
   return result;
 }
 
-/** Makes the files that both sides have made the same the new base, before the app can change them again. */
+/**
+ * Records the files that are already equal on both sides as the new base of the comparison, before the app can change
+ * them again.
+ */
 export async function recordSettled(
   editor: VolumeEditor,
   volume: string,
@@ -135,7 +150,10 @@ export async function recordSettled(
   await writeManifest(editor, volume, { ...delivered, hashes: [...hashes] });
 }
 
-/** Can be repeated after a power cut. Returns the files that stay, because the app has changed them too. */
+/**
+ * Merges the owner's folder into the volume. Returns the files that were not replaced because the app has changed them
+ * too. Safe to repeat after a power cut.
+ */
 export async function mergeFiles(
   editor: VolumeEditor,
   volume: string,
@@ -145,7 +163,8 @@ export async function mergeFiles(
 ): Promise<string[]> {
   const listing = listingOf(tree, folder);
   if ((await readManifest(editor, volume)) === undefined) {
-    // Such data comes from a backup or an import. A file that it lacks, such as an old journal, was deleted by the app.
+    // Data without a manifest comes from a backup or an import. A file that it lacks, such as an old journal, was
+    // deleted by the app.
     const hasData = !(await editor.isEmpty(volume));
     await adoptFiles(editor, volume, hasData ? listing : { ...listing, hashes: [] });
   }
@@ -165,7 +184,8 @@ export async function mergeFiles(
   const wanted = new Map(listing.hashes);
   const isInFolder = (path: string): boolean => wanted.has(path) || isUnread(listing, path);
   const kept = conflicts.map(({ path }) => path);
-  // A removed file that stays in the volume keeps its base. So does a conflict, for the next plan.
+  // A removed file that stays in the volume keeps its base hash. So does a conflicting file, so that the next plan
+  // shows it.
   const hashes = new Map([
     ...[...base].filter(([path]) => isInFolder(path) || removed.includes(path)),
     ...listing.hashes.filter(([path]) => !kept.includes(path)),

@@ -7,7 +7,7 @@ import { HOUR, MINUTE } from '#core/time/time.ts';
 import { HOST_PATHS } from './host-paths.ts';
 import type { Records } from '../records/records.ts';
 
-/** `since` is the time of the app's last `app up`. */
+/** A project folder that is watched for new files. `since` is the time of the app's last `app up`. */
 const watchedFolder = z.object({ name: z.string(), path: z.string(), since: z.number() });
 type Watched = z.infer<typeof watchedFolder>;
 
@@ -26,7 +26,10 @@ export class ReplacedFolders {
     this.#watched = this.#file.readJson((json) => watchedFolder.array().parse(json)).value ?? [];
   }
 
-  /** `host` is the computer that has the folders. */
+  /**
+   * Starts to watch an app's replaced folders. Does nothing unless `host`, the computer that has the folders, is this
+   * machine.
+   */
   watch(name: string, host: string | undefined, paths: readonly string[]): void {
     if (host !== hostname()) return;
     const since = this.#platform.clock.wall();
@@ -36,7 +39,10 @@ export class ReplacedFolders {
     this.#file.writeJson(this.#watched);
   }
 
-  /** A check starts a process, so it becomes rarer with the time since the last deployment. */
+  /**
+   * Looks for changed files in the watched folders. A check starts a process, so checks become rarer as the last
+   * deployment gets older.
+   */
   async check(): Promise<void> {
     const { clock, machine } = this.#platform;
     const folders = this.#watched.filter(({ name }) => this.#records.definitions.local.get(name) !== undefined);

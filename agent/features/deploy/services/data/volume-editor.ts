@@ -1,4 +1,7 @@
-/** The port through which the owner's edits reach a volume. It acts as root, and follows no link that the app made. */
+/**
+ * The interface that writes the owner's edits to a volume. Its implementation acts as root, and follows no symbolic
+ * link that the app made.
+ */
 import { Readable } from 'node:stream';
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { type RootScript, runAsRoot } from '#agent/platform/workloads/root-script.ts';
@@ -13,9 +16,12 @@ interface EditedFile {
   readonly content: Buffer;
 }
 
-/** `volume` is the folder of an attached volume. */
+/** Reads and writes files in a volume. In each method, `volume` is the folder of an attached volume. */
 export interface VolumeEditor {
-  /** Empty if there is none. The manifest is in the volume's snapshots, but the app does not see it. */
+  /**
+   * Returns the manifest's text, or '' if there is none. The manifest is in the volume's snapshots, but the app does
+   * not see it.
+   */
   readManifest(volume: string): Promise<string>;
   writeManifest(volume: string, text: string): Promise<void>;
   isEmpty(volume: string): Promise<boolean>;

@@ -29,12 +29,12 @@ export class VolumeLink {
     this.#former = new FormerVolumes(platform);
   }
 
-  /** Also calls back once the volumes feature has started. */
+  /** Sets the listener for changes of volumes. The listener is also called once the volumes feature has started. */
   onChange(listener: () => void): void {
     this.#onChange = listener;
   }
 
-  /** Undefined in a mesh without volumes. */
+  /** The volumes feature's interface for disk space. Undefined in a mesh without volumes. */
   get space(): Volumes['space'] | undefined {
     return this.#volumes?.space;
   }
@@ -43,12 +43,15 @@ export class VolumeLink {
     return this.#volumes?.states() ?? new Map();
   }
 
-  /** `plans` is not called in a mesh without volumes. */
+  /** Passes the placement plans to the volumes feature. In a mesh without volumes, `plans` is not called. */
   follow(plans: () => ReadonlyMap<string, VolumePlan>): void {
     this.#volumes?.follow(plans());
   }
 
-  /** `holderOf` knows nothing until this has resolved. `planned` is a definition that is not stored yet. */
+  /**
+   * Starts the volumes feature if it is needed. `holderOf` returns undefined until this has resolved. `planned` holds
+   * definitions that are not stored yet.
+   */
   async connect(...planned: readonly ServiceSpec[]): Promise<void> {
     const exist = this.#platform.store.raw.local.list(VOLUME_RECORDS, { limit: 1 }).entries.length > 0;
     if (exist || [...planned, ...this.#records.all().map(({ value }) => value.spec)].some(hasVolumes))
@@ -59,22 +62,25 @@ export class VolumeLink {
     return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
   }
 
-  /** The name of the volumes that a replica on this node uses. */
+  /** Returns the name of the volume set that a replica on this node uses. */
   setOf(name: string, spec = this.#records.definitions.local.get(name)?.value.spec): string {
     return isGlobal(spec) ? (this.#volumes?.ownSetOf(name) ?? name) : name;
   }
 
-  /** The names of all its existing sets of volumes. */
+  /** Returns the names of all existing volume sets of a service. */
   setsOf(name: string): readonly string[] {
     return [...this.states().keys()].filter((set) => namesSet(name, set)).sort();
   }
 
-  /** Differs after the volumes were deleted and created again. Undefined without replicated volumes. */
+  /**
+   * Returns the id of a service's volumes, which changes when they are deleted and created again. Undefined without
+   * replicated volumes.
+   */
   idOf(name: string): string | undefined {
     return this.#volumes?.versionsOf(this.setsOf(name)[0] ?? name)?.id;
   }
 
-  /** See `Volumes.keepUndoPoint`. With `node`, a global service is changed only there. */
+  /** Calls `Volumes.keepUndoPoint` for the service's volumes. For a global service, `node` limits this to one node. */
   async keepUndoPoint(name: string, spec: ServiceSpec, by: Principal, node?: string): Promise<void> {
     if (!hasVolumes(spec)) return;
     const volumes = await this.#use();
@@ -114,12 +120,18 @@ export class VolumeLink {
     return attached instanceof Wait ? attached : undefined;
   }
 
-  /** Undefined unless a version of the service that is in use has volumes. */
+  /**
+   * Returns the volumes feature if the assigned or the current version of the service has volumes, and otherwise
+   * undefined.
+   */
   async featureFor({ name, spec }: Assignment): Promise<Volumes | undefined> {
     return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#use() : undefined;
   }
 
-  /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */
+  /**
+   * Returns `spec` with the volumes of the current definition added. An update may have turned a folder into a volume,
+   * and the version that replaces a failed update still needs that data.
+   */
   #withCurrentVolumes(name: string, spec: ServiceSpec): ServiceSpec {
     return { ...spec, volumes: { ...spec.volumes, ...this.#records.definitions.local.get(name)?.value.spec.volumes } };
   }

@@ -13,10 +13,10 @@ import type { SourceReference } from '../records/records.ts';
 import { loadSource, saveSource } from '../records/stored-source.ts';
 
 export const CATALOG_FILE = 'compose.yaml';
-/** An open web page asks about every app again and again. */
+/** Caches each source's Compose file, because an open web page polls every app. */
 const files = new WeakMap<SourceReference, ReturnType<SourceTree['read']>>();
 
-/** Its Compose file, if it follows a catalogue. */
+/** Returns the app's Compose file if the app follows a catalogue, and otherwise undefined. */
 export async function followingFile({ platform, records }: Parts, name: string): Promise<string | undefined> {
   const reference = records.sourceOf(name);
   if (reference === undefined) return undefined;
@@ -26,7 +26,7 @@ export async function followingFile({ platform, records }: Parts, name: string):
   return file.kind === 'text' && /^x-catalog:/m.test(file.text) ? file.text : undefined;
 }
 
-/** Undefined if there is none. Throws if that is unknown. */
+/** Returns the app's update from its catalogue, or undefined if there is none. Throws if that cannot be determined. */
 export async function catalogUpdateOf(parts: Parts, name: string): Promise<CatalogUpdate | undefined> {
   const { platform } = parts;
   const compose = await followingFile(parts, name);
@@ -56,7 +56,10 @@ export async function listCatalogUpdates(
   return found;
 }
 
-/** For an update of nothing but images. The private files stay sealed, so it needs no right to read them. */
+/**
+ * Applies a catalogue update that changes only images, and returns the new containers. The private files stay
+ * encrypted, so this needs no right to read them.
+ */
 export function withCatalogImages(
   draft: Draft,
   containers: Containers,

@@ -1,4 +1,4 @@
-/** The definition that a Compose source asks for. */
+/** Builds a service definition from a Compose source. */
 import { errors } from '../public/compose/errors.ts';
 import { locate, privateText, type Reading, readSource, refusal } from '../public/compose/read-source.ts';
 import { readRestricted } from '../public/compose/restricted-edit.ts';
@@ -73,7 +73,8 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   draft.renamed = app.renamed;
   const named = source.on === undefined || source.on.length === 0 ? app.spec.on : source.on;
   const on = await nodesFor(draft, { ...app.spec, on: named }, volumes.holder);
-  // Private values must outlive one card. If the owner has named the nodes, only confirmed ones keep them too.
+  // Private values must survive the loss of one SD card. If the owner has named the nodes, only confirmed nodes get
+  // further copies.
   const isStrict = draft.acting.node.policy().rights === 'strict';
   const confirmed = draft.acting.members.list().filter((node) => isConfirmedByOwner(draft.parts.platform, node));
   const isGlobal = app.spec.mode === 'global';
@@ -125,7 +126,10 @@ export async function composeSpec(draft: Draft, source: AppSource, pull: boolean
   return wanted;
 }
 
-/** Release 0.3 ignored `deploy.mode`, so its files and apps run as before where they cannot be global. */
+/**
+ * Returns the definition, without `mode: global` if the app cannot be global. Release 0.3 ignored `deploy.mode`, so its
+ * files and apps must run as before.
+ */
 function withUsableMode(draft: Draft, { app }: Translation): Translation['app']['spec'] {
   const { name, current, parts, effects } = draft;
   if (app.spec.mode !== 'global') return app.spec;
@@ -142,7 +146,10 @@ function withUsableMode(draft: Draft, { app }: Translation): Translation['app'][
   return { ...app.spec, mode: undefined };
 }
 
-/** The port for the name of an app whose only web ports are on loopback. One that has been private stays so. */
+/**
+ * Returns the port to publish under the name of an app whose only web ports are on loopback. Undefined for other apps,
+ * and for an app that has been private so far.
+ */
 function loopbackPortOf(spec: ServiceSpec, current: ServiceSpec | undefined): number | undefined {
   const asksForName = current?.publish === undefined && spec.publish !== undefined;
   const staysPrivate = current !== undefined && !asksForName && routeTo(current, undefined).isLoopbackOnly !== true;

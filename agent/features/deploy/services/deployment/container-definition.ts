@@ -18,7 +18,10 @@ import type { Parts } from '../cluster/parts.ts';
 import { rankNodes, withoutSecret } from '../cluster/rank-nodes.ts';
 import { assert } from '#core/errors/assert.ts';
 
-/** Notes the grant of raised ulimits, and ties a service with a host path or a generic device to its nodes. */
+/**
+ * Validates a definition's containers and returns the completed definition. Marks raised ulimits as needing a grant,
+ * and ties a service with a host path or a generic device path to its nodes.
+ */
 export function completeContainers(
   parts: Parts,
   name: string,
@@ -50,8 +53,9 @@ export function completeContainers(
 }
 
 /**
- * Any member can push an image under a new tag. An admin's signature must not hand such an image the secrets and data of a protected service
- * unseen. For anybody else's request, returns whether it has one.
+ * Checks a protected service for new images that were pushed without an admin's key. Any member can push an image under
+ * a new tag, and an admin's signature must not give it the service's secrets and data unnoticed. Throws for an admin's
+ * request, and otherwise returns whether there is such an image.
  */
 export async function checkPushers(
   { platform, records, permissions }: Parts,
@@ -88,7 +92,10 @@ export async function checkPushers(
   return false;
 }
 
-/** Where it runs now; otherwise this node if it can, since that is where the paths were typed. */
+/**
+ * Returns the nodes to tie a service to: those on which it runs now, then this node if it can run the service, since
+ * the paths were typed here.
+ */
 function chooseNodes(parts: Parts, name: string, spec: ServiceSpec): readonly string[] {
   const { platform, records, nodes } = parts;
   const running = records.placementOf(name).replicas.map(({ node }) => node);

@@ -19,7 +19,7 @@ export async function existingVolumes(
   name: string,
   specs: readonly (ServiceSpec | undefined)[],
 ): Promise<Existing> {
-  // Asking would start the volumes feature.
+  // The call below would start the volumes feature.
   if (specs.every((spec) => spec?.volumes === undefined)) return new Map();
   const { volumes } = await api.call('volumes.inventory', {});
   return new Map(volumes.filter(({ service }) => namesSet(name, service)).map((volume) => [volume.name, volume.kind]));
@@ -87,7 +87,7 @@ export function withoutSnapshots(spec: ServiceSpec, existing: Existing): readonl
   }));
 }
 
-/** By volume, a path at which it is mounted. */
+/** Returns, for each volume, a path at which a container mounts it. */
 function mountedBy({ containers = {} }: ServiceSpec): ReadonlyMap<string, string> {
   const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
   return new Map(mounts.flatMap((mount) => (mount.type === 'volume' ? [[mount.source, mount.target] as const] : [])));
@@ -126,7 +126,10 @@ function changedVolumes(draft: Draft, { spec, source }: PlannedChange, existing:
   return [...ofAdded, ...ofUnused, ...changedPaths(earlier, spec, existing)];
 }
 
-/** A program that still uses the earlier path starts without its data, and may pass its health check. */
+/**
+ * Returns a warning for each volume that is mounted at a new path. A program that still uses the earlier path starts
+ * without its data, and may pass its health check.
+ */
 function changedPaths(earlier: ServiceSpec, spec: ServiceSpec, existing: Existing): readonly Effect[] {
   return Object.entries(spec.containers ?? {}).flatMap(([container, { mounts = [] }]) => {
     const before = earlier.containers?.[container]?.mounts ?? [];

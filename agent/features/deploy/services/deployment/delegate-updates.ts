@@ -53,7 +53,10 @@ async function delegationFor(parts: Parts, name: string, { containers = {} }: Se
   };
 }
 
-/** On the delegate, before it commits `spec`. */
+/**
+ * Has another voter, as a witness, confirm the images of an unattended update. Runs on the delegate node before it
+ * commits `spec`, and throws if a witness is needed and none confirms.
+ */
 export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpec): Promise<void> {
   const { platform, permissions, nodes, records } = parts;
   const present = records.find(name).value.spec.containers;
@@ -84,7 +87,10 @@ export async function confirmUpdate(parts: Parts, name: string, spec: ServiceSpe
   );
 }
 
-/** On a witness, which looks each changed tag up itself. */
+/**
+ * Verifies an unattended update on a witness, by resolving each changed tag independently, and records the
+ * confirmation.
+ */
 export async function witnessUpdate(
   parts: Parts,
   from: string,

@@ -5,10 +5,16 @@ import type { Draft } from './draft.ts';
 import type { App } from '../public/compose/translation/app.ts';
 import { volumeNameOf } from '../public/compose/translation/mounts.ts';
 
-/** For a volume that only the image declares. No container's name starts with an underscore, so no file has this one. */
+/**
+ * Returns the name for a volume that only the image declares. No container's name starts with an underscore, so no
+ * Compose file produces the same name.
+ */
 const imageVolumeOf = (container: string, target: string): string => volumeNameOf(container + target, 'anon._');
 
-/** The file does not name the volumes of images, so each later version takes them from the one before. */
+/**
+ * Adds the volumes that only an image declares to the definition, and plans the imports from Docker. The Compose file
+ * does not name those volumes, so each version inherits them from the previous version.
+ */
 export function withDockerVolumes(draft: Draft, spec: App['spec'], existing: readonly string[]): App['spec'] {
   const { fromDocker = [], current = lastSpecOf(draft), imports } = draft;
   const containers = { ...spec.containers };

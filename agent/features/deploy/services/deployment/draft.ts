@@ -1,4 +1,4 @@
-/** What the parts of a plan share while it is made. */
+/** The state that the parts of the planner share while they build a deployment's plan. */
 import type { RestrictedEdit } from '../public/compose/restricted-edit.ts';
 import type { DeploymentPlan, DockerVolume, Effect } from '../public/deployment.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -13,7 +13,7 @@ export interface StepContext {
   readonly report: (text: string) => void;
 }
 
-/** Runs before the commit. It can be repeated, and changes nothing that runs. */
+/** Work that runs before a deployment's commit. A step can be repeated, and changes nothing that is running. */
 export type Step = (context: StepContext) => Promise<void>;
 
 export interface Draft {
@@ -30,16 +30,19 @@ export interface Draft {
   namesLoopback?: boolean | undefined;
   /** Set if the source has stored private files that `by` may not read. */
   restrictedEdit?: RestrictedEdit;
-  /** Set if the app moves in from Docker. */
+  /** The app's existing Docker volumes. Set only if the app is moving in from Docker. */
   fromDocker?: readonly DockerVolume[] | undefined;
-  /** No node has it yet. It is stored with the commit, or just before. */
+  /** A secret that no node has yet. The secret is stored with the commit, or just before it. */
   newSecret?: NewSecret;
-  /** By its name in the Compose file, each volume that has another name in the mesh. */
+  /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   renamed?: ReadonlyMap<string, string>;
   /** The images that a dry run has not built. */
   unbuilt?: readonly string[] | undefined;
   /** The snapshot on which the new version starts. */
   restore?: string | undefined;
-  /** Undefined keeps the present source, and null is none. A step may set it. */
+  /**
+   * The source to store with the deployment. Undefined keeps the present source, and null means no source. A step may
+   * set this field.
+   */
   source?: SourceReference | null | undefined;
 }

@@ -16,9 +16,9 @@ export interface PlannedChange {
   readonly spec: ServiceSpec;
   readonly isUnchanged: boolean;
   readonly needsApproval: boolean;
-  /** If the request brings one. */
+  /** The new source, or undefined if the request has none. */
   readonly source: AppSource | undefined;
-  /** The public part of the one that it replaces. */
+  /** The public part of the source that `source` replaces. */
   readonly earlierSource: AppSource | undefined;
 }
 
@@ -71,7 +71,10 @@ function unmatchedSelectors({ parts }: Draft, { spec }: PlannedChange): readonly
     .map((subject) => ({ kind: 'source', level: 'notice', subject, text: `No node matches ${subject} yet.` }));
 }
 
-/** Podman accepts such a reservation, and the kernel later kills the app. */
+/**
+ * Returns a notice if the app reserves more memory than a chosen node has. Podman accepts such a reservation, and the
+ * kernel later kills the app.
+ */
 function excessMemory({ name, parts, newSecret }: Draft, { spec }: PlannedChange): readonly Effect[] {
   const reservedBytes = reservedBytesOf(spec);
   if (reservedBytes === 0 || spec.replicas === 0) return [];
@@ -101,7 +104,10 @@ function fallback({ name, current }: Draft, { spec }: PlannedChange): readonly E
   return [{ kind: 'no-fallback', level: 'notice', subject: name, text }];
 }
 
-/** Asks again for every change, since the project may now do something else with the file. */
+/**
+ * Returns an effect for each file from outside the project. Every change needs a new confirmation, since the project
+ * may now use the file differently.
+ */
 function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): readonly Effect[] {
   return (source?.outside ?? []).map((path) => ({
     kind: 'outside-file',
@@ -111,7 +117,10 @@ function outsideFiles({ source, earlierSource, isUnchanged }: PlannedChange): re
   }));
 }
 
-/** A downloaded project can name any of them, such as a token. Only a source from a computer has had a shell. */
+/**
+ * Returns a notice for each variable that the app takes from the user's shell, because a downloaded project can name
+ * any variable, such as a token. A source that did not come from a computer has none.
+ */
 function shellVariables({ source, isUnchanged }: PlannedChange): readonly Effect[] {
   if (source?.host === undefined || isUnchanged) return [];
   return Object.keys(source.variables ?? {})

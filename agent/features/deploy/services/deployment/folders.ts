@@ -20,7 +20,7 @@ export interface ExistingVolumes {
 
 interface Folder {
   readonly volume: string;
-  /** Such as ./config. */
+  /** The folder's path relative to the project, such as ./config. */
   readonly path: string;
   readonly listing: FolderListing;
 }
@@ -28,7 +28,10 @@ interface Folder {
 const asTyped = ({ tree }: Translation, path: string): string =>
   tree.relative(path).replace(/^(?!\.\.?(?:\/|$))/, './');
 
-/** Under Docker, the owner and the app share these folders. Only a source from a computer has any. */
+/**
+ * Plans a notice, and a watch for new files, for the project folders that volumes replace. Under Docker, the owner and
+ * the app would share these folders. Only a source from a computer has any.
+ */
 export function planReplacedFolders({ name, current, effects, steps, parts }: Draft, translation: Translation): void {
   const { app, source } = translation;
   if (source.host === undefined) return;
@@ -41,7 +44,10 @@ export function planReplacedFolders({ name, current, effects, steps, parts }: Dr
   steps.push(async () => parts.replacedFolders.watch(name, source.host, [...app.folders.values()]));
 }
 
-/** Returns `ownerFiles` by volume. A volume whose folder is now missing or empty keeps its value. */
+/**
+ * Plans the first copy or the edits of each writable folder, and returns each volume's `ownerFiles` digest. A volume
+ * whose folder is now missing or empty keeps its digest.
+ */
 export async function planFolders(
   draft: Draft,
   translation: Translation,
@@ -106,7 +112,10 @@ async function compare(
   return result;
 }
 
-/** An app may change a file between the plan and the merge, as when it saves its settings on exit. */
+/**
+ * Adds a notice for each earlier edit that never reached the volume. An app may change a file between the plan and the
+ * merge, as when it saves its settings on exit.
+ */
 async function reportUndelivered(draft: Draft, folder: Folder, holder: string): Promise<void> {
   const { name, effects, signal } = draft;
   const result = await compare(draft, folder, holder, { signal }).catch((error: unknown) => {
@@ -123,7 +132,10 @@ async function reportUndelivered(draft: Draft, folder: Folder, holder: string): 
   }
 }
 
-/** Returns whether the owner has changed a file. */
+/**
+ * Plans the owner's edits of one folder, and returns whether the owner has changed a file. Throws if the app has
+ * changed the same file.
+ */
 async function planEdits(draft: Draft, translation: Translation, folder: Folder, holder: string): Promise<boolean> {
   const { name, effects, parts } = draft;
   const { path, listing } = folder;
@@ -161,7 +173,10 @@ async function planEdits(draft: Draft, translation: Translation, folder: Folder,
   return isEdited || deleted.length > 0;
 }
 
-/** The files are private, so a manager gets only their names. */
+/**
+ * Returns the error for files that both the owner and the app have changed. The files are private, so a manager sees
+ * only their names.
+ */
 function conflictFault(
   { name, by }: Draft,
   { tree }: Translation,
@@ -179,7 +194,10 @@ function conflictFault(
   });
 }
 
-/** The lines that only one side has. If they differ only in order or number, each side from the first difference on. */
+/**
+ * Returns the labelled lines that only one of the two texts has. If the texts differ only in the order or count of
+ * lines, returns each text from the first difference on.
+ */
 function differenceOf(ownText: string, appText: string): readonly string[] {
   const own = ownText.split('\n');
   const app = appText.split('\n');

@@ -7,7 +7,10 @@ import type { ServiceSpec } from '../public/spec.ts';
 
 const UNBUILT: ImagePin = { digest: `sha256:${'0'.repeat(64)}`, architectures: ['arm64', 'x64'] };
 
-/** Pins the containers that have no pin. For those in `refreshed`, it asks the registry even if the mesh has the tag. */
+/**
+ * Pins each container that has no pin. For the containers in `refreshed`, queries the registry even if the mesh has the
+ * tag.
+ */
 export async function planImages(
   draft: Draft,
   containers: Containers,
@@ -35,7 +38,7 @@ export async function planImages(
   return pinned;
 }
 
-/** A container without a pin keeps the digest that it runs, unless it names another image. */
+/** Gives each container without a pin the digest that it runs now, unless the container names another image. */
 export function withPresentPins(spec: ServiceSpec, present: ServiceSpec | undefined): ServiceSpec {
   if (spec.containers === undefined) return spec;
   const containers = Object.entries(spec.containers).map(([name, each]) => {

@@ -1,6 +1,6 @@
 /**
- * Runs deployments on this node up to their commit, whether or not the client stays. They are only in memory: they hold
- * private values, and one that is lost before its commit has changed nothing that runs.
+ * Runs deployments on this node up to their commit, even if the client disconnects. The jobs are kept only in memory,
+ * because they hold private values, and a job that is lost before its commit has changed nothing that runs.
  */
 import { randomBytes } from 'node:crypto';
 import { failureOf } from '#agent/features/cluster/approvals/public/approval.ts';
@@ -18,7 +18,7 @@ import type { Planned } from './planner.ts';
 const PROGRESS_LINES = 5;
 
 interface Job {
-  /** Its phase ends as `failed` or `rolling-out`. */
+  /** The job's state for clients. The final phase here is `failed` or `rolling-out`. */
   readonly view: DeploymentView;
   readonly by: Principal;
   readonly cancellation: AbortController;
@@ -29,7 +29,7 @@ export const isUncommitted = ({ phase }: DeploymentView): boolean => phase === '
 
 export class Jobs {
   readonly #parts: Parts;
-  /** By id, oldest first. */
+  /** The jobs by deployment id, oldest first. */
   readonly #jobs = new Map<string, Job>();
 
   constructor(parts: Parts) {
@@ -63,7 +63,10 @@ export class Jobs {
     return { ...view };
   }
 
-  /** Without an id, the latest. */
+  /**
+   * Returns the service's deployment with this id, or its latest deployment if `id` is undefined. Null if this node has
+   * none.
+   */
   find(name: string, id: string | undefined): DeploymentView | null {
     const job = [...this.#jobs.values()].findLast(({ view }) => view.name === name && view.id === (id ?? view.id));
     return job === undefined ? null : { ...job.view };
@@ -73,7 +76,7 @@ export class Jobs {
     return this.#jobs.get(id)?.by;
   }
 
-  /** Returns false if it is too late. */
+  /** Cancels a deployment. Returns false if the deployment is unknown or has begun to commit. */
   cancel(id: string): boolean {
     const job = this.#jobs.get(id);
     if (job === undefined || job.isCommitting) return false;

@@ -1,4 +1,7 @@
-/** Ends committed deployments. The scheduler calls it, and it uses only replicated state, so it survives any node. */
+/**
+ * Completes or undoes committed deployments, for the scheduler. Uses only replicated state, so it survives the loss of
+ * any node.
+ */
 import { versionOf, isGlobal } from '../public/versions.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { Parts } from '../cluster/parts.ts';
@@ -16,7 +19,8 @@ export function fallbackOf({ records, permissions }: Parts, name: string): Assig
   const { last } = records.deploymentsOf(name);
   if (definition?.spec.containers === undefined || last?.version !== versionOf(definition.spec)) return undefined;
   const { proven, versions, authors, failed, replicas } = records.placementOf(name);
-  // The nodes of earlier stages keep the version, whose data the earlier one may not read, until the owner decides.
+  // The nodes of earlier stages keep the new version until the owner decides, because the earlier version may be unable
+  // to read its data.
   const mayPause = isGlobal(definition.spec) && definition.spec.updateFailureAction !== 'rollback';
   const hasPassed = replicas.some(({ version, isMonitored }) => version === last.version && isMonitored !== true);
   if (mayPause && hasPassed && failed.includes(last.version)) return undefined;

@@ -32,8 +32,9 @@ export function hostsFor({ acting, name }: Draft, on: readonly string[], isGloba
 }
 
 /**
- * The hosts that get the app's private values at its deployment. A remote device cannot pass them on, and its card may be
- * taken, so the deploying node keeps them if no other does. That node or another gives them to the devices of a global app.
+ * Returns the nodes that get the app's private values when it is deployed. A remote device cannot pass them on and may
+ * be stolen, so the deploying node keeps them if no other node at the main site does. The remote devices of a global
+ * app get them later from such a node.
  */
 export function readersAmong({ acting }: Draft, hosts: readonly NodeView[], spec: ServiceSpec): readonly NodeView[] {
   const atMainSite = hosts.filter((node) => !isRemote(node));
@@ -43,8 +44,9 @@ export function readersAmong({ acting }: Draft, hosts: readonly NodeView[], spec
 }
 
 /**
- * The app's `on`. One with host paths or generic devices stays where it or its volumes are. A new one goes to the node that has
- * most of the paths, since the user's computer is often not a node. In a tie, the registry chooses.
+ * Returns the app's `on` list. An app with host paths or generic device paths stays where it or its volumes are. A new
+ * app of that kind goes to the node that has most of the paths, since the user's computer is often not a node. In a
+ * tie, the list stays empty and `Registry` chooses.
  */
 export async function nodesFor(
   draft: Draft,
@@ -95,7 +97,10 @@ export async function nodesFor(
   return isChosen ? [best.name] : on;
 }
 
-/** Compose's short form cannot hold a name with colons. */
+/**
+ * Formats a device mapping for a Compose file. Uses the long form for a name with colons, which the short form cannot
+ * express.
+ */
 function mappingOf(source: string, target: string): string {
   return source.includes(':') ? `{source: '${source}', target: ${target}}` : `${source}:${target}`;
 }

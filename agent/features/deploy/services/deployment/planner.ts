@@ -28,13 +28,16 @@ export interface Planned {
   /** What `commit` would return. */
   readonly preview: Applied;
   /**
-   * After the draft's steps. One compare-and-swap, or the request to approve it. A new secret is part of that request, and
-   * otherwise has one of its own, for `awaitApproval`.
+   * Commits the deployment with one compare-and-swap, or requests its approval. Call this after the draft's steps. A
+   * new secret is part of that approval request, or else gets its own request, which is passed to `awaitApproval`.
    */
   readonly commit: (id: string | undefined, awaitApproval: (request: string) => Promise<void>) => Promise<Applied>;
 }
 
-/** `undo` makes it the undo of a node's change, with the source and the data that return. */
+/**
+ * Plans a deployment without changing anything. `undo` is set when reverting a node's change, and names the source and
+ * the data to restore.
+ */
 export async function makePlan(
   parts: Parts,
   registry: Registry,
@@ -113,7 +116,10 @@ export async function makePlan(
   return { plan, draft, preview: applied, commit };
 }
 
-/** Within the caller's request instead of a job. Only for a target without a source. */
+/**
+ * Runs a plan's steps and commits it within the caller's request, instead of in a job. Use this only for a target
+ * without a source.
+ */
 export async function applyNow({ draft: { steps, signal }, commit }: Planned): Promise<Applied> {
   const awaitApproval = (): Promise<void> => Promise.reject(new Error('only a job can wait for an approval'));
   for (const step of steps) await step({ signal, report: () => undefined });

@@ -7,10 +7,15 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Draft } from './draft.ts';
 import { slowHash } from './slow-hash.ts';
 
-/** Keeps the transaction small; the next deployment deletes more. */
+/**
+ * The most unused secrets that one deployment deletes, to keep its transaction small. The next deployment deletes more.
+ */
 const REPLACED_MAX = 2;
 
-/** The names of the hosts whose keys are available. That of an offline node is known only from another secret. */
+/**
+ * Returns the names of the nodes whose encryption keys are available. An offline node's key is available only if that
+ * node reads another secret.
+ */
 export async function possibleReaders({ acting }: Draft, hosts: readonly NodeView[]): Promise<readonly string[]> {
   const stored = await acting.api.call('secrets.list', {});
   return hosts
@@ -22,7 +27,10 @@ export function keysOf({ acting, name, signal }: Draft, nodes: readonly string[]
   return acting.api.call('secrets.readers', { name: `app.${name}`, nodes }, { signal });
 }
 
-/** Returns the secret. It is named after its content, so new values make a new version and a rollback finds the old. */
+/**
+ * Plans the secret that holds an app's private values, and returns its name. The name is derived from the content, so
+ * new values make a new version and a rollback finds the old values.
+ */
 export async function planPrivateValues(draft: Draft, text: string, hosts: readonly NodeView[]): Promise<string> {
   const { name, current, acting, effects } = draft;
   const prefix = `app.${name}.`;

@@ -43,16 +43,16 @@ interface Request extends Omit<DeployRequest, 'target'> {
   readonly dryRun?: boolean;
   readonly restore?: string | undefined;
   readonly action?: ChangeAction;
-  /** Of the deployment. */
+  /** The id of the deployment. */
   readonly id?: string | undefined;
   readonly kind?: Target['kind'];
-  /** An update to given digests, which a standing approval may cover. */
+  /** True for an update to given digests, which a standing approval may cover. */
   readonly isUnattended?: boolean;
-  /** Undefined keeps the present one. */
+  /** The source to store. Undefined keeps the present source, and null means no source. */
   readonly source?: SourceReference | null | undefined;
-  /** A secret that will exist by then. */
+  /** The name of a secret that is not stored yet, but will be by the time of the commit. */
   readonly pendingSecret?: string | undefined;
-  /** They store it, in the same approved transaction. */
+  /** The writes that store `pendingSecret` in the same approved transaction. */
   readonly secretWrites?: readonly Write[] | undefined;
 }
 
@@ -78,7 +78,7 @@ export class Registry {
     this.#parts = parts;
   }
 
-  /** Only the planner calls it. */
+  /** Validates a new definition, and then commits it or requests its approval. Only the planner calls this method. */
   async change(request: Request, by: Principal): Promise<Changed> {
     const { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action } = request;
     const { restore, pendingSecret } = request;
@@ -146,7 +146,7 @@ export class Registry {
     platform.policy.check(by, this.#parts.publisher.touchesOf(name, spec));
     await this.#parts.publisher.check(name, spec);
     await checkAgents(this.#parts, name, spec);
-    // An admin who reverts a plain service does not give it its volumes.
+    // Reverting an unprotected service must not make it protected, as an admin's giving it volumes would.
     const staysPlain = action === 'undone' && !permissions.isProtected(name) && !isPrivileged(spec);
     const hasUntrustedImage = !staysPlain && (await checkPushers(this.#parts, name, spec, by));
     if (delegated !== undefined && hasUntrustedImage)
@@ -195,7 +195,7 @@ export class Registry {
     return { applied, spec, effects };
   }
 
-  /** Makes the last healthy version the definition again. It keeps its author, approval and source. */
+  /** Makes the last healthy version the definition again. That version keeps its author, approval and source. */
   async undo(
     { name, version, spec: healthy, author }: Assignment,
     last: LastDeployment,
@@ -224,7 +224,7 @@ export class Registry {
     await platform.store.transact({ checks, writes });
   }
 
-  /** Returns the names of the nodes on which it may still run. */
+  /** Removes a service and waits for its replicas to stop. Returns the names of the nodes on which it may still run. */
   async stop(name: string, by: Principal, signal: AbortSignal): Promise<string[]> {
     await this.#parts.records.definitions.get(name);
     const hosts = this.#hostsOf(name);
@@ -269,7 +269,10 @@ export class Registry {
     if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
   }
 
-  /** Stores a new source of the same definition. Asking for the version that an undo brought back ends its warning. */
+  /**
+   * Records a deployment that leaves the definition unchanged: stores its new source, or clears the warning about an
+   * undone update when the user deploys the version that the undo restored.
+   */
   async #noteUnchanged(request: Request, spec: ServiceSpec, revision: number, by: Principal): Promise<void> {
     const { platform, records, permissions } = this.#parts;
     const { name, source, kind } = request;
@@ -333,7 +336,8 @@ export class Registry {
       null,
       platform.authority.sign(by, subjectOf(name, null)),
     );
-    // Counted apart, so that a member cannot push out the source, images and names of a protected service.
+    // Protected and unprotected services are counted separately, so that a member cannot evict the source, images and
+    // names of a protected service.
     const stopped = records.histories.local
       .list('')
       .entries.filter(({ key }) => records.definitions.local.get(key) === undefined)
@@ -354,7 +358,10 @@ export class Registry {
     };
   }
 
-  /** The part that all changes share: the history entry, and the end of the approvals that the change withdraws. */
+  /**
+   * Returns the checks and writes that all changes share: the history entry, and the end of the approvals that the
+   * change withdraws.
+   */
   #record(
     name: string,
     existing: Entry<Definition> | undefined,

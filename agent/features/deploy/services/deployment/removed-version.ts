@@ -9,7 +9,7 @@ import { rankNodes } from '../cluster/rank-nodes.ts';
 import { putPlacement, UNPLACED } from '../records/records.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 
-/** For the history entry of a removal. */
+/** Returns the state of a service that is kept in the history entry of its removal. */
 export function endingOf({ records, volumes }: Parts, name: string): Ending {
   const { proven, failed } = records.placementOf(name);
   return { proven, failed, volumes: volumes.idOf(name) };
@@ -31,7 +31,7 @@ export function removedVersion(parts: Parts, name: string, next: ServiceSpec): S
   return rankNodes(parts, name, spec).length > 0 ? { ...spec, replicas: 1 } : undefined;
 }
 
-/** Makes it the last healthy version of the new definition. */
+/** Returns the write that makes a removed version the last healthy version of the new definition. */
 export function putFallback(name: string, { spec, author }: Approved): Write<unknown> {
   const version = versionOf(spec);
   return putPlacement(name, {

@@ -4,7 +4,7 @@ import { isInSpan, type Span, withPoint } from '#agent/platform/definitions/undo
 import type { Parts } from '../cluster/parts.ts';
 import type { Deployments, SourceReference } from '../records/records.ts';
 
-/** The list after `by` has stored this source. */
+/** Returns the app's list of replaced sources as it will be after `by` has stored the source `next`. */
 export function replacedSources(
   { platform, records }: Parts,
   name: string,
@@ -19,7 +19,10 @@ export function replacedSources(
   return withPoint(replaced, { node: by.node, at, until: at, source });
 }
 
-/** The source of this version before the node's changes. Undefined if somebody else has stored one since. */
+/**
+ * Returns the source that this version had before the changes of the node in `span`. Undefined if somebody else has
+ * stored a source since.
+ */
 export function sourceBefore({ replaced = [] }: Deployments, version: string, span: Span): SourceReference | undefined {
   if (replaced.at(-1)?.node !== span.node) return undefined;
   return replaced.find((point) => isInSpan(point, span) && point.source.version === version)?.source;

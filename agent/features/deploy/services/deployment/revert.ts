@@ -1,4 +1,7 @@
-/** Reverts one node's changes to services: definitions and sources, then data. A service counts once it runs. */
+/**
+ * Reverts one node's changes to services: definitions and sources, then data. A service counts as reverted only once it
+ * runs.
+ */
 import type { UndoStep } from '#agent/features/deploy/volumes/contract.ts';
 import { fieldDiffs, labelOf } from '../public/difference.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -22,9 +25,9 @@ export class Revert {
   readonly #context: ApiContext;
   readonly #changes: RevertReport['changes'] = [];
   readonly #skips: RevertReport['skips'] = [];
-  /** By service. */
+  /** Why the revert failed, by service name. */
   readonly #failures = new Map<string, string>();
-  /** By service, the version that was written and must come to run. */
+  /** The version that the revert wrote for each service, which must then become healthy. */
   readonly #written = new Map<string, string>();
 
   constructor(parts: Parts, registry: Registry, request: RevertRequest, context: ApiContext) {
@@ -45,10 +48,10 @@ export class Revert {
     for (const { key: name, value } of records.all())
       if (!wanted.has(name) && this.#hasOtherSource(name, value.spec)) wanted.set(name, value.spec);
 
-    // Stopping comes first, to make room for the services that return.
+    // Services are stopped first, to free resources for the services that are restored.
     const ordered = [...wanted].sort(([, a], [, b]) => Number(b === null) - Number(a === null));
     for (const [name, spec] of ordered) await this.#attempt(name, () => this.#define(name, spec, stepsOf(name)));
-    // A later service may have had its name or port.
+    // Retry the failures, because a service that was reverted later may have held their name or port.
     for (const [name, spec] of ordered)
       if (this.#failures.delete(name)) await this.#attempt(name, () => this.#define(name, spec, stepsOf(name)));
     const names = [...new Set([...wanted.keys(), ...steps.map(({ name }) => name)])];

@@ -9,7 +9,10 @@ import type { Draft } from './draft.ts';
 import { listServices } from '../status/views.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
-/** The version that last started on newer data: in a rollback that was undone, or after an update that failed late. */
+/**
+ * Returns the version that last started on a later version's data, in a rollback that was undone or after an update
+ * that failed late. Undefined if there is none.
+ */
 export async function versionWithoutItsData({ parts, name }: Draft): Promise<string | undefined> {
   const deployment = parts.records.deploymentsOf(name).last;
   if (deployment?.kind === 'rollback' && deployment.undo !== undefined) return deployment.version;
@@ -18,7 +21,10 @@ export async function versionWithoutItsData({ parts, name }: Draft): Promise<str
   return last?.to === version && parts.records.placementOf(name).failed.includes(last.from ?? '') ? version : undefined;
 }
 
-/** The advice names the version, because after this rollback the default is the version that it replaced. */
+/**
+ * Adds the notice for a rollback that keeps the data. The notice names the version, because after this rollback the
+ * default would be the version that it replaced.
+ */
 export async function planKeptData(
   { name, acting, effects }: Draft,
   earlier: string,
@@ -32,7 +38,10 @@ export async function planKeptData(
   effects.push({ kind: 'data-stays', level: 'notice', subject: name, text });
 }
 
-/** `earlier` is the version whose data returns, and `wanted` the definition that will run on it. */
+/**
+ * Plans a rollback that restores the data too. `earlier` is the version whose data is restored, and `wanted` is the
+ * definition that will run on that data.
+ */
 export async function planRestoredData(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
   const { parts, name, acting, effects } = draft;
   if (isGlobal(wanted)) return planRestoredOnNodes(draft, earlier, wanted);
@@ -68,7 +77,7 @@ export async function planRestoredData(draft: Draft, earlier: string, wanted: Se
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: snapshot.id, text });
 }
 
-/** Each node restores its own snapshot when its version changes. */
+/** Plans the data rollback of a global service. Each node restores its own snapshot when its version changes. */
 async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: ServiceSpec): Promise<void> {
   const { parts, name, acting, effects } = draft;
   const volumes = await acting.use('volumes');
@@ -86,7 +95,10 @@ async function planRestoredOnNodes(draft: Draft, earlier: string, wanted: Servic
   effects.push({ kind: 'writes-set-aside', level: 'confirm', subject: name, text });
 }
 
-/** The replica's state is from before the restore until its next check, or the end of its backoff. */
+/**
+ * Waits, up to a deadline, until the service is healthy after a restore. A replica reports its earlier state until its
+ * next check, or the end of its backoff.
+ */
 async function restarted({ parts, name }: Draft, signal: AbortSignal): Promise<void> {
   const { clock } = parts.platform;
   const deadline = clock.mono() + 2 * LIMITS.backoffMsMax;

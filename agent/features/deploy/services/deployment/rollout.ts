@@ -22,12 +22,15 @@ export const superseded = (name: string): Rollout =>
     }),
   );
 
-/** `canUndo`: if this version fails, the last healthy one will take its place. */
+/**
+ * Returns the phase and progress of a committed deployment. `canUndo` is true if the last healthy version will replace
+ * this version should it fail.
+ */
 export function judgeRollout(deployment: Deployment, view: ServiceView, canUndo: boolean): Rollout {
   const { version, undo, isComplete } = deployment;
   const { name, stalled, unplaced } = view;
   if (view.version !== (undo?.version ?? version)) return superseded(name);
-  // After the undo of a change of nodes, the replica stays on the wrong one until its volumes have moved back.
+  // After a change of nodes is undone, the replica stays on the wrong node until its volumes have moved back.
   const isAllowed = (node: string): boolean => view.spec.on.length === 0 || view.spec.on.includes(node);
   const updated = view.replicas.filter(
     (replica) => replica.version === view.version && replica.state !== 'unreachable' && isAllowed(replica.node),

@@ -3,10 +3,13 @@ import { hash, scrypt } from 'node:crypto';
 const HASH_BYTES = 6;
 const CACHED_MAX = 32;
 
-/** A command plans twice: for the user, and when it deploys. */
+/** Caches recent hashes, because a command plans twice: once to show the plan, and once to deploy. */
 const cache = new Map<string, string>();
 
-/** Identifies private content in a record that every member can read. scrypt makes it slow to test guesses. */
+/**
+ * Returns a hash that identifies private content in a record that every member can read. scrypt makes it slow to test
+ * guesses.
+ */
 export async function slowHash(content: string, salt: string): Promise<string> {
   const key = hash('sha256', `${salt}\0${content}`);
   const result = cache.get(key) ?? (await derive(content, salt));

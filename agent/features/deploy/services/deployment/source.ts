@@ -95,7 +95,10 @@ async function planBundles(
   return bundles;
 }
 
-/** An app without private values also runs on nodes that may have no secrets. */
+/**
+ * Returns the encryption keys of these nodes. If a node may not hold secrets, adds a notice and returns no keys,
+ * because an app without private values can still run there.
+ */
 async function trustedKeys(draft: Draft, hosts: readonly NodeView[]): Promise<readonly Reader[]> {
   try {
     const nodes = await possibleReaders(draft, hosts);

@@ -12,7 +12,10 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 import { matches } from '../cluster/nodes.ts';
 import { PRIVATE_VALUES } from '../public/containers.ts';
 
-/** Without an id, the latest. */
+/**
+ * Returns the state of the service's deployment with this id, or of its latest deployment if `id` is undefined. Null if
+ * the service has had none.
+ */
 export async function deploymentOf(parts: Parts, name: string, id: string | undefined): Promise<DeploymentView | null> {
   const { records } = parts;
   const isRecorded = (other: string | undefined): boolean =>
@@ -21,7 +24,7 @@ export async function deploymentOf(parts: Parts, name: string, id: string | unde
   const wanted = id ?? job?.id;
   if (wanted !== undefined && !isRecorded(wanted)) {
     if (job !== undefined && job.phase !== 'rolling-out') return job;
-    // This node's copy may lack the commit.
+    // This node's copy of the store may lack the commit.
     await records.deployments.get(name);
   }
   const { last } = records.deploymentsOf(name);
@@ -60,7 +63,10 @@ async function judge(parts: Parts, name: string, deployment: Parameters<typeof j
   return unplaced === undefined || isSharing(parts, name, deployment.at) ? rollout : { ...rollout, unplaced };
 }
 
-/** Remote devices get a global app's private values only after the commit, which takes a while on a slow link. */
+/**
+ * Whether a remote device may still be waiting for a global app's private values. They are sent only after the commit,
+ * which takes a while on a slow link.
+ */
 function isSharing({ platform, records }: Parts, name: string, committedAt = 0): boolean {
   const spec = records.definitions.local.get(name)?.value.spec;
   if (spec?.mode !== 'global' || spec.secrets[PRIVATE_VALUES] === undefined) return false;

@@ -1,4 +1,7 @@
-/** The definition that each kind of target asks for. The Compose parser loads only for a source. */
+/**
+ * Computes the service definition for each kind of deployment target. The Compose parser is loaded only for a target
+ * with a source.
+ */
 import { editSource } from '../public/compose/edit-source.ts';
 import { bundlesOf, imagesOf } from '../public/containers.ts';
 import type { Target } from '../public/deployment.ts';
@@ -77,7 +80,10 @@ export async function sourceOf(draft: Draft, target: Target): Promise<AppSource>
   return editSource(source, target.files, target.variables);
 }
 
-/** Every variable must be given, so that no app starts with an empty password. */
+/**
+ * Rebuilds a source whose private files were lost, from values that the user has entered again. Every variable must be
+ * given, so that no app starts with an empty password.
+ */
 async function retypedSource(draft: Draft, stored: StoredSource, edit: Target & { kind: 'edit' }): Promise<AppSource> {
   const { parts, name, by, effects } = draft;
   parts.platform.policy.check(by, [privateFilesOf(parts.platform, name, by)]);

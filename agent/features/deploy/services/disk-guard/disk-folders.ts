@@ -8,7 +8,10 @@ import type { Assignment } from '../records/records.ts';
 
 export interface AppFolder {
   readonly service: string;
-  /** `replicated` and `local` are volumes. `home` is a program's data folder, or has the unnamed volumes of containers. */
+  /**
+   * The kind of folder. `replicated` and `local` are volumes, `host` is a host path, and `layers` is the containers'
+   * writable layers. `home` is a program's data folder, or holds the unnamed volumes of containers.
+   */
   readonly kind: 'replicated' | 'local' | 'host' | 'home' | 'layers';
   readonly path: string;
   readonly volume?: string;

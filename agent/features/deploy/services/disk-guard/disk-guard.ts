@@ -1,4 +1,7 @@
-/** Stops the app that fills a disk of this node or exceeds a volume's limit. While the free space holds, it measures once a day. */
+/**
+ * Stops an app that fills a disk of this node or exceeds a volume's limit. While the free space is steady, each folder
+ * is measured once a day.
+ */
 import { join } from 'node:path';
 import { growthOf, steadyGrowthOf, Trends } from '#agent/features/deploy/volumes/public/trends.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -12,24 +15,27 @@ import { DISK_USE, type DiskUse, type FolderUse, type FreeSpace } from './disk-u
 import type { LocalReplicas } from '../replicas/local-replicas.ts';
 import type { Parts } from '../cluster/parts.ts';
 
-/** In place of a mount point, for the file system of replicated volumes. */
+/** Used in place of a mount point to name the file system of replicated volumes. */
 const POOL = 'pool';
-/** The free space is read often enough for a writer of this speed. */
+/** The fastest write rate that is planned for. Free space is polled often enough to catch a writer of this speed. */
 const FASTEST_BYTES_PER_MS = 500_000;
 const LOOK_MS_MAX = 30 * SECOND;
-/** A disk that loses less between two looks is not being filled. */
+/** A disk that loses less free space than this between two polls is not being filled. */
 const IDLE_BYTES = 2 ** 20;
 const LOCATED_MS = 5 * MINUTE;
 const RETRY_MS = 10 * SECOND;
 
 interface Watched {
   folder: AppFolder;
-  /** Null on a network share. */
+  /**
+   * The mount point of the folder's disk, or `POOL`. Null on a network share, and undefined until it has been looked
+   * up.
+   */
   disk?: string | null;
   locatedAt: number;
-  /** When a measurement was last due. */
+  /** The monotonic time at which a measurement was last due. */
   triedAt: number;
-  /** The most that its disk had free since the last measurement began. */
+  /** The most free space that the folder's disk has had since the last measurement began. */
   peakFreeBytes: number;
   last?: { readonly use: FolderUse; readonly at: number; readonly growth: Growth };
 }
@@ -37,7 +43,7 @@ interface Watched {
 export interface DiskForecast extends FreeSpace {
   readonly name: string;
   readonly bytesPerDay: number;
-  /** The app that grows most, if that explains much of it. */
+  /** The app that grows fastest, if it accounts for over a quarter of the disk's growth. */
   readonly service: string | undefined;
 }
 
@@ -66,7 +72,10 @@ export class DiskGuard {
     this.#trends = new Trends(parts.platform);
   }
 
-  /** Starts what is due. A disk that hangs thus delays no other. */
+  /**
+   * Starts the lookups, polls and measurements that are due, without awaiting them, so that a hung disk delays no
+   * other.
+   */
   round(): void {
     const { platform } = this.#parts;
     if (!platform.workloads.services.hasSystemd()) return;
@@ -83,7 +92,10 @@ export class DiskGuard {
     for (const { name } of this.#local.assignments()) this.#keepStopped(name);
   }
 
-  /** Repeats a stop that has failed, and ends the advice about a file that is gone. */
+  /**
+   * Retries the stop of a service that was filling a disk, and drops the advice about its large file once the file is
+   * gone.
+   */
   #keepStopped(name: string): void {
     const { diskStops, volumes } = this.#parts;
     const stop = diskStops.of(name);
@@ -114,7 +126,10 @@ export class DiskGuard {
     });
   }
 
-  /** A volume has a new path after a restore or an import, whose data thus does not count as growth. */
+  /**
+   * Updates the watched folders from this node's assignments, and returns them. A volume has a new path after a restore
+   * or an import, so that data does not count as growth.
+   */
   #follow(): readonly Watched[] {
     const earlier = this.#watched;
     const folders = this.#local.assignments().flatMap((assignment) => foldersOf(this.#parts, assignment));
@@ -209,7 +224,10 @@ export class DiskGuard {
       this.#stop(watched, disk, `it was filling a disk of ${members.self().name} through ${describeFolder(folder)}`);
   }
 
-  /** An app may fill a disk of its own, as a video recorder does. */
+  /**
+   * Whether anything but the service's host paths uses the disk. An app may fill a disk of its own, as a video recorder
+   * does.
+   */
   #isNeededByOthers(disk: string, service: string): boolean {
     const isOther = ({ folder }: Watched): boolean => folder.service !== service || folder.kind !== 'host';
     return disk === this.#dataDisk || this.#foldersOn(disk).some(isOther);
@@ -227,7 +245,7 @@ export class DiskGuard {
     diskStops.set(service, { cause, ...(file && { file }) });
     this.#start(`stopping ${service}`, async () => {
       const stopped = this.#local.stopInPlace(service).then(() => true);
-      // It may ignore SIGTERM, and write on until its stop timeout.
+      // The app may ignore SIGTERM, and keep writing until its stop timeout.
       while (!(await Promise.race([stopped, platform.clock.sleep(SECOND / 2).then(() => false)]))) {
         const space = await this.#spaceOn(disk);
         if (space.freeBytes >= floorOf(space)) continue;
@@ -239,7 +257,10 @@ export class DiskGuard {
     platform.node.record({ code: 'SERVICE_FILLS_DISK', severity: 'warning', text });
   }
 
-  /** A disk that is missing or hangs has a problem of its own, so a failure is only logged. */
+  /**
+   * Runs `work` in the background unless that activity is already running. A failure is only logged, because a missing
+   * or hung disk is reported elsewhere.
+   */
   #start(activity: string, work: () => Promise<void>): void {
     const { platform } = this.#parts;
     if (this.#busy.has(activity)) return;

@@ -9,10 +9,16 @@ import type { DiskStop } from '../records/disk-stops.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
-/** The write-ahead logs of databases have numbers in their names, such as 000003.log. */
+/**
+ * Matches the path of a text log. Names with digits are excluded, because the write-ahead logs of databases have them,
+ * as in 000003.log.
+ */
 const TEXT_LOG = /^(?:\w[\w.-]*\/)*[a-z][a-z_.-]*\.log$/i;
 
-/** Only a log gets a remedy, because any other file may be the app's data. */
+/**
+ * Returns advice about the large file of a stopped app. Only a log gets a remedy that deletes it, because any other
+ * file may be the app's data.
+ */
 function adviceForFile(name: string, { file }: DiskStop): Advice | string {
   if (file === undefined) return '';
   const { path, bytes } = file;

@@ -1,4 +1,4 @@
-/** The port that measures what apps keep on the node's disks. */
+/** The interface that measures what apps keep on the node's disks. */
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Port } from '#agent/platform/machine/machine.ts';
@@ -7,7 +7,7 @@ import { HOUR, MINUTE } from '#core/time/time.ts';
 import { DISK_USE_SCRIPT } from '../shell/scripts.ts';
 import { shared } from '../data/host-paths.ts';
 
-/** NFS, SMB2 and CIFS, from linux/magic.h. */
+/** The file system types of NFS, SMB2 and CIFS, from linux/magic.h. */
 const NETWORK_TYPES = [0x69_69, 0xfe_53_4d_42, 0xff_53_4d_42];
 
 export interface FreeSpace {
@@ -17,22 +17,25 @@ export interface FreeSpace {
 
 export interface FolderUse {
   readonly bytes: number;
-  /** Of deleted files that the service keeps open on the same file system. */
+  /** The size of the deleted files that the service keeps open on the same file system. */
   readonly unlinkedBytes: number;
-  /** By the service's present processes and their ended children, to any disk. */
+  /** The bytes that the service's current processes and their exited children have written, to any disk. */
   readonly writtenBytes: number;
   /** The largest file that has changed in the last two minutes. Its path is relative. */
   readonly file: { readonly path: string; readonly bytes: number } | undefined;
 }
 
 export interface DiskUse {
-  /** The mount point of the path, or of its nearest parent within reach. Null for a network share. */
+  /** Returns the mount point of the path, or of its nearest accessible parent. Null for a network share. */
   diskOf(path: string): Promise<string | null>;
-  /** Starts no process. */
+  /** Returns the free and total space at a mount point, without starting a process. */
   spaceOn(disk: string): Promise<FreeSpace>;
-  /** Reads every inode of the folder, or for null of the writable layers of the service's containers. */
+  /**
+   * Measures a folder by reading every inode in it. If `folder` is null, measures the writable layers of the service's
+   * containers.
+   */
   measure(service: string, folder: string | null): Promise<FolderUse>;
-  /** Ends a stop that takes too long. */
+  /** Kills the service's processes, when stopping them takes too long. */
   kill(service: string): Promise<void>;
 }
 

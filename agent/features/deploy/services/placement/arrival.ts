@@ -4,15 +4,24 @@
  */
 import type { ObservedReplica, Plan } from './plan.ts';
 
-/** Exists from a move of the volumes until the replica has outlasted its probation. */
+/**
+ * The state of a service on a new node. It exists from a move of the volumes until the replica has passed its
+ * probation.
+ */
 interface Arrival {
   /** The version that was healthy on an earlier node. */
   readonly version: string;
-  /** The service is not sent to these nodes again, so it stays on the last one that it tries. */
+  /**
+   * The nodes on which the service has crashed. It is not sent to them again, so it stays on the last node that it
+   * tries.
+   */
   readonly crashedOn: readonly string[];
 }
 
-/** `before` is the only replica as the scheduler observed it, and `planned` the outcome of that step. */
+/**
+ * Returns the arrival state after one step of the scheduler. `before` is the service's only replica as the scheduler
+ * observed it, and `planned` is the outcome of the step.
+ */
 export function nextArrival(
   arrival: Arrival | undefined,
   before: ObservedReplica | undefined,
@@ -22,7 +31,7 @@ export function nextArrival(
   const version = after?.version ?? before?.version ?? arrival?.version;
   if (version === undefined || !planned.proven.includes(version)) return undefined;
   const present = arrival?.version === version ? arrival : undefined;
-  // Only the owner moves it to a node where it has crashed, which then gets another try.
+  // Only the owner moves a service to a node where it has crashed, and that node then gets another try.
   const crashedElsewhere = present?.crashedOn.filter((node) => node !== after?.node) ?? [];
   if (before === undefined) return present && { version, crashedOn: crashedElsewhere };
   if (before.node !== after?.node) return { version, crashedOn: crashedElsewhere };

@@ -5,11 +5,17 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 export interface Shortfall {
   /** The node whose failure the app would not survive. */
   readonly node: string;
-  /** `node`: no other has a copy and can run it, for example because its port is taken. */
+  /**
+   * What is lacking for a failover. `node` means that no other node both has a copy and can run the app, for example
+   * because its port is taken.
+   */
   readonly lacks: 'node' | 'memory' | 'disk' | 'images';
 }
 
-/** By app. It follows the choices of a real failover. An overfull node counts against every app that would move to it. */
+/**
+ * Returns, by app name, why an app would not survive the failure of its node. Simulates the choices of a real failover.
+ * An overfull node counts against every app that would move to it.
+ */
 export function shortfalls(
   cluster: Cluster,
   lacksImages: (node: string, app: string) => boolean,
@@ -32,7 +38,10 @@ export function shortfalls(
   return found;
 }
 
-/** Images and copies of volumes take their space before the failure. */
+/**
+ * Returns the resource that a host lacks after `arrivals` apps have moved to it, if any. Images and copies of volumes
+ * are not counted, because they take their space before the failure.
+ */
 function lackOn(host: Host, arrivals: number, load: Load): Shortfall['lacks'] | undefined {
   if (load.shareOf(host) > 1) return 'memory';
   return host.freeDiskBytes < arrivals * LIMITS.startDiskBytes ? 'disk' : undefined;
@@ -44,7 +53,10 @@ export interface Move {
   readonly to: Host;
 }
 
-/** In the order in which to make them. Each restarts its app, so an app moves at most once, and only for a clear gain. */
+/**
+ * Returns the moves that even out the nodes' memory, in the order in which to make them. A move restarts its app, so an
+ * app moves at most once, and only for a clear gain.
+ */
 export function spread(cluster: Cluster): readonly Move[] {
   const moves: Move[] = [];
   let now = cluster;
@@ -55,7 +67,10 @@ export function spread(cluster: Cluster): readonly Move[] {
   return moves;
 }
 
-/** Whether to offer a spread: it would move an app to a node with less than half the load of its own. */
+/**
+ * Whether to suggest `app spread`: true if it would move an app to a node with less than half the load of the app's
+ * current node.
+ */
 export function isUneven(cluster: Cluster): boolean {
   const load = new Load(cluster.apps);
   const move = nextMove(cluster);

@@ -7,10 +7,13 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { effectiveContainers } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
-/** Apps mount these to learn about their device. Every node has them. */
+/** Matches the udev and D-Bus folders, which apps mount to learn about their hardware device. Every node has them. */
 const DEVICE_SERVICES = /^(?:\/var)?\/run\/(?:udev|dbus)(?:\/|$)/;
 
-/** Without these, it does not run. A command also starts without a device that has a generic path. */
+/**
+ * Returns the hardware devices without which the service does not run. For a service without containers, only devices
+ * with stable names count.
+ */
 export function devicesOf({ containers, grant }: ServiceSpec): readonly string[] {
   const granted = grant?.devices ?? [];
   if (containers === undefined) return granted.filter(isStableName);
@@ -20,14 +23,20 @@ export function devicesOf({ containers, grant }: ServiceSpec): readonly string[]
 
 export const followedDevicesOf = (spec: ServiceSpec): readonly string[] => devicesOf(spec).filter(isStableName);
 
-/** An agent of release 0.3 announces no devices, and is taken to have the paths of a service that names it. */
+/**
+ * Returns the service's devices with stable names that the node lacks. An agent of release 0.3 announces no devices,
+ * and is assumed to have the device paths of a service that names it.
+ */
 export function lackedDevices({ aid, capabilities }: NodeView, spec: ServiceSpec): readonly string[] {
   const followed = followedDevicesOf(spec);
   if (capabilities?.devices === undefined && spec.on.includes(aid)) return followed.filter(isUsbId);
   return followed.filter((name) => findDevice(capabilities?.devices, name) === undefined);
 }
 
-/** Empty also if the app belongs on the node, and some of its containers can run there without the other devices. */
+/**
+ * Returns a reason for each device that the node lacks. Returns none if the app belongs on the node and some of its
+ * containers can run without the missing devices.
+ */
 export function deviceObstacles(node: NodeView, spec: ServiceSpec): readonly string[] {
   const lacked = lackedDevices(node, spec);
   if (lacked.length === 0) return [];
@@ -46,7 +55,10 @@ export function localPathsOf(spec: ServiceSpec): readonly string[] {
   return followed.length === 0 ? paths : paths.filter((path) => !DEVICE_SERVICES.test(path));
 }
 
-/** Why an app does not follow its devices, although they have stable names. One that follows them already goes on. */
+/**
+ * Returns why an app cannot follow its devices to another node although they have stable names, or undefined if it can.
+ * Devices that the app already follows are not checked again.
+ */
 export function whyNotFollowed(
   members: readonly NodeView[],
   spec: ServiceSpec,

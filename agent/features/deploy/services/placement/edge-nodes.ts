@@ -12,7 +12,7 @@ export function isMeantFor(node: NodeView, spec: ServiceSpec): boolean {
   return spec.on.includes(node.aid) || spec.mode === 'global' || spec.needs !== '' || hasItsDevices;
 }
 
-/** In a mesh without a server, the edge nodes run everything. */
+/** Whether the mesh has a node of the class `server`. Without one, the edge nodes run everything. */
 export function hasServer(members: readonly NodeView[]): boolean {
   return members.some((node) => node.liveness !== 'left' && classOf(node) === 'server');
 }

@@ -9,10 +9,10 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 /** A member that is online. */
 export interface Host {
   readonly id: string;
-  /** What its apps may use together. Above 0. */
+  /** The memory that the host's apps may use together. Always above 0. */
   readonly memoryBytes: number;
   readonly freeDiskBytes: number;
-  /** It is a laptop. */
+  /** True for a laptop. */
   readonly sleeps: boolean;
   readonly isEdge?: boolean;
   readonly canReplicate: boolean;
@@ -23,42 +23,45 @@ export interface AppVolumes extends Pick<VolumeState, 'holder' | 'formerHolder' 
   readonly standbysWanted: number;
   /** The members that may keep a copy, online or not. */
   readonly allowed: readonly string[];
-  /** Those that could receive one now, even if they cannot run the app. */
+  /** The members that could receive a copy now, even if they cannot run the app. */
   readonly receivers: readonly string[];
-  /** By standby, for how long it has been offline or unable to run the app. */
+  /** How long each standby has been offline or unable to run the app. */
   readonly unfitMs: Readonly<Record<string, number>>;
 }
 
 export interface App {
   readonly name: string;
-  /** Of one replica. 0 unless the app should run. */
+  /** The memory that one replica uses. 0 unless the app should run. */
   readonly memoryBytes: number;
   readonly ports: readonly string[];
-  /** The nodes of its replicas, or only the holder once it has volumes. */
+  /** The nodes of the app's replicas, or only the holder once the app has volumes. */
   readonly runsOn: readonly string[];
-  /** The hosts that could run it now if they had its volumes. */
+  /** The hosts that could run the app now if they had its volumes. */
   readonly candidates: readonly string[];
-  /** The hosts that lack only one of its devices. They keep copies, so that its volumes can follow the device. */
+  /**
+   * The hosts that lack nothing but a hardware device of the app. They keep copies, so that the app's volumes can
+   * follow the device.
+   */
   readonly awaitingDevice?: readonly string[];
-  /** The nodes on which it has crashed after a move of its volumes (arrival.ts). */
+  /** The nodes on which the app has crashed after a move of its volumes (arrival.ts). */
   readonly crashedOn?: readonly string[];
-  /** The nodes with data of it outside a volume. */
+  /** The nodes that have data of the app outside a volume. */
   readonly dataOn: readonly string[];
   readonly wantsVolumes: boolean;
-  /** Its replicas never move. */
+  /** True for a global app, whose replicas never move. */
   readonly isGlobal?: boolean;
-  /** Undefined until they exist. */
+  /** The state of the app's volumes. Undefined until they exist. */
   readonly volumes?: AppVolumes | undefined;
 }
 
 export interface Cluster {
-  /** In the same order on every node, which breaks ties. */
+  /** The online members. Their order is the same on every node, and breaks ties. */
   readonly hosts: readonly Host[];
   readonly apps: readonly App[];
 }
 
 export interface Layout {
-  /** Where a further or a replaced replica goes, the best first. A version can still rule some out. */
+  /** The nodes for an additional or replacement replica, best first. A specific version can still rule some out. */
   readonly replicas: readonly string[];
   readonly volumes?: VolumeLayout;
 }
@@ -75,7 +78,7 @@ export class Load {
     this.#bytes.set(node, (this.#bytes.get(node) ?? 0) + bytes);
   }
 
-  /** 1 is all of its memory. */
+  /** Returns the fraction of the host's memory that apps would use with `addedBytes` more. 1 means all of it. */
   shareOf({ id, memoryBytes }: Host, addedBytes = 0): number {
     return ((this.#bytes.get(id) ?? 0) + addedBytes) / memoryBytes;
   }
@@ -103,7 +106,10 @@ export function place(cluster: Cluster): ReadonlyMap<string, Layout> {
   return new Map(cluster.apps.map((app) => [app.name, layoutOf(app)]));
 }
 
-/** Prefers hosts that have the app's data, then servers, then those that can replicate, then the least loaded. */
+/**
+ * Sorts hosts for an app, best first. Hosts that await a device come last. Otherwise prefers hosts that have the app's
+ * data, then servers, then hosts that can replicate, then the least loaded.
+ */
 export function rank(hosts: readonly Host[], app: App, load: Load): readonly Host[] {
   const drawbacksOf = ({ id, sleeps, isEdge, canReplicate }: Host): number =>
     8 * Number(lacksDevice(app, id)) +
@@ -117,13 +123,14 @@ export function rank(hosts: readonly Host[], app: App, load: Load): readonly Hos
 interface Failover {
   /** For each app of the failed node, the hosts that can continue it, the chosen one first. */
   readonly successors: ReadonlyMap<string, readonly string[]>;
-  /** Once all have moved. */
+  /** The memory use of the nodes once all apps of the failed node have moved. */
   readonly load: Load;
 }
 
-/** Divides a node's apps among the others, the largest first. */
+/** Divides a failed node's apps among the other hosts, largest app first. */
 export function failOver({ hosts, apps }: Cluster, failed: string): Failover {
-  // An app that has just been taken over keeps its turn, so that the choice for the others stays the same.
+  // An app that has just been taken over keeps its place in the order, so that the choices for the other apps stay the
+  // same.
   const isAffected = ({ runsOn, volumes }: App): boolean => runsOn.includes(failed) || volumes?.formerHolder === failed;
   const before = apps.map((app) => (app.volumes && isAffected(app) ? { ...app, runsOn: [failed] } : app));
   const load = new Load(before);
@@ -180,7 +187,10 @@ function placeVolumes(
   return { holder: mustLeave ? (nextHolder ?? holder) : holder, nextHolder, standbys, successors };
 }
 
-/** A standby stays while it may, because a new one needs a whole copy. `others` can replicate, and `fit` also run the app. */
+/**
+ * Returns the standbys for an app's volumes. Keeps current standbys where possible, because a new standby needs a full
+ * copy. `others` are the hosts that can replicate, and `fit` are those of them that can also run the app.
+ */
 function chooseStandbys(volumes: AppVolumes, others: readonly Host[], fit: readonly Host[]): readonly string[] {
   const { holder, standbys, standbysWanted, allowed, receivers, unfitMs } = volumes;
   const hostOf = (node: string): Host | undefined => others.find(({ id }) => id === node);
@@ -197,7 +207,7 @@ function chooseStandbys(volumes: AppVolumes, others: readonly Host[], fit: reado
   const current = bestCopyFirst(onlineFirst, volumes);
   const preferred = new Set([...current.filter((node) => !givesWay(node)), ...newAmong(fit), ...current]);
   const chosen = [...preferred].slice(0, standbysWanted);
-  // The offline standbys stay beside the added one, whose first copy may take hours.
+  // The offline standbys stay beside the added standby, whose first copy may take hours.
   const reachesNone = chosen.every((node) => !isOnline(node) && isUnfitFor(node, LIMITS.addStandbyMs));
   const [added] = [...current.filter(isOnline), ...newAmong(fit), ...newAmong(others)];
   if (chosen.length > 0 && reachesNone && added !== undefined) chosen.push(added);

@@ -8,33 +8,40 @@ import { stagesOf } from '#agent/platform/control/stages.ts';
 interface PlannedReplica {
   readonly node: string;
   readonly version: string;
-  /** The nodes that it left because it failed there, starting with its original one. */
+  /** The nodes that the replica left because it failed there, starting with its original node. */
   readonly tried?: readonly string[] | undefined;
 }
 
-/** `away`: unreachable, but expected back. `lost`: dead or cut off. `forbidden`: the node may not run the replica. */
+/**
+ * The state of a replica's node. `away`: unreachable, but expected back. `lost`: dead or cut off. `forbidden`: the node
+ * may not run the replica.
+ */
 export type Standing = 'up' | 'away' | 'lost' | 'forbidden';
 
 /**
- * `stable`: healthy for some time. `trial`: healthy, but only for some seconds. `recovering`: healthy, but it has just failed repeatedly.
- * `unknown`: starting, or not reported. `looping`: failing for several times in a row.
+ * The health of a replica. `stable`: healthy for some time. `trial`: healthy, but only for some seconds. `recovering`:
+ * healthy, but it has just failed repeatedly. `unknown`: starting, or not reported. `looping`: it has failed several
+ * times in a row.
  */
 export type Condition = 'stable' | 'healthy' | 'trial' | 'recovering' | 'unknown' | 'failing' | 'looping';
 
 export interface ObservedReplica extends PlannedReplica {
   readonly standing: Standing;
   readonly condition: Condition;
-  /** Undefined once it has outlasted the probation, and from older agents. */
+  /**
+   * How often the replica has failed during its probation. Undefined once it has passed the probation, and in reports
+   * from older agents.
+   */
   readonly earlyFailures?: number | undefined;
-  /** Why its node has given up an update to this version. */
+  /** Why the replica's node has abandoned an update to this version. */
   readonly rejection?: { readonly reason: string; readonly isInterrupted?: boolean } | undefined;
-  /** The node's words for the replica's state. */
+  /** The description of the replica's state that its node reported. */
   readonly detail?: string | undefined;
   /** Whether a move would leave data behind. */
   readonly hasData: boolean;
   readonly healthyMs?: number | undefined;
   readonly isCanary?: boolean;
-  /** A missing device withholds a container that the present update changes. */
+  /** True if a missing hardware device keeps a container from starting that the present update changes. */
   readonly withholdsChange?: boolean;
   /** A hold or the weekly window of its node forbids an update or a move now. A failover and a stop ignore this. */
   readonly isPostponed?: boolean;
@@ -44,7 +51,9 @@ export interface Plan {
   readonly replicas: readonly PlannedReplica[];
   /** Versions that were healthy on all replicas, the latest first. */
   readonly proven: readonly string[];
-  /** The latest of them is on probation, and loses its place if it keeps failing. */
+  /**
+   * True while the latest proven version is on probation. That version is removed from `proven` if it keeps failing.
+   */
   readonly isProvisional: boolean;
   /** Versions whose rollout failed, the latest first. */
   readonly failed: readonly string[];
@@ -56,7 +65,10 @@ export interface Situation extends Plan {
   /** The version that the definition asks for. */
   readonly version: string;
   readonly replicas: readonly ObservedReplica[];
-  /** The reachable nodes that can start a version, the best first, with or without a replica. Empty if its approval has ended. */
+  /**
+   * Returns the reachable nodes that can start a version, best first, whether or not they have a replica. Empty if the
+   * version's approval has ended.
+   */
   candidates(version: string): readonly string[];
 }
 
@@ -84,7 +96,10 @@ export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined):
 export const isHealthyFor = ({ condition, healthyMs = 0 }: ObservedReplica, ms = 0): boolean =>
   (condition === 'healthy' || condition === 'stable') && healthyMs >= ms;
 
-/** The replicas that get `version` now, the canaries first. None until those that have it have been healthy for long enough. */
+/**
+ * Returns the replicas that get `version` now, canaries first. Empty until the replicas that already have it have been
+ * healthy for long enough.
+ */
 export function nextStage<Replica extends ObservedReplica>(
   replicas: readonly Replica[],
   version: string,
@@ -105,7 +120,10 @@ export function nextStage<Replica extends ObservedReplica>(
   );
 }
 
-/** Replaces lost replicas at once. Stops at most one stage of healthy replicas, and only while the updated ones are healthy. */
+/**
+ * Computes the next placement of a service. Replaces lost replicas at once. Stops at most one stage of healthy
+ * replicas, and only while the updated replicas are healthy.
+ */
 export function plan(situation: Situation): Plan {
   const step = new Step(situation);
   step.revertRejected();
@@ -139,7 +157,10 @@ class Step {
     this.#failed = situation.failed;
   }
 
-  /** The node holds the clients and has restored the data, so the earlier version returns there at once. */
+  /**
+   * Returns each replica whose node has rejected an update to the last proven version, on the same node and at once.
+   * That node has restored the data, and keeps requests waiting meanwhile.
+   */
   revertRejected(): void {
     const [last] = this.#proven;
     for (const replica of this.#replicas) {
@@ -172,11 +193,14 @@ class Step {
     const [version, ...earlier] = this.#proven;
     if (hasPassed || version === undefined) return;
     this.#proven = earlier;
-    // It was healthy on these nodes, so it would look healthy on others for as long.
+    // The version was healthy on these nodes at first, so it would look healthy on other nodes for as long.
     if (this.#fallback(version) !== undefined) this.#failed = withFirst(version, this.#failed);
   }
 
-  /** An unproven version that keeps failing after minutes is not tried on other nodes, where it would look healthy again for as long. */
+  /**
+   * Marks an unproven version as failed if it keeps failing after minutes. It is not tried on other nodes, where it
+   * would look healthy again for as long.
+   */
   abandonRelapsing(): void {
     for (const { version } of this.#replicas.filter(
       (replica) => isRelapsing(replica) && replica.condition !== 'looping',
@@ -194,7 +218,10 @@ class Step {
     this.#replicas = this.#replicas.sort((a, b) => rank(a) - rank(b)).slice(0, this.#situation.count);
   }
 
-  /** Without a replacement, a lost replica stays assigned: it may still run, and resumes when its node is back. */
+  /**
+   * Moves lost and forbidden replicas to free nodes. Without a free node, a lost replica stays assigned: it may still
+   * run, and resumes when its node is back.
+   */
   replaceLost(): void {
     for (const replica of this.#replicas.filter(({ standing }) => standing === 'lost' || standing === 'forbidden')) {
       const own = this.#failed.includes(replica.version) ? this.#proven.slice(0, 1) : [replica.version];
@@ -206,7 +233,10 @@ class Step {
     }
   }
 
-  /** A replica in a crash loop tries other nodes. If an update fails on those too, the replica returns to the last healthy version. */
+  /**
+   * Moves a replica in a crash loop to other nodes. If an update fails on those nodes too, returns the replica to the
+   * last healthy version.
+   */
   recoverFailing(): void {
     const { version: wanted } = this.#situation;
     for (const replica of this.#replicas.filter(({ standing }) => standing === 'up')) {
@@ -244,13 +274,16 @@ class Step {
         this.#replicas.push(starting(node, version));
   }
 
-  /** Updates one stage, by default one replica, or moves one off a node that is draining or no longer matches. */
+  /**
+   * Updates one stage, by default one replica, or else moves one replica off a node that is draining or no longer
+   * matches.
+   */
   roll(): void {
     const { version: wanted } = this.#situation;
     const present = this.#replicas.filter(({ standing }) => standing !== 'lost');
     const up = present.filter(({ standing, isPostponed }) => standing === 'up' && isPostponed !== true);
     const updated = this.#replicas.filter(({ version }) => version === wanted);
-    // A lost replica says nothing about its version.
+    // A lost replica is no evidence for or against its version.
     const isWorking =
       updated.length === 0 ||
       (updated.some(isHealthy) && updated.every((replica) => isConvincing(replica) || replica.standing === 'lost'));
@@ -291,7 +324,7 @@ class Step {
     };
   }
 
-  /** What an additional replica runs, in order of preference. */
+  /** Returns the versions that an additional replica may run, in order of preference. */
   #versionsToStart(): readonly string[] {
     const { version: wanted } = this.#situation;
     const fallback = this.#fallback(wanted);
@@ -317,7 +350,10 @@ class Step {
       .filter((node) => !this.#replicas.some((replica) => replica.node === node));
   }
 
-  /** The node that a failing replica first left, which has its data. */
+  /**
+   * Returns the node that a failing replica first left, which has its data, if that node is free and can start the
+   * version.
+   */
   #origin(replica: ObservedReplica, version: string): string | undefined {
     return isHealthy(replica) ? undefined : this.#free(version).find((node) => node === replica.tried?.[0]);
   }
@@ -326,7 +362,7 @@ class Step {
     return this.#origin(replica, version) ?? (this.#fits(replica, version) ? replica.node : this.#free(version)[0]);
   }
 
-  /** Returns false, and changes nothing, without a node. */
+  /** Assigns a replica to a node and a version. Returns false, and changes nothing, if `node` is undefined. */
   #assign(replica: ObservedReplica, version: string, node: string | undefined, tried?: readonly string[]): boolean {
     if (node !== undefined)
       this.#replicas = this.#replicas.map((other) =>

@@ -22,7 +22,7 @@ import type { Parts } from '../cluster/parts.ts';
 import type { Preparation } from './preparation.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
-/** Followed by a node's identity or an invitation's id. */
+/** The key prefix of confirmations, followed by a node's identity or an invitation's id. */
 export const CONFIRMATION_KEYS = 'approved/confirmed/';
 
 export const confirmation = z.object({
@@ -39,7 +39,10 @@ const INSTALLATION = {
   next: 'Connect the node to the internet. It tries again by itself.',
 };
 
-/** Whether it keeps the private values of apps that are pinned to other nodes. The colonize role does not grant that. */
+/**
+ * Whether the owner has confirmed the node, so that it also keeps the private values of apps that are tied to other
+ * nodes. Confirmation through the colonize role does not count.
+ */
 export function isConfirmedByOwner({ store, node }: Platform, { aid, access }: NodeView): boolean {
   const keys = [aid, node.credentials.invitationOf(aid) ?? aid];
   return (
@@ -74,7 +77,10 @@ export class Confirmations {
     loop('preparing confirmed nodes', spec, () => this.#prepare());
   }
 
-  /** Admits the machine if it is waiting. Returns the request to approve. */
+  /**
+   * Requests the confirmation of a node, first admitting it if it is a waiting machine. Returns the id of the approval
+   * request.
+   */
   async confirmNode(reference: string, by: Principal): Promise<string> {
     const { platform } = this.#parts;
     const isWaiting = platform.node
@@ -109,7 +115,7 @@ export class Confirmations {
 
   #of(member: NodeView): Confirmation | undefined {
     const { platform } = this.#parts;
-    // Another machine has presented the same invitation, so either may be a thief's.
+    // A member is suspended if another machine has presented the same invitation, so either may be a thief's.
     if (member.access == null || member.access.suspended != null) return undefined;
     const invitation = platform.node.credentials.invitationOf(member.aid);
     const record = this.#records.local.get(member.aid) ?? this.#records.local.get(invitation ?? member.aid);
@@ -163,7 +169,10 @@ export class Confirmations {
     });
   }
 
-  /** Any verified member can write a definition that selects itself, so only approved versions count. */
+  /**
+   * Whether an approved version that `counts` accepts uses the secret. Approval is required because any verified member
+   * can write a definition that selects itself.
+   */
   #isApproved(secret: string, counts: (spec: ServiceSpec) => boolean): boolean {
     const { records, permissions } = this.#parts;
     return records

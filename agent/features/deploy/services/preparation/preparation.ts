@@ -28,7 +28,10 @@ export class Preparation {
     this.#secrets = secrets;
   }
 
-  /** `appsOnly` leaves out packages, and the secrets whose readers a person has chosen. */
+  /**
+   * Returns the packages and secrets that a node lacks. `appsOnly` leaves out the packages, and the secrets whose
+   * readers a person has chosen.
+   */
   needsOf(node: NodeView, appsOnly: boolean, replaces?: string): NodeNeeds {
     const { platform, records, nodes } = this.#parts;
     const skills = node.capabilities?.skills ?? [];
@@ -72,7 +75,10 @@ export class Preparation {
     return this.#secrets.readers(secret).every((aid) => this.#parts.nodes.find(aid) === undefined);
   }
 
-  /** Runs on the new node, and on a reader of each secret. */
+  /**
+   * Carries out this node's part of an approved preparation, and returns a summary. The new node installs the packages,
+   * and a reader of each secret shares that secret.
+   */
   async perform(input: {
     readonly node: string;
     readonly name: string;
@@ -81,7 +87,7 @@ export class Preparation {
   }): Promise<string> {
     const { platform } = this.#parts;
     const self = platform.members.self().aid;
-    // The approver has read the name.
+    // The approver saw only the name, so it must match the identity.
     if (platform.members.get(input.node)?.name !== input.name)
       throw new Error(`${input.node} is not the member ${input.name}`);
     if (input.node === self) return input.packages ? (await platform.use('images')).setUp() : '';
@@ -90,7 +96,10 @@ export class Preparation {
     return [`shared ${readable.join(', ')}`, ...(await this.#shareSources(readable))].join('; ');
   }
 
-  /** The approval of a global app covers later nodes, so a reader passes its private values on to the verified and the remote ones. */
+  /**
+   * Shares the private values of global apps with the matching verified nodes and remote devices that lack them. The
+   * approval of a global app covers nodes that join later.
+   */
   async shareWithMatching(): Promise<void> {
     const { platform, records, permissions } = this.#parts;
     for (const { key: name, value } of records.all().filter((each) => each.value.spec.mode === 'global')) {
@@ -121,7 +130,10 @@ export class Preparation {
     }
   }
 
-  /** Returns what failed. An app can fail over without its source, so that does not stop the operation. */
+  /**
+   * Shares the sources of the apps whose private values were shared, and returns the failures. An app can fail over
+   * without its source, so a failure does not stop the operation.
+   */
   async #shareSources(shared: readonly string[]): Promise<readonly string[]> {
     const { platform, records, nodes } = this.#parts;
     const failures: string[] = [];

@@ -9,7 +9,10 @@ import { spreading, spreadingOf } from './operations.ts';
 import type { SpreadMove } from './schemas.ts';
 import { stopService, unconfirmedStopText } from './stop.ts';
 
-/** Ends the step of a plan that removes the service. */
+/**
+ * Returns the suffix for the plan step that removes a service: ', after approval' if that needs an approval, and
+ * otherwise ''.
+ */
 export async function conditionOfStop(api: ApiCaller, name: string): Promise<string> {
   try {
     const { needsApproval } = await api.call('services.request-stop', { name, dryRun: true });
@@ -21,7 +24,10 @@ export async function conditionOfStop(api: ApiCaller, name: string): Promise<str
   }
 }
 
-/** Returns the nodes on which the service may still run, and a sentence if there are any. */
+/**
+ * Stops a service and waits for it to end. Returns the nodes on which it may still run, and a message about them if
+ * there are any.
+ */
 export async function stopAndWait(
   name: string,
   runner: Runner,

@@ -30,7 +30,10 @@ export function secretValuesOf({
     .filter((value) => typeof value !== 'string');
 }
 
-/** The service's variables, memory limit and grant apply to each container, and so do the secrets that none refers to. */
+/**
+ * Returns the containers with the service-wide settings applied. The service's variables, memory limit and grant apply
+ * to each container, and so do the secrets that no container refers to.
+ */
 export function effectiveContainers(spec: ServiceSpec): Containers {
   const { containers = {}, env, secrets, memoryBytes, grant = {}, port } = spec;
   const referred = secretValuesOf(spec).map(({ secret }) => secret);
@@ -72,7 +75,7 @@ export function bundlesOf({ containers = {} }: ServiceSpec): readonly string[] {
   ];
 }
 
-/** By volume. */
+/** Returns the digest of the owner's files for each volume that has any, by volume name. */
 export function ownerFilesOf({ containers = {} }: ServiceSpec): ReadonlyMap<string, string> {
   const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
   return new Map(
@@ -82,7 +85,10 @@ export function ownerFilesOf({ containers = {} }: ServiceSpec): ReadonlyMap<stri
   );
 }
 
-/** Containers start one after another, and their own checks may allow them more time. */
+/**
+ * Returns the milliseconds that a replica has to become healthy. By default, the containers' own start periods are
+ * added, because containers start one after another.
+ */
 export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): number {
   const allowed = Object.values(containers ?? {}).reduce(
     (sum, { healthCheck }) => sum + (healthCheck?.startPeriodMs ?? 0),
@@ -91,21 +97,24 @@ export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): numbe
   return startPeriodMs ?? (containers === undefined ? LIMITS.startPeriodMs : allowed);
 }
 
-/** Containers stop one after another, each within its own time. */
+/**
+ * Returns the most milliseconds that stopping a replica takes. Containers stop one after another, each within its own
+ * timeout.
+ */
 export function stopPeriodOf({ stopTimeoutMs = LIMITS.stopGraceMs, containers }: ServiceSpec): number {
   return containers === undefined
     ? stopTimeoutMs
     : Object.values(containers).reduce((sum, each) => sum + (each.stopTimeoutMs ?? stopTimeoutMs), stopTimeoutMs);
 }
 
-/** Its command, or its images. */
+/** Describes what a service runs: its command, or its containers' images and commands. */
 export function describeProgram({ command, containers }: ServiceSpec): string {
   const describe = ({ image, command: words = [] }: ContainerSpec): string =>
     [image, ...words.map((word) => (typeof word === 'string' ? word : '***'))].join(' ');
   return containers === undefined ? command.join(' ') : Object.values(containers).map(describe).join(', ');
 }
 
-/** Where an approval lets it run. `on` has names. */
+/** Describes the nodes on which an approval lets a service run. `on` must hold node names, not identities. */
 export function describeNodes({ mode, replicas, on, needs }: ServiceSpec): string {
   if (mode !== 'global') return `${String(replicas)} of ${on.join(', ') || 'all nodes'}`;
   const having = needs === '' ? '' : ` that has ${needs}`;

@@ -1,4 +1,6 @@
-/** A deployment from a command: shows the plan, asks, uploads folders, and follows the agent. */
+/**
+ * Runs a deployment from a command: shows the plan, asks for confirmation, uploads folders, and follows the progress.
+ */
 import { resolve } from 'node:path/posix';
 import { Readable } from 'node:stream';
 import type { AgentClient, ClientOptions } from '#agent/api/client.ts';
@@ -21,18 +23,24 @@ import type { ServiceView } from './schemas.ts';
 import { unconfirmedStopText } from './stop.ts';
 import { reportVolumes } from './volume-options.ts';
 
-/** No key of a file causes these, so they are shown once for each app. */
+/** The differences from Docker that no particular Compose key causes. They are shown once, when an app is created. */
 const DIFFERENCES_FROM_DOCKER =
   'Unlike in Docker, addresses are in 10.89.0.0/16, volumes are nosuid and nodev, and a container restarts when it is unhealthy or its node has rebooted.';
 
 export interface CommandRequest extends DeployRequest {
   /** The project's folder in the portable form, if the source was read on this computer. */
   readonly folder?: string | undefined;
-  /** For a command that deploys repeatedly: the grants that the user has confirmed. It gains those of this plan. */
+  /**
+   * The grants that the user has already confirmed, for a command that deploys repeatedly. The grants of this plan are
+   * added to the set.
+   */
   readonly confirmed?: Set<string> | undefined;
 }
 
-/** A source may be larger than an input. */
+/**
+ * Returns the arguments of the API call for a request. A target with a source goes in the request body, because it may
+ * exceed the size limit of an input.
+ */
 function callOf(
   { target, folder: _folder, confirmed: _confirmed, ...input }: CommandRequest,
   signal: AbortSignal,
@@ -91,7 +99,10 @@ export async function confirmPlan(plan: DeploymentPlan, invocation: Invocation, 
   if (questions.length > 0 && !invocation.flag('yes')) await confirm(context.signal);
 }
 
-/** Asks if the plan needs it, applies it and reports. The command has `--yes` and `--detach`. */
+/**
+ * Asks for confirmation if the plan needs it, applies the plan, and reports the result. The command must have the
+ * options `--yes` and `--detach`.
+ */
 export async function confirmAndApply(
   client: AgentClient,
   request: CommandRequest,
@@ -112,7 +123,10 @@ export async function confirmAndApply(
   return { view, exit: reportRollout(view, view.version, context, isDetached && plan.lines.length > 0) };
 }
 
-/** A deployment is done once its replicas are unassigned, when their containers may still write. */
+/**
+ * Waits until the replicas have stopped, and returns whether all nodes confirmed that. A deployment is done as soon as
+ * its replicas are unassigned, when their containers may still write.
+ */
 async function hasStopped(
   client: AgentClient,
   { name, replicas }: ServiceView,
@@ -124,7 +138,10 @@ async function hasStopped(
   return unconfirmed.length === 0;
 }
 
-/** The whole of a command that changes an app. It also has `--dry-run` and `--reason`. */
+/**
+ * Runs a command that changes an app, and returns its exit code. The command must also have the options `--dry-run` and
+ * `--reason`.
+ */
 export function runDeployment(
   client: AgentClient,
   given: CommandRequest,
@@ -193,7 +210,7 @@ export async function deployAndReport(
   return exit === EXIT.ok && hasSentFiles ? checkDelivery(client, request, context) : exit;
 }
 
-/** A second plan names the edits that the node has held back. Returns the exit code. */
+/** Plans again to find edits that the node did not apply, and reports them. Returns the exit code. */
 async function checkDelivery(client: AgentClient, request: CommandRequest, context: VerbContext): Promise<number> {
   const problems = await planDeployment(client, request, context).then(
     ({ effects }) => effects.filter(({ kind }) => kind === 'file-conflict').map(({ text }) => text),

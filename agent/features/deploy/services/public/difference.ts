@@ -81,13 +81,13 @@ export function labelOf({ field, key }: FieldDiff): string {
   return key === undefined ? label : `${label} ${key}`;
 }
 
-/** Such as "replicas: 1 -> 3". */
+/** Formats one changed field, such as "replicas: 1 -> 3". */
 export function describeField(diff: FieldDiff): string {
   if (diff.field === 'generation') return 'restart: all replicas';
   return `${labelOf(diff)}: ${diff.before ?? NONE} -> ${diff.after ?? NONE}`;
 }
 
-/** Groups the fields under their containers. */
+/** Formats the changed fields as lines, grouped under their containers. */
 export function describeFields(fields: readonly FieldDiff[]): string[] {
   const marked = (diff: FieldDiff): string => {
     if (diff.before === null) return `  + ${labelOf(diff)}: ${diff.after ?? ''}`;
@@ -101,7 +101,9 @@ export function describeFields(fields: readonly FieldDiff[]): string[] {
   });
 }
 
-/** One line for each field, as `services.apply` returns them. It compares containers exactly, as JSON. */
+/**
+ * Returns one line for each changed field, for the result of `services.apply`. Compares containers exactly, as JSON.
+ */
 export function diffOf(before: Partial<ServiceSpec>, after: Partial<ServiceSpec>): string[] {
   const own = fieldDiffs(before, after).filter(({ container }) => container === undefined);
   return [...containerLines(before.containers, after.containers), ...own.map(describeField)];

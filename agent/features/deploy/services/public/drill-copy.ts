@@ -5,10 +5,16 @@ import { serviceSpec } from './spec.ts';
 
 export const drillCopy = z.object({
   spec: serviceSpec,
-  /** By name, the backup's values, sealed to the nodes that may read each secret. Absent without the recovery key. */
+  /**
+   * The backup's secret values by name, each encrypted for the nodes that may read that secret. Absent without the
+   * recovery key.
+   */
   secrets: z.record(z.string(), envelope).optional(),
 });
 export type DrillCopy = z.infer<typeof drillCopy>;
 
-/** No secret can have this name, so a stored envelope does not open under it. */
+/**
+ * Returns the label under which a secret is encrypted for a drill. No secret can have this name, so a stored secret
+ * cannot be decrypted under it.
+ */
 export const drillLabel = (secret: string): string => `drill ${secret}`;

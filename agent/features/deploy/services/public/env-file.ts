@@ -10,7 +10,10 @@ const NAME = /[^\S\n]*(?:export[^\S\n]+)?([A-Za-z_]\w*)[^\S\n]*(?:=|:(?=\s))/y;
 const QUOTED = /[^\S\n]*(?:"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)')/y;
 const UNQUOTED = /[^\n]*/y;
 
-/** A later line overrides an earlier one. `$` is literal. A problem names the line but not its text, which may be a password. */
+/**
+ * Parses an environment file. A later line overrides an earlier line, and `$` is literal. An error names the line but
+ * not its text, which may be a password.
+ */
 export function parseEnvFile(source: string): Parsed<Record<string, string>> {
   const text = source.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
   const variables = new Map<string, string>();
@@ -46,7 +49,7 @@ export function parseEnvFile(source: string): Parsed<Record<string, string>> {
   return parsed(Object.fromEntries(variables));
 }
 
-/** Later files override earlier ones. */
+/** Reads the variables of environment files. Later files override earlier files. */
 export function readEnvFiles(paths: readonly string[]): Record<string, string> {
   const entries = paths.flatMap((path) => {
     const file = readTextFile(path, FILE_BYTES_MAX);

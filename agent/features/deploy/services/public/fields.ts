@@ -8,7 +8,7 @@ import { formatBytes, parseBytes } from '#core/terminal/size.ts';
 import type { ServiceSpec } from './spec.ts';
 
 interface ValueKind {
-  /** Absent for text. */
+  /** Parses the option's value to a number. Absent for the kinds that stay text. */
   readonly parse?: (text: string) => Parsed<number>;
   readonly format?: (value: number) => string;
 }
@@ -33,9 +33,9 @@ export interface ServiceField {
   readonly name: string;
   readonly kind: KindName;
   readonly help: string;
-  /** Completes "expected …" for a file. */
+  /** The valid values, as the words that follow "expected" in an error about a file. */
   readonly expected: string;
-  /** x-robonet has it too, since Compose has no key for it. */
+  /** True if `x-robonet` accepts this field too, because Compose has no key for it. */
   readonly isForApps?: true;
 }
 
@@ -128,7 +128,7 @@ export const fileKeyOf = ({ name }: ServiceField): string => name.replaceAll('-'
 export const shellWords = (given: string | readonly string[]): readonly string[] =>
   typeof given === 'string' ? ['sh', '-c', given] : given;
 
-/** The fields for which `read` has a value. The definition's schema checks them later. */
+/** Returns the definition's fields for which `read` has a value. The definition's schema validates them later. */
 export function readFields(read: (field: ServiceField) => unknown): Partial<ServiceSpec> {
   const entries = SERVICE_FIELDS.map((each) => [each.field, read(each)] as const);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));

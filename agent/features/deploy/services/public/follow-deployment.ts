@@ -23,15 +23,16 @@ const FAILURE_LINES = 10;
 type Client = ApiCaller<ClientOptions>;
 
 interface FollowOptions {
-  /** Resolves when the request is done. */
+  /** Gets an approval request approved, and resolves when the request is done. */
   readonly approve: (request: string) => Promise<unknown>;
   readonly isDetached: boolean;
 }
 
 /**
- * Has the deployment's requests approved and reports its progress. Returns when it is done or waits for a node; if
- * `isDetached`, when it is committed. Aborting cancels it until then. If it waits for a node, the result is the view that
- * shows this; a later one may show a replica that has not started yet.
+ * Follows a deployment: gets its requests approved and reports its progress. Returns when the deployment is done or
+ * waits for a node, or with `isDetached` when it is committed. Aborting cancels an uncommitted deployment. If the
+ * deployment waits for a node, returns the view that shows this, because a later view may show a replica that has not
+ * started yet.
  */
 export async function followDeployment(
   client: Client,
@@ -67,7 +68,7 @@ export async function followDeployment(
       if (isPreparing || news.length > 0 || deployment.isPostponed === true) progressAt = systemClock.mono();
       if (phase === 'done') return undefined;
       if (deployment.isPostponed === true) await systemClock.sleep(POSTPONED_POLL_MS, { signal });
-      // A view of the service asks every node, also over a link that a download needs.
+      // A view of the service queries every node, even over a link that a download needs.
       if (deployment.unplaced === undefined && systemClock.mono() - viewedAt < LIMITS.startupGraceMs) continue;
       const settled = await viewIfSettled(client, deployment, systemClock.mono() - progressAt, context);
       if (settled !== undefined) return settled;
@@ -79,7 +80,10 @@ export async function followDeployment(
   }
 }
 
-/** Undefined unless the rest of the rollout waits for a node. Throws if it is stuck otherwise. */
+/**
+ * Returns the service's view if the rest of the rollout waits for a node, and undefined while it progresses. Throws if
+ * the rollout is stuck for another reason.
+ */
 async function viewIfSettled(
   client: Client,
   { name, version, unplaced }: DeploymentView,
@@ -99,7 +103,10 @@ async function viewIfSettled(
   });
 }
 
-/** The last output of the version that failed. A line without a version is the system's, about what ran before it. */
+/**
+ * Prints the last output of the version that failed. A log line without a version comes from the system, and concerns
+ * the version that ran before that line.
+ */
 async function showLog(
   client: Client,
   { name, version, phase, failedOn: node }: DeploymentView,

@@ -1,6 +1,9 @@
 import type { ServiceSpec } from './spec.ts';
 
-/** These belong to the machine. A service that mounts them watches or controls it, and keeps no data there. */
+/**
+ * Matches the host paths that belong to the operating system. A service that mounts them monitors or controls the
+ * machine, and keeps no data there.
+ */
 const OF_THE_SYSTEM =
   /^\/(?:$|(?:dev|proc|sys|run|tmp|boot|lib|usr|var\/(?:run|log|lib\/(?:robonet|docker|containers)))(?:\/|$)|(?:etc|var|var\/lib|etc\/(?:localtime|timezone|machine-id|os-release))$)/;
 
@@ -11,7 +14,7 @@ export function dataPathsOf({ containers = {}, grant }: ServiceSpec): string[] {
   return [...new Set(paths)].filter((path) => !OF_THE_SYSTEM.test(path)).sort();
 }
 
-/** For the plan of a restore that covers only volumes. */
+/** Returns a warning for each host path, for the plan of a restore that covers only volumes. */
 export function hostPathWarnings(spec: ServiceSpec): string[] {
   return dataPathsOf(spec).map((path) => `${path} is a folder of the node, and stays as it is.`);
 }

@@ -8,9 +8,9 @@ import { serviceName } from './spec.ts';
 
 export const appChange = z.object({
   name: serviceName,
-  /** Of the definition that it replaces; 0 for a new app. */
+  /** The revision of the definition that the change replaces; 0 for a new app. */
   revision: z.int(),
-  /** Of the new definition. It covers the grant and the names of the secrets. */
+  /** The version of the new definition. It covers the grant and the names of the secrets. */
   version: z.string().max(64),
   replicas: z.int(),
   /** The secrets that the new definition uses. */
@@ -26,14 +26,14 @@ export const appChangeOf = ({ name, revision, version, spec }: DeploymentPlan): 
   secrets: Object.values(spec.secrets),
 });
 
-/** What planning the change asks of other nodes. */
+/** The methods that a change of an app calls to plan and deploy it, on this node and on others. */
 const PLANNING_METHODS = ['services.plan', 'services.deploy', 'services.private-source', 'services.compare-files'];
 
 export const plansOrDeploys = (name: string, { method, input }: Call): boolean =>
   method === 'services.missing-here' || (PLANNING_METHODS.includes(method) && input['name'] === name);
 
 const changeOrder = appChange.extend({
-  /** The node that has planned it. */
+  /** The node that has planned the change. */
   node: z.string(),
   privateDigest: z.string().length(64),
 });
@@ -51,7 +51,10 @@ export function changeOrderOf(
 export const makesAppChange = (change: AppChange, { writes }: RequestedWrites): boolean =>
   writes.every((write) => isPartOf(change, write));
 
-/** Its private data is the `DeployRequest`, which may hold passwords. Its result is the id of the deployment. */
+/**
+ * The operation that installs or changes an app. Its private data is the `DeployRequest`, which may hold passwords. Its
+ * result is the id of the deployment.
+ */
 export const changeOfApp: OperationKind<ChangeOrder> = {
   name: 'services.change',
   input: changeOrder,
@@ -88,7 +91,10 @@ const move = z.object({
 });
 export type PlannedMove = z.output<typeof move>;
 
-/** Each of its events of the kind `data` is a `SpreadMove`. Its result says by app whether it has moved. */
+/**
+ * The operation that spreads apps over the nodes. Each of its `data` events is a `SpreadMove`. Its result records for
+ * each app whether it has moved.
+ */
 export const spreading: OperationKind<{ moves: PlannedMove[] }> = {
   name: 'services.spread',
   input: z.object({ moves: z.array(move) }),
@@ -106,7 +112,7 @@ export const spreading: OperationKind<{ moves: PlannedMove[] }> = {
     ),
 };
 
-/** From the dry run of `services.spread`. */
+/** Builds the input of `spreading` from the moves that a dry run of `services.spread` returned. */
 export const spreadingOf = (planned: readonly object[]): { moves: PlannedMove[] } => ({
   moves: z.array(move).parse(planned),
 });

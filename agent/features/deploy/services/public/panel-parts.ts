@@ -1,4 +1,7 @@
-/** A deployment as a button of the web page. The agent plans and applies it; this only shows both. */
+/**
+ * Web page buttons that start a deployment. The agent plans and applies the deployment; this module only shows the plan
+ * and the progress.
+ */
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type {
   Action,
@@ -23,7 +26,7 @@ import { stateWord } from './state-words.ts';
 import type { ServiceView } from './schemas.ts';
 
 const POLL_MS = 700;
-/** The plan's first sentence says what these mean. */
+/** Matches the fields that a plan does not list, because its first sentence already covers them. */
 const IMPLIED_FIELDS = /^(?:generation|secrets?)$/;
 
 const FIELD_WORDS: Readonly<Record<string, string>> = {
@@ -35,7 +38,7 @@ const FIELD_WORDS: Readonly<Record<string, string>> = {
   restart: 'restart policy',
 };
 
-/** For the effects whose own text is a line of a diff, or written for a terminal. */
+/** Replacement sentences, by kind, for the effects whose own text is a line of a diff or is written for a terminal. */
 const EFFECT_SENTENCES: Readonly<Record<string, string>> = {
   author: 'You become its author.',
   retry: 'Try the version that failed again.',
@@ -68,7 +71,9 @@ export interface Change {
   readonly link?: Link;
 }
 
-/** `input` tells the button from others with its label. */
+/**
+ * The appearance and form of a deployment's button. `input` distinguishes the button from others with the same label.
+ */
 export type DeployLook = ActionLook & Pick<ActionSteps, 'form'> & { readonly input: Partial<DeployRequest> };
 
 export function deployAction(
@@ -88,7 +93,10 @@ export function deployAction(
   };
 }
 
-/** A change that needs an admin's approval is signed now, because its request comes only after the images are pulled. */
+/**
+ * Starts a deployment. A change that needs an admin's approval is signed now, as an operation, because its approval
+ * request appears only after the images are pulled.
+ */
 async function begin({ api, signer, operate }: ActionContext, request: DeployRequest): Promise<DeploymentView | null> {
   const { name } = request;
   const plan = (await signer()) === undefined ? undefined : await api.call('services.plan', request, { timeoutMs: 0 });
@@ -141,7 +149,10 @@ async function preview(api: ActionContext['api'], { request, summary, warnings =
   };
 }
 
-/** An edit that leaves the definition as it is, such as a new comment, is still stored. */
+/**
+ * Returns the plan's steps for an edit that leaves the definition unchanged, such as a new comment. Such an edit is
+ * still stored.
+ */
 function savingSentences({ target }: DeployRequest): string[] {
   if (target.kind !== 'edit') return [];
   return Object.keys({ ...target.files, ...target.variables }).map((name) => `Save ${name}. Nothing restarts.`);
@@ -152,7 +163,10 @@ function fieldSentences({ change, fields }: DeploymentPlan): string[] {
   return fields.filter(({ field }) => !IMPLIED_FIELDS.test(field)).map(fieldSentence);
 }
 
-/** The plan of a new app lists only its main fields. Grants are among its effects. */
+/**
+ * Describes a main field of a new app for its plan, and returns undefined for other fields. Grants are listed among the
+ * plan's effects.
+ */
 function newFieldSentence({ container, field, key, after }: FieldDiff): string | undefined {
   if (container === undefined || after === null) return undefined;
   if (field === 'image') return `Container ${container} runs ${after}.`;
@@ -218,7 +232,10 @@ export function describeDeployment({ name, phase, progress, error, unplaced, req
   return { text: [`${doing} ${name}…`, ...progress].join(' '), tone: 'active' };
 }
 
-/** Each line names its container, or its node if there are none. `query` chooses a container. */
+/**
+ * Returns a service's log as a block of the page. Each line names its container, or its node if the service has no
+ * containers. `query` selects one container.
+ */
 export async function logBlock({ api, query, timeZone }: PanelRequest, { name, spec }: ServiceView): Promise<Text> {
   const containers = Object.keys(spec.containers ?? {});
   const stamp = new Intl.DateTimeFormat('en', {

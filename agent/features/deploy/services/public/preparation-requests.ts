@@ -2,7 +2,10 @@
 import type { Api, Declared, InputOf, OutputOf } from '#agent/platform/contract/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 
-/** The input of an operation has at most 2 KB, and a secret's name 63 characters. */
+/**
+ * The most secrets in one request. The input of an operation has at most 2 KB, and a secret's name at most 63
+ * characters.
+ */
 const SECRETS_PER_REQUEST = 26;
 
 type Needs = OutputOf<Api['services.node-needs']>;
@@ -13,7 +16,7 @@ interface PreparationRequest {
     readonly input: InputOf<Declared<'operations'>['services.prepare-node']>;
     readonly nodes: string[];
   };
-  /** Completes "would". */
+  /** What the request does, as a verb phrase that can follow "would". */
   readonly what: string;
 }
 

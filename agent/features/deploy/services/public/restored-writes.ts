@@ -7,7 +7,7 @@ import { type ServiceSpec, serviceSpec } from './spec.ts';
 import { versionOf, withdraws } from './versions.ts';
 
 const DEFINITIONS = 'services/trusted/definitions/';
-/** A member that may start work can write these without the voters. */
+/** Matches the keys of a service that a member with the right to start work can write without the voters' approval. */
 const RECORD = /^services\/trusted\/(?:histories|deployments|placements|protected)\/([^/]+)$/;
 const APPROVAL = /^services\/(?:approved|approved\/_scopes|trusted\/active-approvals)\/([a-z\d][^/]*)\/([\da-f]{32})$/;
 
@@ -17,7 +17,10 @@ const scope = z.object({ replicas: z.int() });
 
 export const definitionKey = (name: string): string => DEFINITIONS + name;
 
-/** `spec.on` holds identities. Without any, the deployment may choose a node. */
+/**
+ * Returns the write that is expected to store a restored definition. `spec.on` holds node identities; if it is empty,
+ * the deployment may choose a node.
+ */
 export function definitionWrite(name: string, spec: ServiceSpec): ExpectedWrite {
   const derived = ['pin.architectures', 'hasGrantedUlimits'].map((field) => `spec.containers.*.${field}`);
   return {
@@ -27,14 +30,17 @@ export function definitionWrite(name: string, spec: ServiceSpec): ExpectedWrite 
   };
 }
 
-/** Of `services.confirm-node`. */
+/** Returns the write that `services.confirm-node` is expected to make. */
 export const confirmationWrite = (node: string): ExpectedWrite => ({
   key: `services/approved/confirmed/${node}`,
   value: {},
   except: ['secrets'],
 });
 
-/** Of `services.delegate-updates`, called on `node`. That node derives the excepted fields from the restored app. */
+/**
+ * Returns the write that `services.delegate-updates` is expected to make when called on `node`. That node derives the
+ * fields in `except` from the restored app.
+ */
 export const delegationWrite = (name: string, node: string, voters: readonly string[]): ExpectedWrite => ({
   key: `services/approved/_updaters/${name}/*`,
   value: { node, witnesses: voters.filter((each) => each !== node).sort(), isActive: true },
@@ -51,7 +57,7 @@ export function accompaniesDefinition(write: Write<unknown>, request: RequestedW
   if (spec === undefined) return false;
   if (version === undefined || write.kind === 'delete') return true;
 
-  // The version from before `app down` returns if the restored one fails.
+  // The version from before `app down` returns if the restored version fails.
   const fallback = placement.safeParse(written(`services/trusted/placements/${name}`)).data?.versions[version];
   const wasApproved = request.stored(`services/approved/${name}/${version}`) !== undefined;
   const approved = fallback !== undefined && wasApproved && !withdraws(spec, fallback) ? fallback : spec;

@@ -13,7 +13,10 @@ import { errors } from './errors.ts';
 
 const POLL_MS = 300;
 
-/** Prints the result and returns the exit code. `isUnderWay`: the command has changed the service and not waited for the effect. */
+/**
+ * Prints the result of a rollout and returns the exit code. `isUnderWay` is true if the command has changed the service
+ * and has not waited for the effect.
+ */
 export function reportRollout(view: ServiceView, version: string, { output }: VerbContext, isUnderWay = false): number {
   if (stateWord(view) === 'stopped') {
     output.line(`${view.name} is stopped. \`robonet app start ${view.name}\` starts it again.`);
@@ -54,7 +57,10 @@ export function reportRollout(view: ServiceView, version: string, { output }: Ve
   return view.unplaced !== null || (!isUnderWay && view.state === 'degraded') ? EXIT.partlyFailed : EXIT.ok;
 }
 
-/** For a restart that changes no definition. Returns when no replica is starting any more. */
+/**
+ * Waits until no replica is starting, after a restart that changes no definition. Throws if a replica fails or makes no
+ * progress.
+ */
 export async function awaitReplicas(client: AgentClient, name: string, context: VerbContext): Promise<ServiceView> {
   const details = new Set<string | null>();
   let progressAt = systemClock.mono();

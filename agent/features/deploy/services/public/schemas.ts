@@ -117,7 +117,10 @@ export const applied = z.object({
   diff: z.array(z.string()),
   version: z.string(),
   needsApproval: z.boolean(),
-  /** Pass it to `approved()`. The service changes when the request is approved. */
+  /**
+   * The id of the approval request, for `approved()`, or null if there is none. The service changes when the request is
+   * approved.
+   */
   request: z.string().nullable(),
 });
 export type Applied = z.infer<typeof applied>;
@@ -196,9 +199,12 @@ export const fileComparison = z.object({
   sent: z.array(z.string()),
   /** Edited files that the app already has with the same content. */
   settled: z.array(z.string()),
-  /** With the start of the app's version, for the first few. */
+  /**
+   * The files that both the owner and the app have changed. For the first few, `text` is the start of the app's
+   * version.
+   */
   conflicts: z.array(z.object({ path: z.string(), text: z.string().optional() })),
-  /** The owner has removed these, and the app's copies stay. */
+  /** The files that the owner has removed, but whose copies stay in the volume. */
   removed: z.array(z.string()),
   deleted: z.array(z.string()),
 });

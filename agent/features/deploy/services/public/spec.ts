@@ -19,7 +19,10 @@ const stageMs = z
   .min(0)
   .max(24 * HOUR, { error: 'expected at most 24h' });
 
-/** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
+/**
+ * The definition of a service, without its name. A new field must be optional and have no default, or the versions of
+ * stored services would change.
+ */
 export const serviceSpec = z.strictObject({
   command: z.array(text).readonly().default([]).describe('the program and its arguments; empty with `containers`'),
   containers: containersSchema.optional().describe('by name; they run together on one node and one private network'),

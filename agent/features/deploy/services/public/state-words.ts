@@ -3,7 +3,10 @@ import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import type { Subset } from '#agent/platform/contract/vocabulary.ts';
 import type { ReplicaStatus, ServiceView } from './schemas.ts';
 
-/** The API calls a service that wants and has no replica healthy, although nothing runs. */
+/**
+ * Returns a service's state for display. A service with zero wanted and zero running replicas is shown as stopped or
+ * scaled to 0, whereas the API calls it healthy.
+ */
 export function stateWord({ state, spec, replicas }: ServiceView): string {
   if (spec.replicas > 0 || replicas.length > 0) return state;
   return spec.containers === undefined ? 'scaled to 0' : 'stopped';
@@ -24,7 +27,10 @@ export function byState(services: readonly ServiceView[], stopped: readonly stri
   ];
 }
 
-/** A stopped service is in no list and on no node. */
+/**
+ * Returns the names of the stopped services, from their histories. A stopped service is not in `services.list`, and
+ * runs on no node.
+ */
 export async function stoppedServices(api: ApiCaller): Promise<readonly string[]> {
   const latest = new Map((await api.call('services.history', {})).map(({ name, action }) => [name, action]));
   return [...latest].filter(([, action]) => action === 'stopped').map(([name]) => name);
@@ -38,7 +44,10 @@ export function replicasWanted({ spec, replicas }: Pick<ServiceView, 'spec' | 'r
 export const hasPassedChecks = ({ state, runsInPart }: ServiceView['replicas'][number]): boolean =>
   state === 'healthy' || runsInPart === true;
 
-/** A global service does not wait for its offline nodes, which catch up. No service waits for a missing device. */
+/**
+ * Whether a service's rollout is complete. A global service does not wait for its offline nodes, which catch up later.
+ * No service waits for a missing hardware device.
+ */
 export function isRolledOut({ state, spec, version, replicas, unplaced, stalled, pendingOn }: ServiceView): boolean {
   if (pendingOn !== undefined) return false;
   if (spec.replicas === 0 || (unplaced ?? stalled) != null) return state === 'healthy';
@@ -59,7 +68,10 @@ export function versionWord({ version }: ServiceView, replica: ServiceView['repl
   return running.slice(0, 7) + (running === version ? '' : ' (old)');
 }
 
-/** For example "the device /dev/ttyUSB0 is missing, so container lidar does not run". */
+/**
+ * Describes the containers that wait for a device, for example "the device /dev/ttyUSB0 is missing, so container lidar
+ * does not run".
+ */
 export function describeWithheld(withheld: NonNullable<ReplicaStatus['withheld']>): string {
   const reasons = Array.from(
     Map.groupBy(withheld, ({ device }) => device),

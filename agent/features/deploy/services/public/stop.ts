@@ -6,7 +6,7 @@ import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** Returns the nodes on which it may still run. */
+/** Stops a service, requesting an approval if needed. Returns the nodes on which it may still run. */
 export async function stopService(
   client: ApiCaller<ClientOptions>,
   name: string,

@@ -1,11 +1,17 @@
-/** A store value holds up to four versions of a service, so a large definition is compressed. */
+/**
+ * Encodes definitions for the replicated store. One value holds up to four versions of a service, so a large definition
+ * is compressed.
+ */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import * as z from 'zod';
 import { formatBytes } from '#core/terminal/size.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { serviceSpec, type ServiceSpec } from './spec.ts';
 
-/** Release 0.3 would drop `mode`, and move the service to one node. It skips a definition that is wrapped in a list. */
+/**
+ * Encodes a definition for the store, compressed if it is large. A definition with `mode` is wrapped in a list, which
+ * release 0.3 skips; that release would otherwise drop `mode` and move the service to one node.
+ */
 export function packSpec(spec: ServiceSpec | null): ServiceSpec | ServiceSpec[] | Uint8Array | null {
   const stored = spec?.mode === undefined ? spec : [spec];
   const json = Buffer.from(JSON.stringify(stored));
@@ -17,7 +23,7 @@ function unpackSpec(stored: unknown): unknown {
   try {
     return JSON.parse(inflateRawSync(stored, { maxOutputLength: 2 * LIMITS.containerSpecBytesMax }).toString());
   } catch {
-    // The schema refuses it.
+    // The schema then rejects the value.
     return undefined;
   }
 }
@@ -25,7 +31,7 @@ function unpackSpec(stored: unknown): unknown {
 /** Reads what `packSpec` returns, and ignores the fields of newer agents. */
 export const storedSpec = z.preprocess((stored) => [unpackSpec(stored)].flat()[0], z.object(serviceSpec.shape));
 
-/** Which limit the definition exceeds, if any. */
+/** Returns a message about the size limit that the definition exceeds, or undefined if it fits. */
 export function sizeProblemOf(spec: ServiceSpec): string | undefined {
   const bytesMax = spec.containers === undefined ? LIMITS.specBytesMax : LIMITS.containerSpecBytesMax;
   if (Buffer.byteLength(JSON.stringify(spec)) > bytesMax)

@@ -4,7 +4,7 @@ import { canonicalJson } from '#agent/platform/codec/canonical-json.ts';
 import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import type { ServiceSpec } from './spec.ts';
 
-/** They say how a version is rolled out and moved, and are not part of it. */
+/** The fields that control how a version is rolled out and moved. They are not part of the version's digest. */
 const POLICY_FIELDS = [
   'failover',
   'canary',
@@ -28,12 +28,14 @@ export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
 }
 
 /**
- * The definition that a rollback from `current` to `earlier` applies. It keeps the volumes, which hold the data, and
- * what is not part of a version: the replica count and the name. So a withdrawn name stays withdrawn.
+ * Returns the definition that a rollback from `current` to `earlier` applies. It keeps the current volumes, which hold
+ * the data, and what is not part of a version: the replica count and the published name. A name that was unpublished
+ * thus stays unpublished.
  */
 export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceSpec {
   const { containers, port, replicas, volumes } = current;
-  // An app's name follows its ports, so an update that closed them took the name without the owner's asking.
+  // An app's name depends on its ports, so an update that closed them removed the name without the owner asking for
+  // that.
   const hasNothingToPublish = containers !== undefined && port === undefined && reachablePorts(containers).length === 0;
   return {
     ...earlier,
@@ -44,7 +46,7 @@ export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceS
   };
 }
 
-/** Whether it needs approval. */
+/** Whether the definition has a grant or a secret, and therefore needs approval. */
 export function isPrivileged(spec: ServiceSpec): boolean {
   return privilegesOf(spec).length > 0;
 }
@@ -69,10 +71,16 @@ function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly str
   );
 }
 
-/** A definition is never changed in place, and every round asks for the versions of the stored ones. */
+/**
+ * Caches each definition's version. A definition is never changed in place, and every round needs the versions of all
+ * stored definitions.
+ */
 const versions = new WeakMap<ServiceSpec, string>();
 
-/** Scaling and publishing keep the version, and so restart nothing. */
+/**
+ * Returns the digest that identifies a definition's version. It ignores the replica count, `publish` and the rollout
+ * policy, so changing those restarts nothing.
+ */
 export function versionOf(spec: ServiceSpec): string {
   const version =
     versions.get(spec) ??
@@ -81,7 +89,7 @@ export function versionOf(spec: ServiceSpec): string {
   return version;
 }
 
-/** Whether it has a grant, or a secret other than its own private values. */
+/** Whether the service has a grant, or a secret other than its own private values. */
 export function reachesBeyondItself(name: string, spec: ServiceSpec): boolean {
   const usesOtherSecrets = Object.values(spec.secrets).some((secret) => !secret.startsWith(`app.${name}.`));
   return usesOtherSecrets || isPrivileged({ ...spec, secrets: {} });

@@ -1,4 +1,4 @@
-/** `--volume`, and what a deployment says about its volumes. */
+/** Parses `--volume`, and reports where a deployed service's volumes are. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { describeCopies } from '#agent/features/deploy/volumes/public/describe-copies.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -10,7 +10,7 @@ import { parseDuration } from '#core/terminal/duration.ts';
 
 export interface VolumeOption {
   readonly name: string;
-  /** Where a container sees it. */
+  /** The path at which a container mounts the volume. */
   readonly target: string | undefined;
   readonly copies: number | undefined;
   readonly windowMs?: number | undefined;

@@ -1,6 +1,7 @@
 /**
- * A standing approval for one node to change the digests of a service's images, and a catalogue app's tags. That node and
- * a witness each record such a version under their own keys, with the images of the approved one from which it derives.
+ * A delegation is a standing approval for one node to change the digests of a service's images, and a catalogue app's
+ * tags. That node and a witness each record such a version under their own keys, together with the images of the
+ * approved version from which it derives.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -11,30 +12,39 @@ import { imagePin } from '#agent/platform/workloads/container-spec.ts';
 import type { Entry, Write } from '#mesh/store/types.ts';
 import type { Records } from './records.ts';
 
-/** Followed by `NAME/NUMBER`. */
+/** The key prefix of delegations, followed by `NAME/NUMBER`. */
 export const DELEGATION_KEYS = 'approved/_updaters/';
 
 export const delegation = z.object({
   node: z.string(),
-  /** The other voters when it was approved. If there were any, one of them must confirm each version. */
+  /** The other voters at the time of the approval. If there were any, one of them must confirm each version. */
   witnesses: z.array(z.string()),
-  /** The images for which a witness asks no registry. */
+  /** The pushed images, for which a witness does not query a registry. */
   pushed: z.array(z.string()),
   /** Whether the tags may change too. */
   followsCatalog: z.boolean().optional(),
-  /** The only field that changes. The versions from before its end stay approved. */
+  /**
+   * False once the delegation has ended, which is the only change that it ever gets. Versions from before its end stay
+   * approved.
+   */
   isActive: z.boolean(),
 });
 export type Delegation = z.infer<typeof delegation>;
 
 const repositoryOf = (image: string): string => image.replace(/(?::[\w.-]+)?(?:@.*)?$/, '');
 
-/** Any trusted member can write a catalogue, so no delegation covers an image from another repository. */
+/**
+ * Whether a delegation allows `image` in place of the `approved` image. Any trusted member can write a catalogue, so no
+ * delegation covers an image from another repository.
+ */
 export function coversImage(given: Delegation | undefined, approved: string | undefined, image: string): boolean {
   return approved === image || (given?.followsCatalog === true && repositoryOf(approved ?? '') === repositoryOf(image));
 }
 
-/** `image` is there only if it differs, because release 0.3 cannot read it. */
+/**
+ * The approved version's pins, by container. `image` is present only if it differs from the new version's, because
+ * release 0.3 cannot read that field.
+ */
 const pins = z.record(z.string(), imagePin.extend({ image: z.string().optional() }));
 const versionKeys = (node: string, name: string): string => `nodes/${node}/updates/${name}/`;
 
@@ -51,7 +61,10 @@ export class Delegations {
     return this.#sinceCreation(name).find(({ value }) => value.isActive)?.value;
   }
 
-  /** For an approved transaction that makes `next` the only active one. Empty if it is. */
+  /**
+   * Returns the writes, for an approved transaction, that make `next` the service's only active delegation. Empty if it
+   * already is.
+   */
   assign(name: string, next: Delegation | undefined): readonly Write<unknown>[] {
     if (isDeepStrictEqual(this.activeOf(name), next)) return [];
     const all = this.#all(name);
@@ -115,7 +128,10 @@ export class Delegations {
     return this.#store.at(`${DELEGATION_KEYS}${name}/`, delegation).local.list('').entries;
   }
 
-  /** A later service of the same name inherits none. */
+  /**
+   * Returns the delegations that were made after the service was created, so that a later service of the same name
+   * inherits none.
+   */
   #sinceCreation(name: string): readonly Entry<Delegation>[] {
     const createdAt = this.#records.definitions.local.get(name)?.created ?? 0;
     return this.#all(name).filter(({ created }) => created > createdAt);

@@ -11,9 +11,9 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { KEYS, type Records } from './records.ts';
 
 const diskStop = z.object({
-  /** Of the definition. */
+  /** The revision of the app's definition when the app was stopped. */
   revision: z.int(),
-  /** Completes "it was stopped, because". */
+  /** The reason, as a clause that follows "it was stopped, because". */
   cause: z.string(),
   /** The file that grew. Its path is absolute, unless it is in a volume. */
   file: z.object({ volume: z.string().optional(), path: z.string(), bytes: z.number() }).optional(),
@@ -43,7 +43,10 @@ export class DiskStops {
     for (const name of this.#own.keys()) this.#unpublished.add(name);
   }
 
-  /** A global service stops only on the node whose disk it filled. */
+  /**
+   * Returns the stop that applies to a service on this node, if any. A global service stops only on the node whose disk
+   * it filled.
+   */
   of(name: string): DiskStop | undefined {
     const stop = this.anywhere(name);
     return stop === this.#own.get(name) || !this.#records.isGlobal(name) ? stop : undefined;
@@ -54,7 +57,10 @@ export class DiskStops {
     return stops.find((stop) => stop !== undefined && stop.revision === this.#revisionOf(name));
   }
 
-  /** Otherwise `app start` on another node finds nothing to start. */
+  /**
+   * Whether the service's stop is in the replicated store. If it is not, `app start` on another node finds nothing to
+   * start.
+   */
   isShared(name: string): boolean {
     return this.#shared.local.get(name)?.value.revision === this.#revisionOf(name);
   }
@@ -68,7 +74,7 @@ export class DiskStops {
       .runUntilDone(() => this.#file.writeJson({ mesh: node.ownStatus().mesh?.id, stops: [...this.#own] }));
   }
 
-  /** Call in every round. */
+  /** Writes this node's unpublished stops to the replicated store. Call this in every round. */
   async publish(): Promise<void> {
     for (const name of this.#unpublished) {
       const stop = this.of(name);

@@ -7,14 +7,20 @@ import { versionOf } from '../public/versions.ts';
 import type { Plan } from '../placement/plan.ts';
 
 export interface Change {
-  /** Wall clock of `node`, which made the change. 0 and empty for a definition that an older agent stored. */
+  /**
+   * The wall-clock time of the change on `node`, which made it. For a definition that an older agent stored, this is 0
+   * and `node` is empty.
+   */
   readonly at: number;
   readonly node: string;
   readonly action: ChangeAction;
-  /** Null after a stop. */
+  /** The definition after the change, or null after a stop. */
   readonly spec: ServiceSpec | null;
   readonly author?: Author | undefined;
-  /** Only for a stop, which deletes the placement. */
+  /**
+   * The outcomes of the service's versions, and the id of its volumes. Set only for a stop, which deletes the placement
+   * that held them.
+   */
   readonly ended?: Ending | undefined;
 }
 
@@ -24,9 +30,9 @@ export interface Ending extends Pick<Plan, 'proven' | 'failed'> {
 }
 
 /**
- * Appends a change and thins the list to its limits. A change that the same author followed up goes first,
- * so that one author's many changes do not push out the state before them. Among those, failed updates, restarts and
- * changes of scale go before the versions that a rollback can return to.
+ * Appends a change and trims the history to its limits. A change that the same author followed with another is dropped
+ * first, so that one author's many changes do not evict the state before them. Among those, failed updates, restarts
+ * and changes of scale are dropped before the versions that a rollback can return to.
  */
 export function withChange(
   history: readonly Change[],
@@ -49,13 +55,16 @@ export function withChange(
   return kept;
 }
 
-/** Whether the next change only restarts or scales it, without failing. */
+/** Whether the next change only restarts or scales `spec`, and did not fail. */
 function isRepeatedBy(spec: ServiceSpec, [next]: readonly Change[], failed: readonly string[]): boolean {
   if (next?.spec == null || failed.includes(versionOf(next.spec))) return false;
   return versionOf({ ...next.spec, generation: spec.generation }) === versionOf(spec);
 }
 
-/** The latest sources, the latest of versions that have not failed, and those of the `needed` versions. */
+/**
+ * Returns the sources to keep: the latest sources, the latest sources of versions that have not failed, and the sources
+ * of the `needed` versions.
+ */
 export function keptSources<Source extends { readonly version: string }>(
   oldestFirst: readonly Source[],
   needed: readonly string[],
@@ -68,13 +77,16 @@ export function keptSources<Source extends { readonly version: string }>(
 
 const actorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
 
-/** The last healthy version besides the current one. Without one, the latest of `known` (latest first) that has not failed. */
+/**
+ * Returns the version that a rollback returns to: the last healthy version other than `current`. If that may have been
+ * forgotten, returns the first version of `known` (latest first) that has not failed.
+ */
 export function rollbackVersion(
   current: string,
   known: readonly string[],
   { proven, failed }: Pick<Plan, 'proven' | 'failed'>,
 ): string | undefined {
-  // Restarts are versions too, so a full list may have forgotten a healthy one.
+  // Restarts are versions too, so a full list may have forgotten a healthy version.
   const knowsAllHealthy = proven.length > 0 && proven.length < LIMITS.outcomesMax;
   const others = known.filter((version) => version !== current);
   return (

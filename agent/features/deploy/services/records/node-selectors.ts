@@ -1,4 +1,4 @@
-/** What a definition says about single nodes, which it names directly or by a label. Pure. */
+/** Applies the parts of a definition that concern single nodes, which it selects by name or by label. Pure. */
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import type { Assignment } from './records.ts';
@@ -6,13 +6,16 @@ import { mapContainers } from './saved-service.ts';
 
 const labelsOf = (node?: NodeView): [string, string][] => Object.entries(node?.capabilities?.labels ?? {});
 
-/** `selector` is a node's name, or a label as KEY=VALUE. */
+/** Whether a selector matches the node. `selector` is a node's name, or a label as KEY=VALUE. */
 export const selects = (selector: string, node: NodeView | undefined): boolean =>
   selector.toLowerCase() === node?.name.toLowerCase() || labelsOf(node).some((label) => label.join('=') === selector);
 
 export const canariesOf = ({ canary }: ServiceSpec): readonly string[] => canary?.match(/[^\s,]+/g) ?? [];
 
-/** Undefined unless the service is global. A node's name overrides its labels, and a label those before it in the alphabet. */
+/**
+ * Returns the variables that a global service gets on a node, and undefined for any other service. Variables for the
+ * node's name override those for its labels, and a label overrides the labels before it in the alphabet.
+ */
 export function variablesOn(node: NodeView, { mode, nodeEnv = {} }: ServiceSpec): Assignment['variables'] {
   if (mode !== 'global') return undefined;
   const variables: NonNullable<Assignment['variables']> = { ROBONET_NODE: node.name };
@@ -24,7 +27,10 @@ export function variablesOn(node: NodeView, { mode, nodeEnv = {} }: ServiceSpec)
   return variables;
 }
 
-/** As it starts on its node. The result's `spec` no longer has the digest `version`. */
+/**
+ * Returns the assignment with its node's variables merged into `spec`, ready to start. The digest of the resulting
+ * `spec` no longer equals `version`.
+ */
 export function withVariables(assignment: Assignment): Assignment {
   const { spec, variables } = assignment;
   if (variables === undefined) return assignment;

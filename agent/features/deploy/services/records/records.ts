@@ -22,7 +22,10 @@ export const KEYS = {
   deployments: 'trusted/deployments/',
 } as const;
 
-/** Begins the reason for undoing an update whose version was not at fault. Release 0.3 has no other field for that. */
+/**
+ * The prefix of the reason for undoing an update whose version was not at fault. Release 0.3 has no other field for
+ * that.
+ */
 export const INTERRUPTED_UPDATE = 'the update was interrupted';
 
 const names = z.array(z.string()).readonly();
@@ -31,9 +34,12 @@ export const definition = z.object({
   spec: storedSpec,
   previous: storedSpec.nullable(),
   author: authorSchema.optional(),
-  /** Changes with each request to roll `spec` out, so that a failed version can be tried again. */
+  /** A number that changes with each request to roll `spec` out, so that a failed version can be tried again. */
   attempt: z.int().optional(),
-  /** The snapshot that the volumes return to before `spec` starts. For a global service, the version that left it. */
+  /**
+   * The snapshot that the volumes return to before `spec` starts. For a global service, the version whose snapshot each
+   * node restores.
+   */
   restore: z.string().optional(),
 });
 export type Definition = z.infer<typeof definition>;
@@ -41,18 +47,24 @@ export type Definition = z.infer<typeof definition>;
 export const describeRestore = (spec: ServiceSpec, restore: string): string =>
   isGlobal(spec) ? `each node's snapshot of version ${restore.slice(0, 7)}` : `the snapshot ${restore}`;
 
-/** Only a global service has the last three fields, since each of its nodes has its own data. */
+/**
+ * One replica in a placement. Only a global service has `earlier`, `isMonitored`, `isPartlyTried` and `undone`, since
+ * each of its nodes has its own data.
+ */
 const placedReplica = z.object({
   node: z.string(),
   version: z.string(),
   tried: names.optional(),
   /** The version that returns on this node if `version` fails before its probation ends. */
   earlier: z.string().optional(),
-  /** It was updated, and has not been healthy for long enough yet. */
+  /** True if the replica was updated, and has not been healthy for long enough yet. */
   isMonitored: z.boolean().optional(),
-  /** It has the new version, but a missing device has kept it from trying a container that the update changes. */
+  /**
+   * True if the replica has the new version, but a missing hardware device has kept it from trying a container that the
+   * update changes.
+   */
   isPartlyTried: z.boolean().optional(),
-  /** The last update that failed here. It is not repeated within that `attempt` of the definition. */
+  /** The last update that failed on this node. It is not repeated within the same `attempt` of the definition. */
   undone: z
     .object({ version: z.string(), reason: z.string(), withData: z.boolean(), attempt: z.int().optional() })
     .optional(),
@@ -64,12 +76,15 @@ export const hasFailedOn = ({ undone }: PlacedReplica, version: string, attempt 
 
 export const placement = z.object({
   replicas: z.array(placedReplica).readonly(),
-  /** The nodes without which an update does not go on. */
+  /** The nodes on which an update must succeed before it continues. */
   awaited: names.optional(),
-  /** Of a global service: by node, the version on which the owner keeps it, and the nodes where the owner has stopped it. */
+  /**
+   * For a global service, the version to which the owner has pinned each node. `stoppedOn` lists the nodes where the
+   * owner has stopped the service.
+   */
   pinned: z.record(z.string(), z.string()).optional(),
   stoppedOn: names.optional(),
-  /** The versions that run, and the last two healthy ones. */
+  /** The definitions of the versions that run, and of the last two healthy versions. */
   versions: z.record(z.string(), storedSpec),
   authors: z.record(z.string(), authorSchema).default({}),
   proven: names.default([]),
@@ -77,12 +92,12 @@ export const placement = z.object({
   failed: names.default([]),
   /** The last version that failed before clients reached it. */
   rejection: z.object({ version: z.string(), reason: z.string(), isInterrupted: z.boolean().optional() }).optional(),
-  /** What a replica last reported of a version in `failed`. */
+  /** The last failure that a replica reported for a version in `failed`. */
   failure: z.object({ version: z.string(), reason: z.string() }).optional(),
   attempt: z.int().optional(),
-  /** See placement/arrival.ts. */
+  /** The nodes on which the service crashed after its volumes moved; see placement/arrival.ts. */
   arrival: z.object({ version: z.string(), crashedOn: names }).optional(),
-  /** What its largest replica uses. */
+  /** The memory that the service's largest replica uses. */
   memoryBytes: z.number().min(0).optional(),
   /** Nodes whose left-behind data the owner has acknowledged. */
   dismissed: names.default([]),
@@ -115,7 +130,7 @@ const change = z.object({
 
 const sourceReference = z.object({
   digest: digestSchema,
-  /** Equal for equal sources. The digest is not, because part of a source is encrypted. */
+  /** A hash that is equal for equal sources. `digest` is not, because part of a source is encrypted. */
   fingerprint: z.string(),
 });
 export type SourceReference = z.infer<typeof sourceReference>;
@@ -125,23 +140,23 @@ const lastDeployment = z.object({
   kind: z.string(),
   at: z.number(),
   version: z.string(),
-  /** A schedule started it, so it waits for each node's weekly window. */
+  /** True if a schedule started the deployment, so that it waits for each node's weekly window. */
   isUnattended: z.boolean().optional(),
-  /** The version that took its place. */
+  /** Set if the deployment was undone: the version that replaced it, and why. */
   undo: z.object({ version: z.string(), reason: z.string() }).optional(),
-  /** The service has been healthy since the deployment, or since its undo. */
+  /** True once the service has been healthy after the deployment, or after its undo. */
   isComplete: z.boolean(),
 });
 export type LastDeployment = z.infer<typeof lastDeployment>;
 
 const versionSource = sourceReference.extend({ version: z.string() });
 
-/** It outlives the definition, as the history does. */
+/** A service's last deployment and its stored sources. Like the history, this record outlives the definition. */
 export const deployments = z.object({
   last: lastDeployment.optional(),
-  /** Oldest first. */
+  /** The source of each recent version, oldest first. */
   sources: z.array(versionSource).readonly(),
-  /** For `sentinel undo`. */
+  /** The sources that a member replaced without a key, kept for `sentinel undo`. */
   replaced: z
     .array(undoPoint.extend({ source: versionSource }))
     .readonly()
@@ -154,7 +169,7 @@ export const assignment = z.object({
   version: z.string(),
   spec: storedSpec,
   author: authorSchema.optional(),
-  /** What a global service gets on this node. */
+  /** The variables that a global service gets on this node. */
   variables: z.record(z.string(), containerValue).optional(),
 });
 export type Assignment = z.infer<typeof assignment>;
@@ -164,7 +179,7 @@ export class Records {
   readonly placements: FeatureStore<Placement>;
   readonly histories: FeatureStore<readonly Change[]>;
   readonly deployments: FeatureStore<Deployments>;
-  /** Under `NODE/folders`. */
+  /** The service folders with data on each node, under the key `NODE/folders`. */
   readonly folders: FeatureStore<readonly DataFolder[]>;
 
   constructor(store: FeatureStore) {
@@ -175,7 +190,7 @@ export class Records {
     this.folders = store.at('nodes/', z.array(dataFolder).readonly()).cached();
   }
 
-  /** Of this node's copy of the whole store. */
+  /** The revision of this node's copy of the whole store. */
   get revision(): number {
     return this.placements.local.list('', { limit: 1 }).revision;
   }
@@ -198,7 +213,7 @@ export class Records {
     throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${hint}`);
   }
 
-  /** A version that is being tried again does not count as failed. */
+  /** Returns a service's placement. A version that is being tried again is left out of `failed`. */
   placementOf(name: string): Placement {
     const stored = this.placements.local.get(name)?.value ?? UNPLACED;
     const wanted = this.definitions.local.get(name)?.value;
@@ -224,7 +239,7 @@ export class Records {
     return this.histories.local.get(name)?.value ?? [];
   }
 
-  /** The latest that is known, also from before the service was removed. */
+  /** Returns the latest known outcome of a version, even from before the service was removed. Null if none is known. */
   outcomeOf(name: string, version: string): 'healthy' | 'failed' | null {
     const known = [...this.historyOf(name).flatMap(({ ended }) => ended ?? []), this.placementOf(name)];
     const latest = known.findLast(({ proven, failed }) => proven.includes(version) || failed.includes(version));
@@ -243,7 +258,10 @@ export class Records {
     return this.deployments.local.get(name)?.value ?? { sources: [] };
   }
 
-  /** `version` may be a prefix. Without it, that of the definition, or of the last one if the service was removed. */
+  /**
+   * Returns the source of a version, which may be given as a prefix. The default is the current version, or the last
+   * version if the service was removed.
+   */
   sourceOf(name: string, version?: string): SourceReference | undefined {
     const spec = this.definitions.local.get(name)?.value.spec ?? this.historyOf(name).at(-2)?.spec;
     const wanted = version ?? (spec && versionOf(spec));
@@ -266,9 +284,9 @@ export class Records {
     return this.foldersOn(node).some((folder) => folder.name === name);
   }
 
-  /** What a rollback returns to. */
+  /** Returns the definition that a rollback would restore, or null if there is none. */
   rollbackOf({ key: name, value: { spec, previous } }: Entry<Definition>): ServiceSpec | null {
-    // Whoever answers a failed update with a rollback wants the version that has already returned.
+    // A user who rolls back after a failed update wants the version that the undo has already restored.
     if (this.undoneTo(name, spec) !== undefined) return spec;
     const placed = this.placementOf(name);
     const history = this.historyOf(name);

@@ -14,15 +14,15 @@ import {
 const override = z.object({
   node: z.string(),
   isStopped: z.boolean(),
-  /** The backup holds only the service's current version. */
+  /** Whether the node was pinned to the current or to an earlier version. The backup holds only the current version. */
   pin: z.enum(['current', 'earlier']).optional(),
 });
 
-/** `node` had its data. */
+/** A service in a backup. `node` is the name of the node that had its data. */
 export const savedService = z.object({ spec: serviceSpec, node: z.string(), overrides: z.array(override).optional() });
 export type SavedService = Readonly<z.infer<typeof savedService>>;
 
-/** The reference is a digest, or for `host` a path. */
+/** The parts of a blob's id. `reference` is a digest, or a path if `type` is `host`. */
 const blob = z.object({ type: z.enum(['files', 'source', 'host']), service: z.string(), reference: z.string() });
 type Blob = z.infer<typeof blob>;
 
@@ -42,7 +42,10 @@ export function mapContainers(spec: ServiceSpec, change: (container: ContainerSp
   return { ...spec, containers: Object.fromEntries(containers) };
 }
 
-/** A copy takes no port, name or secret from the original, and cannot change its host paths. */
+/**
+ * Returns the definition for restoring a service under another name, with notes about its new ports. The copy takes no
+ * port, name or secret from the original, and cannot change its host paths.
+ */
 export function copyOf(
   spec: ServiceSpec,
   copy: { readonly from: string; readonly to: string },
@@ -94,7 +97,10 @@ export function copyOf(
   };
 }
 
-/** Where a TCP port of the node may lead. Any container with the host's network could listen on it. */
+/**
+ * Returns the container ports that a TCP port of the node may lead to. Any container with the host's network could
+ * listen on that port.
+ */
 export function endpointsOf(spec: ServiceSpec, port: number): { readonly container: string; readonly port: number }[] {
   return Object.entries(effectiveContainers(spec)).flatMap(([container, { network, ports = [] }]) => {
     if (network === 'host') return [{ container, port }];
@@ -105,7 +111,10 @@ export function endpointsOf(spec: ServiceSpec, port: number): { readonly contain
   });
 }
 
-/** For a drill: nothing of the node is within its reach. Each of `folders` is replaced by an empty volume. */
+/**
+ * Returns the definition for a drill's copy, which can reach nothing of the node. Each host path in `folders` is
+ * replaced by an empty volume.
+ */
 export function isolated(spec: ServiceSpec, folders: readonly string[]): ServiceSpec {
   const standIn = (mount: ContainerMount): ContainerMount[] => {
     if (mount.type !== 'host') return [mount];
@@ -122,7 +131,7 @@ export function isolated(spec: ServiceSpec, folders: readonly string[]): Service
   return mapContainers(whole, (each) => ({
     ...each,
     mounts: each.mounts?.flatMap(standIn),
-    // The runtime checks that they are open, and publishes none.
+    // The runtime checks that the ports are open, and publishes none.
     ports: each.ports?.map((port) => ({ ...port, host: undefined })),
     network: each.network === 'host' ? undefined : each.network,
     addCapabilities: each.addCapabilities?.filter(

@@ -17,18 +17,21 @@ import type { Touch } from '#agent/platform/contract/effects.ts';
 
 const storedSource = sourceView.extend({
   source: z.object(appSource.shape),
-  /** By path, the read-only mounts. The definition refers to the same bundles. */
+  /** The digest of each read-only mount's files, by path. The definition refers to the same bundles. */
   bundles: z.record(z.string(), digestSchema),
-  /** By volume, the path of its folder. */
+  /** The path of the project folder that fills each volume, by volume name. */
   folders: z.record(z.string(), z.string()),
-  /** `privatePart` as JSON. Null if it is empty, or no node was trusted with it. */
+  /** The encrypted JSON of `privatePart`. Null if that part is empty, or no node was trusted with it. */
   sealed: envelope.extend({ ciphertext: z.string() }).nullable(),
 });
 export type StoredSource = z.infer<typeof storedSource>;
 
 export const privatePart = appSource.pick({ files: true, variables: true });
 
-/** No secret has a space in its name, so a forged source cannot make a node decrypt one. */
+/**
+ * Returns the label under which a source's private part is encrypted. No secret has a space in its name, so a forged
+ * source cannot make a node decrypt a secret.
+ */
 export const sealLabel = (name: string): string => `source of ${name}`;
 
 export async function loadSource(platform: Platform, digest: string): Promise<StoredSource> {
@@ -36,11 +39,11 @@ export async function loadSource(platform: Platform, digest: string): Promise<St
   return validate(storedSource, JSON.parse(Buffer.from(file?.content ?? '', 'base64').toString()));
 }
 
-/** No member can decrypt its private part. */
+/** Whether no current member can decrypt the source's private part. */
 export const isLost = ({ members }: Platform, { sealed }: StoredSource): boolean =>
   sealed?.readers.every(({ aid }) => members.get(aid) === undefined) === true;
 
-/** Returns its digest. */
+/** Stores a source in the mesh, and returns its digest. */
 export async function saveSource({ api }: Platform, stored: StoredSource): Promise<string> {
   const files = [{ path: '', mode: 0o600, content: Buffer.from(JSON.stringify(stored)).toString('base64') }];
   return (await api.call('images.put-files', { files })).digest;
@@ -73,7 +76,7 @@ export async function shareSources(
   }
 }
 
-/** Undefined if this node is not among the readers. */
+/** Decrypts a source's private part. Returns undefined if there is none, or this node is not among its readers. */
 export async function unsealHere(
   platform: Platform,
   name: string,
@@ -95,14 +98,14 @@ const unreadable = (name: string): Fault =>
     'Start a node that could run the app when it was deployed, or run `robonet app up` in its folder.',
   );
 
-/** The private part as JSON. */
+/** Streams the decrypted private part of a source as JSON. */
 export async function* sendPrivatePart(platform: Platform, name: string, digest: string): AsyncGenerator<Uint8Array> {
   const text = await unsealHere(platform, name, await loadSource(platform, digest));
   if (text === undefined) throw unreadable(name);
   yield Buffer.from(text);
 }
 
-/** With the files of its read-only mounts. */
+/** Returns the public part of a source, including the files of its read-only mounts. */
 export async function publicSource(
   platform: Platform,
   { source, withheld, variables, bundles }: StoredSource,

@@ -1,4 +1,4 @@
-/** Compares how a new version of containers responds with how the earlier one did. */
+/** Compares how a new version of an app responds with how the earlier version responded. */
 import type { ProcessState } from '#agent/platform/workloads/workloads.ts';
 import { mayHavePageOnHost } from '../cluster/endpoints.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
@@ -8,7 +8,7 @@ import { isPage, type Page, type PageFinder } from './web-page.ts';
 
 export interface Shortfall {
   readonly detail: string;
-  /** How the earlier version did. `unknown` if it was down, or the agent has restarted since. */
+  /** How the earlier version did in this respect. `unknown` if it was down, or the agent has restarted since. */
   readonly earlier: 'better' | 'same' | 'unknown';
 }
 
@@ -27,7 +27,10 @@ export class Baseline {
     this.#earlier = earlier;
   }
 
-  /** Call it before the update. What runs may be a later version than the one that could return. */
+  /**
+   * Records how the app responds before an update. `isEarlier` is false if the running version is later than the
+   * version that could return.
+   */
   async measure(running: ProcessState, isEarlier: boolean): Promise<void> {
     const containers = frontendsWork(this.#earlier, running, this.#pages.page?.port) ? (running.containers ?? []) : [];
     this.#impaired = containers.flatMap(({ name, state }) => (UNREADY.includes(state) ? name : []));
@@ -36,7 +39,10 @@ export class Baseline {
     this.#page = await this.#pages.find(this.#earlier, await this.#pages.targetsOf(this.#earlier));
   }
 
-  /** The state without the containers that are as unhealthy as before. Undefined if there are none. */
+  /**
+   * Returns the state without the unhealthy containers that were already impaired before the update. Undefined if there
+   * are none.
+   */
   withoutImpaired(running: ProcessState): ProcessState | undefined {
     const { containers: all = [] } = running;
     const containers = all.filter(({ name, state }) => state !== 'unhealthy' || !this.#impaired.includes(name));
@@ -52,7 +58,7 @@ export class Baseline {
     if (before !== undefined && before.status >= 500) return ofPorts;
     const targets = await this.#pages.targetsOf(spec);
     const same = targets.filter((each) => each.innerPort === before?.innerPort && each.container === before.container);
-    // The longer time keeps a page that was just fast enough from failing its update.
+    // The longer timeout keeps a page that was only just fast enough from failing its update.
     const page = await this.#pages.find(spec, same.length > 0 ? same : targets, before && LIMITS.healthCommandMsMax);
     if (page !== undefined && page.status < 500 && (same.length > 0 || isPage(page))) return ofPorts;
     const detail = page === undefined ? 'GET / got no response' : `GET / returned ${String(page.status)}`;

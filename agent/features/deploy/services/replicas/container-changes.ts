@@ -3,12 +3,15 @@ import { fingerprintsOf, type Resolve } from '#agent/platform/workloads/containe
 import { effectiveContainers } from '../public/containers.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 
-/** Each container's name is in exactly one list. */
+/** What an update does to each container. Each container's name is in exactly one list. */
 export interface ContainerChanges {
   readonly added: readonly string[];
   readonly removed: readonly string[];
   readonly replaced: readonly string[];
-  /** They read values from a secret that has changed. Only the node can tell whether theirs are among the changes. */
+  /**
+   * The containers that read values from a secret that has changed. Only the node can determine whether their own
+   * values changed.
+   */
   readonly replacedIfValuesChanged: readonly string[];
   readonly kept: readonly string[];
 }
@@ -27,7 +30,7 @@ export function containerFingerprints(spec: ServiceSpec, resolve: Resolve): Read
   }));
 }
 
-/** For a replica that stays on its node. */
+/** Returns what an update from `before` to `after` does to each container of a replica that stays on its node. */
 export function containerChanges(before: ServiceSpec | undefined, after: ServiceSpec): ContainerChanges {
   const fingerprints = (spec: ServiceSpec | undefined, withSecrets: boolean): ReadonlyMap<string, string> =>
     spec === undefined

@@ -6,14 +6,17 @@ import { describeExit, type Exit, exitCodeOf } from '#agent/platform/workloads/e
 import { type Wait, WAIT_LIMITS_MS, type WaitReason } from '#agent/features/deploy/volumes/public/wait.ts';
 
 interface Observation {
-  /** 0 between an exit and the restart. */
+  /** The process id, or 0 between an exit and the restart. */
   readonly pid: number;
   readonly restarts: number;
   readonly exit?: Exit | undefined;
   readonly containers?: ReplicaStatus['containers'];
 }
 
-/** When failed checks restart a process. One that has not passed yet may be migrating its data. */
+/**
+ * When failed checks may restart a process. `once-passed` spares a process that has never passed a check, which may be
+ * migrating its data.
+ */
 export type RestartRule = 'always' | 'once-passed' | 'never';
 
 export class Health {
@@ -28,15 +31,21 @@ export class Health {
   #unreadyAt = 0;
   #earlierRestarts = 0;
   #failures = 0;
-  /** The first and the latest check of an unbroken series of passed ones. Valid only while it is healthy. */
+  /**
+   * The times of the first and the latest check in an unbroken series of passed checks. Valid only while the replica is
+   * healthy.
+   */
   #healthy = { from: 0, to: 0 };
   #isStable = false;
   #isOnTrial = true;
-  /** Undefined once a process has outlasted the probation. */
+  /** The number of failures during the probation. Undefined once a process has outlasted the probation. */
   #earlyFailures: number | undefined = 0;
-  /** When it became stable again after failures. */
+  /** The times at which the replica became stable again after failures. */
   #recoveredAt: readonly number[] = [];
-  /** By reason, when it first came up since the replica last made progress. The present one is last. */
+  /**
+   * The time at which each reason for waiting first arose since the replica last made progress. The current reason is
+   * last.
+   */
   readonly #waits = new Map<WaitReason, number>();
 
   constructor(startPeriodMs: number = LIMITS.startPeriodMs) {
@@ -56,7 +65,7 @@ export class Health {
     };
   }
 
-  /** How long to wait before the next start. 0 until it has failed several times in a row. */
+  /** How long to wait before the next start. 0 until the replica has failed several times in a row. */
   get backoffMs(): number {
     return this.#failures < LIMITS.crashLoopFailures
       ? 0
@@ -70,7 +79,10 @@ export class Health {
     return this.#waits.size > 0;
   }
 
-  /** Whether its published ports are still waited for. The time counts from when all its containers are ready. */
+  /**
+   * Whether the replica still has time to open its published ports. The time counts from when all its containers are
+   * ready.
+   */
   awaitsPorts(pid: number, now: number, isReady: boolean): boolean {
     if (!isReady) this.#unreadyAt = now;
     const { pid: known, hasPassed, since } = this.#process;
@@ -93,7 +105,7 @@ export class Health {
     this.#state = { state: 'starting', detail };
   }
 
-  /** Its images are arriving, so an earlier failure to get them is over. */
+  /** Records that the replica's images are downloading, which ends an earlier failure to get them. */
   onDownload(detail: string): void {
     this.#state = { state: 'starting', detail };
   }
@@ -102,7 +114,10 @@ export class Health {
     this.#waits.clear();
   }
 
-  /** Its volumes are unavailable. That says nothing about the version, so it does not count towards a rollback. */
+  /**
+   * Records that the replica's volumes are unavailable. The version is not at fault, so this does not count towards a
+   * rollback.
+   */
   block(detail: string): void {
     this.endWait();
     this.#state = { state: 'failing', detail, isBlocked: true };
@@ -118,7 +133,9 @@ export class Health {
     this.#process = { ...this.#process, pid: 0 };
   }
 
-  /** Exits during the trial of an update do not count against the version. */
+  /**
+   * Marks the replica as healthy after the trial of an update. Exits during the trial do not count against the version.
+   */
   onPassedTrial({ pid, restarts }: Observation, now: number): void {
     this.#supervised = { restarts, exits: restarts };
     this.#process = { pid, since: now - LIMITS.minUptimeMs, hasPassed: true, failedChecks: 0 };
@@ -127,8 +144,9 @@ export class Health {
   }
 
   /**
-   * `failure` is the result of the health check. Returns whether the replica must be stopped, to start again after
-   * `backoffMs`. While the node lacks memory, checks time out whatever the replica does, so failures are only reported.
+   * Records one health check, whose result is `failure`, or null if it passed. Returns whether the replica must be
+   * stopped, to start again after `backoffMs`. While the node lacks memory, checks time out whatever the replica does,
+   * so failures are only reported.
    */
   observe(
     { pid, restarts, exit, containers = [] }: Observation,
@@ -142,7 +160,7 @@ export class Health {
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
     if (exits > seen && pid === 0) this.fail(describeExit(exit), exits - seen, exitCodeOf(exit));
     else if (exits > seen) this.fail('the command exited and was restarted', exits - seen);
-    // A container that nothing restarts exits only once, so each look at it counts against a new version.
+    // A container that nothing restarts exits only once, so each check that finds it down counts against a new version.
     const staysDown = containers.some(({ state }) => state === 'failed');
     this.#countEarly(Math.max(Number(staysDown), exits - seen));
     if (pid === 0) return this.backoffMs > 0;
@@ -186,7 +204,7 @@ export class Health {
     this.#state = { ...this.#state, failedToStart: true };
   }
 
-  /** Does not count towards a rollback or a move, either of which would stop it. */
+  /** Reports the replica as failing, but counts no failure, because a rollback or a move would stop the replica. */
   leaveRunning(detail: string): void {
     this.fail(detail, 0);
     this.#state = { ...this.#state, isLeftRunning: true };

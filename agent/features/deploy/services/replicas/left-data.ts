@@ -1,4 +1,4 @@
-/** A service's folder stays on its node. This names the data that a move leaves, or has left, behind. */
+/** Reports the data that a move of a service leaves, or has left, behind. A service's folder stays on its node. */
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { Holding } from '#agent/platform/workloads/workloads.ts';
 import type { DataFolder } from '../public/schemas.ts';
@@ -6,7 +6,10 @@ import { refused } from '../public/errors.ts';
 import { followedDevicesOf, lackedDevices } from '../placement/devices.ts';
 import type { Parts } from '../cluster/parts.ts';
 
-/** `isExcluded`: --on rules the node out, as after the owner has moved the service back from it. */
+/**
+ * Returns the advice for data that a service left on a node. `isExcluded` is true if --on rules that node out, as after
+ * the owner has moved the service back from it.
+ */
 export function nextStepFor(name: string, node: string, isExcluded: boolean): string {
   if (isExcluded) return `Copy what you need, then run \`robonet service dismiss ${name} --on ${node}\`.`;
   return `Move it back with \`robonet service update ${name} --on ${node}\`, or copy what you need and run \`robonet service dismiss ${name} --on ${node}\`.`;
@@ -30,7 +33,7 @@ export function leftBehind(
     );
 }
 
-/** For `node drain` and `node forget`. */
+/** Returns the services and data that a node's removal would affect, for `node drain` and `node forget`. */
 export function holdingsOn(parts: Parts, node: string, folders: readonly DataFolder[]): readonly Holding[] {
   const { platform, records, nodes, volumes } = parts;
   const nodeName = nodes.nameOf(node);
@@ -80,7 +83,7 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
   return [...immovable, ...data];
 }
 
-/** Returns the folder's path. */
+/** Stops reporting the data that a service left on a node. Returns the path of that folder. */
 export async function dismiss(
   parts: Parts,
   name: string,

@@ -41,7 +41,9 @@ export async function missingPaths({ machine }: Platform, paths: readonly string
   return paths.filter((_path, index) => kinds[index] === 'missing');
 }
 
-/** For the images feature: what the definitions, the replicas and the histories refer to. */
+/**
+ * Returns the images and files that the definitions, the replicas and the histories refer to, for the images feature.
+ */
 export async function imagesInUse({ records, permissions }: Parts): Promise<ImageUse[]> {
   const [definitions, placements, histories] = await Promise.all([
     records.definitions.list(''),

@@ -20,7 +20,10 @@ export class LocalFolders {
     this.#supervisor = supervisor;
   }
 
-  /** A scan starts a process, so its result is reused for `ageMsMax`. */
+  /**
+   * Returns this node's service folders that hold data. A scan starts a process, so its result is reused for
+   * `ageMsMax`.
+   */
   list(ageMsMax: number = LIMITS.folderScanMsMin): Promise<readonly DataFolder[]> {
     const at = this.#parts.platform.clock.now().mono;
     if (this.#scan === undefined || at - this.#scan.at >= ageMsMax)
@@ -34,7 +37,10 @@ export class LocalFolders {
     return this.#scan.folders;
   }
 
-  /** Scans at once when a replica has changed its state, and then ever more rarely. Writes to the store only when the result differs. */
+  /**
+   * Publishes this node's folders if they differ from the stored list. Scans at once when a replica has changed its
+   * state, and then less and less often.
+   */
   async publish({ replicas }: NodeReport): Promise<void> {
     const { platform, records } = this.#parts;
     const { aid, access } = platform.members.self();

@@ -1,4 +1,4 @@
-/** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
+/** Runs the replicas that are assigned to this node. Reads the local copy of the store, so it needs no quorum. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Holds } from '#agent/features/cluster/holds/contract.ts';
@@ -47,7 +47,10 @@ export class LocalReplicas {
   readonly #replicas = new Map<string, Replica>();
   readonly #choices = new WeakMap<Replica, VersionChoice>();
   readonly #file: StateFile;
-  /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
+  /**
+   * The state that is saved for the next agent: which units may be running, and the revision that a copy of the store
+   * needs to overrule that list.
+   */
   #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
   readonly #stoppedForDisk = new Set<string>();
   #isReady = false;
@@ -70,7 +73,10 @@ export class LocalReplicas {
     }
   }
 
-  /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
+  /**
+   * Starts the saved replicas. First catches up with the store if a quorum responds in time, because replicas may have
+   * moved while this node was off.
+   */
   async #startSaved(): Promise<void> {
     const { store, signal } = this.#parts.platform;
     for (const each of this.#saved.assignments) if (this.#isOwn(each)) this.#add(each);
@@ -86,12 +92,18 @@ export class LocalReplicas {
     this.sync();
   }
 
-  /** Such a replica never moves to another node, so it does not wait for the mesh. */
+  /**
+   * Whether the replica belongs to this node: it is global, or tied to this remote device. Such a replica never moves,
+   * so it starts without waiting for the mesh.
+   */
   #isOwn({ spec }: Assignment): boolean {
     return isGlobal(spec) || (spec.on.length === 1 && isRemote(this.#parts.platform.members.self()));
   }
 
-  /** May be repeated after a failure, as when systemd does not answer early in a boot. */
+  /**
+   * Resumes the saved replicas, and removes leftover units and containers. May be repeated after a failure, as when
+   * systemd does not respond early in a boot.
+   */
   async resume(): Promise<void> {
     const { signal } = this.#parts.platform;
     if (!this.#isReady) await this.#startSaved();
@@ -108,7 +120,10 @@ export class LocalReplicas {
     }
   }
 
-  /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
+  /**
+   * Starts, changes and stops the local replicas to match the store. A node that the mesh refuses no longer receives
+   * the store, so it stops all its replicas.
+   */
   sync(): void {
     const { platform, records, nodes } = this.#parts;
     if (platform.signal.aborted || (!this.#isReady && this.#replicas.size === 0)) return;
@@ -130,7 +145,10 @@ export class LocalReplicas {
     this.#save(mesh?.id ?? null, revision);
   }
 
-  /** Call before a report, so that a start on another node does not take the stop that it has just ended for its failure. */
+  /**
+   * Rereads the store if a replica is stopped for filling a disk. Call this before a report, so that a start command on
+   * another node does not mistake the stop that it has just ended for a failure.
+   */
   async refreshDiskStops(): Promise<void> {
     if (this.#stoppedForDisk.size === 0) return;
     const read = this.#parts.platform.store.list('', { limit: 1 }).catch(() => null); // it also reports without a quorum
@@ -186,7 +204,10 @@ export class LocalReplicas {
     return this.#replicas.get(name)?.status.isBlocked === true;
   }
 
-  /** The replica stays assigned, and the stop counts as no failure, so the scheduler does not move it. */
+  /**
+   * Stops a replica's processes. The replica stays assigned and no failure is counted, so the scheduler does not move
+   * it.
+   */
   async stopInPlace(name: string): Promise<void> {
     const { services } = this.#parts.platform.workloads;
     if ((await services.inspect(name)) !== undefined)
@@ -203,7 +224,7 @@ export class LocalReplicas {
       } else if (await devices.hasReturned(name)) {
         await replica.expectRestart(Promise.resolve());
       } else if (replica.status.state === 'healthy' && !devices.isRecorded(name)) {
-        // Release 0.3 started it.
+        // Release 0.3 started this replica, and recorded no devices.
         await devices.record(replica.assignment);
       }
     }
@@ -215,7 +236,10 @@ export class LocalReplicas {
     await this.#supervisor.close();
   }
 
-  /** A new name or label of the node changes the variables of a global service, which it reads only when it starts. */
+  /**
+   * Gives a replica its new assignment. Restarts a global service if a new name or label of the node has changed its
+   * variables, which it reads only when it starts.
+   */
   #assign(replica: Replica, assigned: Assignment | undefined): void {
     const { name, version, variables } = replica.assignment;
     const choice = this.#choices.get(replica);
@@ -291,7 +315,10 @@ export class LocalReplicas {
     return device && absenceOf(device);
   }
 
-  /** A leader that misses this, or is too old for it, asks in its next round. */
+  /**
+   * Notifies the leader that a replica's state has changed. A leader that misses the call, or is too old for it, polls
+   * in its next round.
+   */
   #tellLeader(): void {
     const { members, rpc } = this.#parts.platform;
     const leader = members.online().find((node) => node.leader);
@@ -299,7 +326,10 @@ export class LocalReplicas {
       rpc.call(leader.aid, 'services.progress', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => undefined);
   }
 
-  /** Any trusted member can write a placement, so this node checks it again. */
+  /**
+   * Throws unless this node may run the assignment. Any trusted member can write a placement, so the node checks it
+   * again.
+   */
   #admit({ name, version, spec, author }: Assignment): void {
     const { platform, records, permissions } = this.#parts;
     const refusal = platform.workloads.refusal();

@@ -12,7 +12,10 @@ interface Source {
   readonly name: string;
 }
 
-/** `sources` is read again each round, so that following continues when a replica moves. */
+/**
+ * Streams the log lines of a service's replicas in time order. `sources` is called again in each round, so that
+ * following continues when a replica moves.
+ */
 export async function* readLogs(
   streams: StreamClient,
   { name, container, lines, follow }: ParsedInputOf<Api['services.logs']>,

@@ -6,7 +6,10 @@ import { type Kill, MEMORY_WATCH, type MemoryWatch } from '#agent/platform/workl
 
 const REPORTED_MS = DAY;
 
-/** Also true for a minute afterwards, while programs read their evicted pages from the disk again. */
+/**
+ * Whether this node is critically low on memory, or was within the last minute, while programs still read their evicted
+ * pages from the disk.
+ */
 export function lacksMemory({ members, clock, machine }: Platform): boolean {
   if (
     machine
@@ -32,7 +35,9 @@ export class MemoryKills {
     this.#watch = machine.use(MEMORY_WATCH);
   }
 
-  /** Also starts the guard, once the node has a replica. */
+  /**
+   * Collects the latest kills by the kernel and the memory guard. Also starts the guard, once the node has a replica.
+   */
   async check(hasReplicas: boolean): Promise<void> {
     for (const kill of this.#watch.guardKills()) this.#add(kill);
     await Promise.all([hasReplicas ? this.#watch.startGuard() : Promise.resolve(), this.#readKernelLog()]);
@@ -47,7 +52,10 @@ export class MemoryKills {
     for (const kill of await this.#watch.kernelKills()) this.#add(kill);
   }
 
-  /** `services` are those on this node. A task that reached its own limit has reported that itself. */
+  /**
+   * Returns a problem for each kill of the last day. `services` names the services on this node. A task that reached
+   * its own limit is left out, because it has reported that itself.
+   */
   problems(services: readonly string[]): readonly Problem[] {
     return [...this.#kills].flatMap(([subject, { at, isAtLimit, isByGuard, service }]): Problem[] => {
       const isRelevant = service === undefined ? isAtLimit === false : services.includes(service);

@@ -1,12 +1,16 @@
 /** Chooses a node's next step for one app. Pure; docs/internals/app-life.md has the state diagram. */
 
 /**
- * An update that can be undone. `begun`: new clients are held. `marked`: the snapshot to return to is recorded.
- * `trial`: the new version was started. `rejected`: it has failed, and the leader must assign another.
+ * The phase of an update that can be undone. `begun`: new connections wait. `marked`: the snapshot to return to is
+ * recorded. `trial`: the new version was started. `rejected`: the new version has failed, and the leader must assign
+ * another.
  */
 export type UpdatePhase = 'none' | 'begun' | 'marked' | 'trial' | 'rejected';
 
-/** How far a start has come. `cleared`: nothing of another version is in the way. `recorded`: the volumes know the version. */
+/**
+ * How far a start has come. `cleared`: nothing of another version is in the way. `recorded`: the volumes have recorded
+ * the version.
+ */
 export type StartPhase = 'none' | 'prepared' | 'cleared' | 'recorded';
 
 export interface UpdateFacts {
@@ -14,9 +18,9 @@ export interface UpdateFacts {
   /** The version whose writes to the volumes can still be undone. */
   readonly dataOnTrial: 'none' | 'assigned' | 'other';
   readonly areClientsHeld: boolean;
-  /** Another version was last healthy, and could return. */
+  /** True if another version was last healthy, and could return. */
   readonly canReturn: boolean;
-  /** Clients last reached its volumes through another version. */
+  /** True if clients last reached the app's volumes through another version. */
   readonly changesVersion: boolean;
 }
 
@@ -49,24 +53,29 @@ export function nextStep(facts: Facts): Step {
   if (update === 'trial') return isRunning ? 'judge' : 'abandon-trial';
   if (isRunning && update !== 'rejected' && dataOnTrial !== 'other') return stepWhileRunning(facts);
   const isAboutToBeTried = update === 'marked' && dataOnTrial === 'assigned';
-  // Clients have reached what runs without a hold, so its data must stay.
+  // A version that runs while connections are not held has served clients, so its data must stay.
   if (dataOnTrial !== 'none' && !isAboutToBeTried) return isRunning && !areClientsHeld ? 'commit-data' : 'undo-data';
   return update === 'rejected' ? 'await-rollback' : stepTowardsStart(facts);
 }
 
-/** Whether the step is the first that disturbs another version that serves. A version on trial has served nobody. */
+/**
+ * Whether the step is the first that interrupts another version which is serving. A version on trial has served nobody.
+ */
 export function beginsToInterrupt(step: Step, { process, update, areClientsHeld }: Facts): boolean {
   const isUndisturbed = process === 'other' && update === 'none' && !areClientsHeld;
   return isUndisturbed && (step === 'hold-clients' || step === 'stop-earlier');
 }
 
-/** An earlier agent may have left a trial open. */
+/** Returns the next step while the assigned version runs. An earlier agent may have left a trial open. */
 function stepWhileRunning({ update, areClientsHeld, canReturn, dataOnTrial }: Facts): Step {
   if (update !== 'none' || (areClientsHeld && canReturn)) return 'resume-trial';
   return dataOnTrial === 'none' ? 'check' : 'commit-data';
 }
 
-/** The earlier version serves until everything that the new one needs is here. */
+/**
+ * Returns the next step towards starting the assigned version. The earlier version keeps serving until everything that
+ * the new version needs is on the node.
+ */
 function stepTowardsStart({ process, start, update, canReturn, changesVersion }: Facts): Step {
   if (start === 'none') return 'prepare';
   if (canReturn && update === 'none') return 'hold-clients';

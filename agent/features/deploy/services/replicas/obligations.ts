@@ -1,4 +1,7 @@
-/** Each wanted replica must be serving. Its node confirms that by the replica's checks, and by its host paths. */
+/**
+ * The obligation that each wanted replica is serving. The replica's node confirms it from the health checks and the
+ * host paths.
+ */
 import type { Filesystem } from '#agent/lib/facts/filesystems.ts';
 import type { Problem } from '#agent/platform/health/health.ts';
 import { type Evidence, fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
@@ -20,14 +23,14 @@ import type { ServiceSpec } from '../public/spec.ts';
 import { isExpectedlyAbsent } from '../cluster/global-services.ts';
 
 const FULL_BYTES = 1_024 * 1_024;
-/** For a start that waits for data to move, or for images while the earlier version runs. */
+/** The time allowed for a start that waits for data to move, or for images while the earlier version runs. */
 const COPYING_MS_MAX = HOUR;
 
 export class Obligations {
   readonly #parts: Parts;
-  /** By service: when its `healthyMs` was first seen. Each passed check changes that value. */
+  /** Each service's `healthyMs`, and when that value was first seen. Each passed check changes the value. */
   #checks = new Map<string, { readonly healthyMs: number | undefined; readonly at: number }>();
-  /** By service, such as "/mnt/photos is missing". */
+  /** What is wrong with each service's host paths, such as "/mnt/photos is missing". */
   #pathFailures = new Map<string, string>();
 
   constructor(parts: Parts) {
@@ -62,7 +65,7 @@ export class Obligations {
     });
   }
 
-  /** A health check may pass although the disk of the app is gone. */
+  /** Checks the host paths of this node's replicas, because a health check may pass although the app's disk is gone. */
   async checkPaths({ replicas }: NodeReport): Promise<void> {
     const { platform, nodes } = this.#parts;
     const failures = new Map<string, string>();

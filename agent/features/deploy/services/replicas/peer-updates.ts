@@ -8,13 +8,16 @@ import { presenceOn } from '../cluster/presence.ts';
 import { addsOnlyPublishedNames, peersOf, type PlacedService } from './peers.ts';
 import type { Assignment } from '../records/records.ts';
 
-/** A new app's name changes every container, so after a pass the next names wait this many times its length. */
+/**
+ * After a pass, newly published names wait for this many times the pass's duration, because each new app's name changes
+ * every container.
+ */
 const PAUSE_PER_PASS = 30;
 const PAUSE_MS_MAX = 30 * SECOND;
 
 interface Running {
   readonly version: string;
-  /** What its containers have. Undefined while that is unknown. */
+  /** The directory and the peers that the service's containers have now. Undefined while that is unknown. */
   applied?: { readonly directory: Directory; readonly peers: readonly Peer[] } | undefined;
 }
 
@@ -26,10 +29,10 @@ interface Directory {
 
 export class PeerUpdates {
   readonly #parts: Parts;
-  /** By service. */
+  /** The services that have containers on this node, by name. */
   readonly #running = new Map<string, Running>();
   #pausedUntil = -Infinity;
-  /** Replaced only when its content changes. */
+  /** The last directory. It is replaced only when its content changes, so it can be compared by identity. */
   #directory: Directory | undefined;
 
   constructor(parts: Parts) {
@@ -42,13 +45,17 @@ export class PeerUpdates {
     return peersOf(own, published, others, lanAddress);
   }
 
-  /** `version` is undefined if the service has no containers here. */
+  /**
+   * Records which version of a service runs on this node. `version` is undefined if the service has no containers here.
+   */
   observe(name: string, version: string | undefined): void {
     if (version === undefined) this.#running.delete(name);
     else if (this.#running.get(name)?.version !== version) this.#running.set(name, { version });
   }
 
-  /** One service's error does not keep the others from being updated. */
+  /**
+   * Updates the peers of each running service. One service's error does not keep the other services from being updated.
+   */
   async round(): Promise<void> {
     const { platform, records } = this.#parts;
     const failures: unknown[] = [];
@@ -83,7 +90,10 @@ export class PeerUpdates {
   }
 }
 
-/** Of two services that use one name on a shared network, a protected one wins, and then the older one. */
+/**
+ * Returns the names and addresses of all services. Of two services that use one name on a shared network, a protected
+ * service wins, and then the older service.
+ */
 function directoryOf(parts: Parts): Directory {
   const { platform, records, nodes, permissions, publisher } = parts;
   const hosts = publisher.hosts();

@@ -11,7 +11,7 @@ const DNS_PORT = 53;
 export interface PlacedService {
   readonly name: string;
   readonly spec: ServiceSpec;
-  /** Of a node that runs it. Undefined for this node. */
+  /** The address of a node that runs the service. Undefined for this node. */
   readonly address: string | undefined;
   /** Set for a global service that is meant for this node. */
   readonly here?: Presence | undefined;
@@ -23,20 +23,27 @@ interface PublishedName {
   readonly address: string | undefined;
 }
 
-/** An app's name has dashes where its Compose project has underscores. */
+/**
+ * Returns the networks that a container joins. Underscores become dashes, as they do between a Compose project's name
+ * and its app's name.
+ */
 function networksOf(service: string, { network, networks = [`${service}_default`] }: ContainerSpec): readonly string[] {
   return network === undefined ? networks.map((name) => name.replaceAll('_', '-')) : [];
 }
 
-/** Podman takes port 53 of the gateway, and a port that is bound to one address does not answer there. */
+/**
+ * Whether all of a service's published ports can be reached at the container network's gateway. Podman takes the
+ * gateway's port 53, and a port that is bound to one address is not reachable there.
+ */
 function answersAtGateway({ containers = {} }: ServiceSpec): boolean {
   return publishedPorts(containers).every(({ port, address }) => port !== DNS_PORT && address === undefined);
 }
 
 /**
- * A service's own names win, then the published ones, then those of `others` in their order.
+ * Returns the names and routes by which a service's containers reach other services. The service's own names take
+ * precedence, then the published names, then the names of `others` in their order.
  *
- * The names of a global service mean its replica on this node, also while that is down, so that a robot never gets the
+ * The names of a global service mean its replica on this node, even while that is down, so that a robot never gets the
  * data of another robot. The route uses the gateway where possible, because a node loses `lanAddress` with its Wi-Fi.
  * Any other peer on this node is reached at `lanAddress`.
  */
@@ -91,7 +98,10 @@ export function peersOf(
   });
 }
 
-/** False if a peer has moved or gone, or has joined a shared network. */
+/**
+ * Whether `after` only adds published names to `before`. False if a peer has moved or gone, or has joined a shared
+ * network.
+ */
 export function addsOnlyPublishedNames(before: readonly Peer[], after: readonly Peer[]): boolean {
   const known = new Set(before.map((peer) => JSON.stringify(peer)));
   const added = after.filter((peer) => !known.has(JSON.stringify(peer)));

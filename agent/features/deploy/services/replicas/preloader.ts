@@ -7,9 +7,9 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export class Preloader {
   readonly #parts: Parts;
-  /** By service, as of the last round. */
+  /** The definitions of the services that could move to this node, by name, as of the last round. */
   #wanted: ReadonlyMap<string, ServiceSpec> = new Map();
-  /** The digests whose last attempt succeeded. */
+  /** The digests whose last load succeeded. */
   readonly #loaded = new Set<string>();
 
   constructor(parts: Parts) {

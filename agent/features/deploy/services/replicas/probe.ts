@@ -6,7 +6,7 @@ import type { Supervisor } from './supervisor.ts';
 
 const OUTPUT_CHARACTERS_MAX = 200;
 
-/** Why a check failed, or null if all passed. */
+/** Runs a replica's health checks. Returns why one failed, or null if all passed. */
 export async function probe(
   assignment: Assignment,
   supervisor: Supervisor,
@@ -34,7 +34,10 @@ export async function probe(
   return `the health command ${code === null ? 'did not finish' : `exited with code ${String(code)}`}${shown === '' ? '' : `: ${shown}`}`;
 }
 
-/** The request is the same whichever `address` serves the node's `port`. */
+/**
+ * Checks a port, and its HTTP path `health` if there is one. Returns why the check failed, or null. The request is the
+ * same whichever `address` serves the node's `port`.
+ */
 export async function checkPort(
   services: Pick<Supervisor, 'probe'>,
   port: number,

@@ -1,4 +1,4 @@
-/** The controller of one service on this node: it observes, asks `nextStep`, and performs that step. */
+/** The controller of one service on this node: it observes the replica, calls `nextStep`, and performs that step. */
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import { type AttachedVolumes, PARTLY_STOPPED } from '#agent/platform/workloads/workloads.ts';
@@ -17,7 +17,10 @@ import { assert } from '#core/errors/assert.ts';
 import { beginsToInterrupt, type Facts, nextStep, type StartPhase, type Step } from './next-step.ts';
 import { Wait } from '#agent/features/deploy/volumes/public/wait.ts';
 
-/** The agent has priority for the processor, so on a slow node frequent inspections would starve the replica. */
+/**
+ * The least pause after an inspection, as a multiple of the inspection's duration. The agent has priority for the
+ * processor, so on a slow node frequent inspections would starve the replica.
+ */
 const PAUSE_PER_INSPECTION = 8;
 
 const FROZEN = new Wait('lease', 'paused until this node can confirm that it still holds its volumes');
@@ -26,17 +29,17 @@ interface Host {
   readonly supervisor: Supervisor;
   readonly update: Update;
   readonly signal: AbortSignal;
-  /** Throws if it may not start here. */
+  /** Throws if the assignment may not start on this node. */
   admit(assignment: Assignment): void;
   readSecrets(assignment: Assignment): Promise<Record<string, string>>;
   attachVolumes(assignment: Assignment): Promise<AttachedVolumes | Wait | undefined>;
   deviceObstacle?(assignment: Assignment, running: ProcessState | undefined): Promise<string | undefined>;
-  /** What keeps this version from replacing the running one now. */
+  /** Returns the hold or window that keeps this version from replacing the running version now, or null. */
   postponementOf?(assignment: Assignment): Promise<Postponement | null>;
   lacksMemory?(): boolean;
   wasFrozenInLast?(ms: number): boolean;
   onFailing(detail: string): void;
-  /** Its status has changed in a way on which the scheduler acts. */
+  /** Called when the replica's status has changed in a way that the scheduler acts on. */
   onProgress?(): void;
   onStopped(): void;
 }
@@ -49,7 +52,9 @@ interface Start {
   phase: Exclude<StartPhase, 'none'>;
 }
 
-/** What one step acts on. `health` is replaced when the assignment changes, which outdates the round. */
+/**
+ * The inputs of one step. The replica replaces `health` when its assignment changes, which marks the round as outdated.
+ */
 interface Round {
   readonly assignment: Assignment;
   readonly health: Health;
@@ -57,7 +62,7 @@ interface Round {
   readonly facts: Facts;
 }
 
-/** The delay before the next step, or what that waits for. */
+/** The result of a step: the milliseconds until the next step, or what the next step waits for. */
 type Outcome = number | Wait;
 
 export class Replica {
@@ -68,15 +73,24 @@ export class Replica {
   #health: Health;
   #running: ProcessState | undefined;
   #start: Start | undefined;
-  /** Only side containers keep it from being healthy. It lasts through their restart. */
+  /**
+   * True while the replica serves clients, and only side containers keep it from being healthy. Stays true while they
+   * restart.
+   */
   #isServing = false;
-  /** The containers behind its name have listened since it was assigned, so their ports are not optional. */
+  /**
+   * True once the containers behind the service's name have listened since it was assigned, so that their ports are no
+   * longer optional.
+   */
   #hasListened = false;
-  /** Its failures are then kept from the leader, which would stop it for a rollback. */
+  /**
+   * True while the replica may be migrating its data. Its failures are then hidden from the leader, which would stop it
+   * for a rollback.
+   */
   #mayBeMigrating = false;
   #progress = '';
   #failureReportedAt = -Infinity;
-  /** The values that the running process got, for its health command. */
+  /** The secret values that the running process was started with, for its health command. */
   #secrets: Record<string, string> | undefined;
   #usage:
     | {
@@ -117,7 +131,7 @@ export class Replica {
     };
   }
 
-  /** Undefined stops it. */
+  /** Changes the replica's assignment. Undefined stops the replica. */
   assign(next: Assignment | undefined): void {
     const isSame = next?.version === (this.#isWanted ? this.assignment.version : undefined);
     this.assignment = next ?? this.assignment;
@@ -126,13 +140,19 @@ export class Replica {
     this.#startOver();
   }
 
-  /** A restart that somebody asked for is no failure: the replica is starting, and has its start period again. */
+  /**
+   * Resets the replica's health around a requested restart. Such a restart is no failure: the replica counts as
+   * starting, and gets its start period again.
+   */
   async expectRestart(restart: Promise<void>): Promise<void> {
     this.#startOver();
     await restart.finally(() => this.#startOver());
   }
 
-  /** A failing replica keeps its pace, which spaces its restarts and counts its failed checks. */
+  /**
+   * Triggers the next step after the process has changed. A failing replica keeps its interval, which spaces its
+   * restarts and paces its failed checks.
+   */
   onProcessChange(): void {
     if (this.#health.status.state !== 'failing') this.loop.wake();
   }
@@ -173,7 +193,7 @@ export class Replica {
     }
   }
 
-  /** systemd may then respond too late, which says nothing about the running replica. */
+  /** Whether the node lacks memory. systemd may then respond too late, which is no fault of the running replica. */
   #isStarved(): boolean {
     return this.#host.lacksMemory?.() === true;
   }
@@ -341,7 +361,7 @@ export class Replica {
     return LIMITS.firstCheckMs;
   }
 
-  /** Its volumes, its devices or the firewall are unavailable. */
+  /** Marks the replica as blocked, because its volumes, its devices or the firewall are unavailable. */
   #block(health: Health, error: unknown): Outcome {
     if (health !== this.#health) return 0;
     this.#start = undefined;
@@ -378,7 +398,10 @@ export class Replica {
     return update.phase === 'trial' ? LIMITS.startingCheckMs : 0;
   }
 
-  /** `ofChecks` is why its health checks fail. Ports and pages only add to the report. */
+  /**
+   * Updates the replica's health, and stops the replica if it must restart. `ofChecks` is why its health checks fail,
+   * or null. Closed ports and failing pages are reported, but cause no restart.
+   */
   async #check({ assignment, health }: Round, running: ProcessState, ofChecks: string | null): Promise<Outcome> {
     const { supervisor, update } = this.#host;
     const { name, spec } = assignment;
@@ -448,7 +471,11 @@ function restartRuleOf({ spec }: Assignment, { containers, hasBrokenDns }: Proce
   return wouldCutOffOthers || cpuPercent >= LIMITS.busyCpuPercent ? 'never' : 'once-passed';
 }
 
-/** After an exit it looks more often than the supervisor restarts, so that it can delay the next start. A command costs more than a connection. */
+/**
+ * Returns the milliseconds until the next check. After an exit this is shorter than the supervisor's restart delay, so
+ * that the controller can postpone the next start. A command is run less often than a connection is tried, because it
+ * costs more.
+ */
 function intervalOf({ status: { state, failures = 0, isLeftRunning = false } }: Health, runsCommand: boolean): number {
   if (state === 'starting') return runsCommand ? LIMITS.restartMs / 2 : LIMITS.startingCheckMs;
   return state === 'failing' && failures > 0 && !isLeftRunning ? LIMITS.restartMs * 0.75 : LIMITS.checkMs;

@@ -7,7 +7,7 @@ import type { NodeReport } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 
 const LINES_SAVED = 200;
-/** The cursor of a line that the journal no longer has. All of the journal comes after it. */
+/** The cursor of a saved line that the journal no longer has. The whole journal comes after such a line. */
 const SAVED = 'saved';
 
 const savedLine = z.object({
@@ -20,14 +20,14 @@ const savedLine = z.object({
 
 export class SavedLogs {
   readonly #parts: Parts;
-  /** By service, when its replica appeared in its present version, and when its log is saved next. */
+  /** When each service's replica first appeared in its present version, and when its log is saved next. */
   readonly #schedule = new Map<string, { readonly version: string; readonly since: number; readonly dueAt: number }>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
   }
 
-  /** The journal's lines, after the saved ones that it has lost. */
+  /** Returns a service's last log lines: the saved lines that the journal has lost, then the journal's lines. */
   async read(name: string, lines: number, after?: string, container?: string): Promise<readonly OutputLine[]> {
     const { services } = this.#parts.platform.workloads;
     const present = await services.logs(name, lines, after === SAVED ? undefined : after, container);
@@ -39,7 +39,9 @@ export class SavedLogs {
     return [...lost, ...present].slice(-lines);
   }
 
-  /** Saves when a replica starts or leaves, and between those ever more rarely, to spare the card. */
+  /**
+   * Saves a log when its replica starts or leaves, and less and less often in between, to limit wear on the SD card.
+   */
   async round({ replicas }: NodeReport): Promise<void> {
     const now = this.#parts.platform.clock.mono();
     for (const { name, version } of replicas) {
@@ -57,7 +59,7 @@ export class SavedLogs {
     }
   }
 
-  /** A failure must not hold up the shutdown. */
+  /** Saves all logs if the system is shutting down. Ignores failures, which must not delay the shutdown. */
   async close({ replicas }: NodeReport): Promise<void> {
     const names = new Set([...this.#schedule.keys(), ...replicas.map(({ name }) => name)]);
     if (names.size > 0 && (await this.#parts.platform.workloads.services.isSystemStopping().catch(() => true)))

@@ -24,11 +24,14 @@ export type CursorLine = OutputLine;
 type Secrets = Readonly<Record<string, string>>;
 
 export interface Supervisor extends Omit<Workloads['services'], 'exec' | 'start' | 'stopChanged' | 'stopFailing'> {
-  /** Call it before `start`, while the earlier version still runs. */
+  /** Loads a version's images and files. Call this before `start`, while the earlier version still runs. */
   prepare(assignment: Assignment, onProgress?: (text: string) => void): Promise<void>;
   /** Stops the containers that this version changes, or the whole replica. */
   stopChanged(assignment: Assignment, secrets: Secrets, keepsServing: boolean): Promise<void>;
-  /** With `keepsServing`, the containers behind its name stay, so their connections are not drained. */
+  /**
+   * Stops a failing replica's containers. With `keepsServing`, the containers behind its name keep running, so their
+   * connections are not drained.
+   */
   stopFailing(name: string, keepsServing: boolean): Promise<void>;
   start(assignment: Assignment, secrets: Secrets, volumes?: AttachedVolumes): Promise<void>;
   /** Stops the containers whose devices were plugged in or unplugged since their start. */

@@ -8,7 +8,10 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ProcessState } from './supervisor.ts';
 import { describeExit, exitCodeOf } from '#agent/platform/workloads/exit.ts';
 
-/** `overdue`: it is not ready in time, but stopping it could damage data that cannot return. */
+/**
+ * The state of a trial. `overdue` means that the version is not ready in time, but stopping it could damage data that
+ * cannot be restored.
+ */
 export type Verdict =
   | { readonly state: 'passed' }
   | { readonly state: 'waiting' | 'failed' | 'overdue'; readonly detail: string };
@@ -16,16 +19,16 @@ export type Verdict =
 const MORE_TIME = 'if it needs more time, raise start_period in x-robonet, or --start-period';
 
 export class Trial {
-  /** A failure returns all of the app's data to the state before the update. */
+  /** True if a failure restores all of the app's data to its state before the update. */
   readonly canRestore: boolean;
   readonly #spec: ServiceSpec;
   /** The containers that differ from the earlier version. */
   readonly #changed: readonly string[];
   readonly #startedAt: number;
-  /** Restarts that the containers had at the first look, which may be from before the update. */
+  /** The containers' restart count at the first observation, which may include restarts from before the update. */
   #earlierRestarts: number | undefined;
   #seenExits = 0;
-  /** At the last look, an exit would have been put down to another container's start. */
+  /** True if, at the last observation, an exit would have been attributed to another container still starting. */
   #wasAwaitingOthers = true;
   #firstExit: { readonly at: number; readonly text: string } | undefined;
   #ready: { readonly since: number; readonly restarts: number } | undefined;
@@ -38,7 +41,7 @@ export class Trial {
     this.#startedAt = now;
   }
 
-  /** `failure` is why the service is not ready, or null. */
+  /** Judges the trial from one observation. `failure` is why the service is not ready, or null. */
   observe(running: ProcessState, failure: string | null, now: number, shortfalls: readonly Shortfall[] = []): Verdict {
     const { pid, restarts, exit, containers = [] } = running;
     const isDown = pid === 0;
@@ -49,7 +52,7 @@ export class Trial {
     // Some programs exit once after a migration, and rely on being restarted.
     const mayRestart = exitCodeOf(exit) === 0 || this.#spec.startPeriodMs !== undefined;
     const exitsMax = mayRestart ? LIMITS.crashLoopFailures : 1;
-    // On a busy node, a container can exit and restart between two looks.
+    // On a busy node, a container can exit and restart between two observations.
     const wasMissed = !isDown && exits > this.#seenExits;
     this.#seenExits = Math.max(this.#seenExits, exits);
     const isAtFault = !this.#wasAwaitingOthers || this.#failedByItself(running);
@@ -74,7 +77,7 @@ export class Trial {
       return { state: elapsedMs < limitMs ? 'waiting' : 'overdue', detail: problem };
     if (hasEnded) return { state: 'failed', detail: problem };
     if (isDown && exits >= exitsMax && !this.#mayAwaitOthers(running, now)) return { state: 'failed', detail: problem };
-    // An image's check knows nothing of a long migration, and the owner's start period overrules any check.
+    // An image's own check does not allow for a long migration, and the owner's start period overrules any check.
     const hasOwnCheck = (name: string): boolean => this.#spec.containers?.[name]?.healthCheck?.command !== undefined;
     const unhealthy = containers.find(({ name, state }) => state === 'unhealthy' && hasOwnCheck(name));
     if (unhealthy !== undefined && this.#spec.startPeriodMs === undefined)
@@ -84,7 +87,10 @@ export class Trial {
     return { state: 'waiting', detail: problem };
   }
 
-  /** A container is not ready, or a changed one that serves clients or can write a host path still runs. */
+  /**
+   * Whether the new version may be migrating data: a container is not ready, or a changed container that serves clients
+   * or can write a host path still runs.
+   */
   mayBeMigrating({ containers = [], notListening = [] }: ProcessState): boolean {
     const isBusy = ({ name, state }: (typeof containers)[number]): boolean => {
       if (state !== 'running' && state !== 'healthy') return state === 'starting' || state === 'unhealthy';
@@ -95,13 +101,16 @@ export class Trial {
     return notListening.length > 0 || containers.some(isBusy);
   }
 
-  /** The container that has exited had no other to wait for. */
+  /** Whether the container that exited had no other container to wait for. */
   #failedByItself({ containers = [], exit }: ProcessState): boolean {
     const others = containers.filter(({ name }) => name !== exit?.container);
     return others.every(({ name, state }) => state !== 'starting' && !this.#changed.includes(name));
   }
 
-  /** Many containers exit until their database accepts connections. */
+  /**
+   * Whether an exit may only mean that the container waits for another. Many containers exit until their database
+   * accepts connections.
+   */
   #mayAwaitOthers({ containers = [] }: ProcessState, now: number): boolean {
     const isOnlyChange =
       this.#changed.length === 1 &&
@@ -111,7 +120,10 @@ export class Trial {
     return isAnotherStarting || (!isOnlyChange && now - (this.#firstExit?.at ?? now) < LIMITS.trialExitsMs);
   }
 
-  /** The less there is to check, the longer it must stay up. */
+  /**
+   * Returns how long the version must stay ready to pass. That is longer after an exit, or if a changed container has
+   * neither a check nor a port.
+   */
   #steadyMs({ containers = [] }: ProcessState, exits: number): number {
     const unchecked = containers.filter(({ name, state }) => state === 'running' && this.#changed.includes(name));
     if (exits > 0 || unchecked.some(({ name }) => !this.#hasPorts(name))) return LIMITS.trialUptimeMs;

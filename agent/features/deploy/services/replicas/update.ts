@@ -26,7 +26,7 @@ import type { UpdateFacts, UpdatePhase } from './next-step.ts';
 
 interface Rejection {
   readonly detail: string;
-  /** The version was not at fault. */
+  /** True if the version was not at fault. */
   readonly isInterrupted: boolean;
 }
 
@@ -39,21 +39,23 @@ const RETURNING = new Wait('rollback', 'returning its data to the state before t
 
 interface Attempt {
   readonly assignment: Assignment;
-  /** The version that returns if this one fails. */
+  /** The version that returns if the new version fails. */
   readonly earlier: ServiceSpec;
   readonly baseline: Baseline;
-  /** An error since the trial was last judged. It is the cause if the containers turn out to be gone. */
+  /** An error since the trial was last judged. It is reported as the cause if the containers turn out to be gone. */
   error?: Rejection | undefined;
   isMarked?: boolean;
   blockedCount?: number;
-  /** Undefined until the new version starts. */
+  /** The trial of the new version. Undefined until that version starts. */
   trial?: Trial;
   detail?: string;
-  /** A hold has succeeded, so this node can hold clients. */
+  /** True once `holdClients` has succeeded, which shows that this node can make connections wait. */
   hasHeld?: boolean;
-  /** Why clients cannot be held. The data is then never restored, because they may have written to it. */
+  /**
+   * Why connections cannot be made to wait. The data is then never restored, because clients may have written to it.
+   */
   holdFailure?: string;
-  /** Why it has failed. The replica then waits for another version. */
+  /** Why the attempt has failed. The replica then waits for another version. */
   rejection?: Rejection;
 }
 
@@ -64,14 +66,20 @@ export class Update {
   readonly #hold: PortHolds;
   readonly #ownReplica: () => PlacedReplica | undefined;
   #attempt: Attempt | undefined;
-  /** Of a version that was committed before it was ready, until it responds as well as the earlier one. */
+  /**
+   * The attempt of a version that was committed before it was ready. Kept until it responds as well as the earlier
+   * version.
+   */
   #overdue: Attempt | undefined;
-  /** The last trial that passed, while the firewall counts what reaches it, and the snapshot from before it. */
+  /**
+   * The last attempt that passed its trial, with the snapshot from before it. Kept while the firewall counts the
+   * traffic that reaches that version.
+   */
   #passed: (Attempt & { readonly snapshot: string; isUndone?: boolean }) | undefined;
   #volumes: Volumes | undefined;
-  /** The name of its volumes, as of the last `observe`. */
+  /** The name of the replica's volume set, as of the last `observe`. */
   #set = '';
-  /** The ports are open again, but the proxies wait until the replica counts as healthy. */
+  /** True while the ports are open again, but the proxies still wait for the replica to count as healthy. */
   #isSettling = false;
 
   constructor(parts: Parts, name: string, hold: PortHolds, ownReplica: () => PlacedReplica | undefined) {
@@ -90,7 +98,10 @@ export class Update {
     return attempt.isMarked === true ? 'marked' : 'begun';
   }
 
-  /** What replaces the replica's own status. An older leader acts on the count of failures. */
+  /**
+   * Returns the fields that override the replica's own status during an update. A rejection also sets `failures`,
+   * because an older leader acts only on that count.
+   */
   statusOf(version: string): Partial<ReplicaStatus> {
     const { rejection, trial, detail = null } = this.#attempt?.assignment.version === version ? this.#attempt : {};
     if (rejection !== undefined)
@@ -105,7 +116,7 @@ export class Update {
     return this.#hold.isActive(this.#name) || this.#isSettling ? { isUpdating: true } : {};
   }
 
-  /** Call before each step. It forgets the attempt of another version. */
+  /** Returns the facts about the update, and discards the attempt of any other version. Call this before each step. */
   async observe(assignment: Assignment): Promise<UpdateFacts> {
     const { version } = assignment;
     this.#volumes = await this.#parts.volumes.featureFor(assignment);
@@ -123,7 +134,10 @@ export class Update {
     };
   }
 
-  /** Open connections may finish while the earlier version stops. */
+  /**
+   * Begins an update: measures the running version, and makes new connections wait. Open connections may finish while
+   * the earlier version stops.
+   */
   async begin(assignment: Assignment, running: ProcessState | undefined): Promise<void> {
     this.#attempt = this.#attemptOf(assignment);
     if (running !== undefined) await this.#attempt?.baseline.measure(running, running.version === this.#lastHealthy());
@@ -156,7 +170,7 @@ export class Update {
     return undefined;
   }
 
-  /** Call just before the version starts. */
+  /** Starts the trial. Call this just before the new version starts. */
   beginTrial(): void {
     if (this.#passed?.isUndone === true) this.#passed = undefined;
     const attempt = this.#attempt;
@@ -171,7 +185,10 @@ export class Update {
     this.beginTrial();
   }
 
-  /** Without a version, that on trial. */
+  /**
+   * Commits the data of a version that is on trial, by default whichever is. Returns what to wait for if that is not
+   * possible now.
+   */
   async commitData(version?: string): Promise<Wait | undefined> {
     const { onTrial } = this.#versions();
     return onTrial === undefined ? undefined : waitOf(this.#volumes?.commitUpdate(this.#set, version ?? onTrial));
@@ -187,7 +204,10 @@ export class Update {
     return wait ?? RETURNING;
   }
 
-  /** Call if the volumes could not be prepared. The earlier version is down, so the update does not wait for long. */
+  /**
+   * Records that the volumes could not be prepared. The earlier version is down, so the update is abandoned after a few
+   * such calls.
+   */
   onBlocked(reason: string): void {
     this.#passed = undefined;
     const attempt = this.#attempt;
@@ -197,7 +217,10 @@ export class Update {
       attempt.rejection = { detail: `${INTERRUPTED_UPDATE}: ${reason}`, isInterrupted: true };
   }
 
-  /** Call in each round of a trial. Returns the verdict once the version is committed, and clients reach it. */
+  /**
+   * Judges the trial; call this in each of its rounds. Returns the verdict once the version is committed and clients
+   * reach it, and undefined otherwise.
+   */
   async judge(running: ProcessState, failure: string | null): Promise<Verdict | undefined> {
     const attempt = this.#attempt;
     assert(attempt?.trial !== undefined, 'only a trial is judged');
@@ -230,7 +253,10 @@ export class Update {
     return failure === null ? verdict : { state: 'overdue', detail: failure };
   }
 
-  /** Call before another version stops. If that has failed after its trial but has received nothing, its data returns too. */
+  /**
+   * Arranges to restore the earlier data if a version failed after its trial without receiving any traffic. Call this
+   * before that version is stopped.
+   */
   async undoIfUnused({ version }: Assignment): Promise<void> {
     const passed = this.#passed;
     if (passed === undefined || version === passed.assignment.version) return;
@@ -243,14 +269,14 @@ export class Update {
     if (await this.#hold.isUnused(this.#name)) this.#passed = { ...passed, isUndone: true };
   }
 
-  /** Whether a rollback or a restart could interrupt a migration of data that cannot return. */
+  /** Whether a rollback or a restart could interrupt a migration of data that cannot be restored. */
   mayBeMigrating({ version, spec }: Assignment, running: ProcessState): boolean {
     const last = this.#lastHealthy() ?? version;
     const earlier = last === version ? undefined : this.#parts.records.placementOf(this.#name).versions[last];
     return earlier !== undefined && !canRestore(spec, true) && new Trial(spec, earlier, 0).mayBeMigrating(running);
   }
 
-  /** How a version whose trial was overdue still responds worse than the earlier one, or null. */
+  /** Returns how a version whose trial was overdue still responds worse than the earlier version, or null. */
   async regressionOf({ version, spec }: Assignment, running: ProcessState): Promise<string | null> {
     if (this.#overdue?.assignment.version !== version) return null;
     const shortfalls = await this.#overdue.baseline.compare(spec, running);
@@ -259,14 +285,17 @@ export class Update {
     return regression?.detail ?? null;
   }
 
-  /** A migration can keep the node too busy to inspect it. That must not stop one whose data cannot return. */
+  /**
+   * Handles an error during a trial, which normally rejects the version. A trial whose data cannot be restored
+   * continues, because a migration can keep the node too busy to inspect it.
+   */
   onTrialError(detail: string): void {
     const error = { detail, isInterrupted: false };
     if (this.#attempt?.trial?.canRestore === false) Object.assign(this.#attempt, { error, detail });
     else this.reject(error);
   }
 
-  /** Ends the trial, by default because its containers are gone. */
+  /** Ends the trial as failed, by default because its containers are gone. */
   reject({ detail, isInterrupted }: Rejection = this.#attempt?.error ?? STOPPED): void {
     const attempt = this.#attempt;
     assert(attempt?.trial !== undefined, 'only a trial is rejected');
@@ -276,14 +305,17 @@ export class Update {
     attempt.rejection = { detail: keepsData ? `${detail}; its data was not restored${why}` : detail, isInterrupted };
   }
 
-  /** Call when a version that is not on trial is ready, or has failed. */
+  /** Lets waiting connections through. Call this when a version that is not on trial is ready, or has failed. */
   async admitClients(state: ReplicaStatus['state']): Promise<void> {
     if (this.#attempt !== undefined || this.#versions().onTrial !== undefined) return;
     this.#isSettling = state === 'starting' && (this.#isSettling || this.#hold.isActive(this.#name));
     await this.#hold.release(this.#name);
   }
 
-  /** Call when the replica has stopped. If the undo fails, the next start repeats it. */
+  /**
+   * Ends the update, and undoes data that is on trial. Call this when the replica has stopped. If the undo fails, the
+   * next start repeats it.
+   */
   async end(): Promise<void> {
     this.#passed = undefined;
     this.#attempt = undefined;
@@ -291,7 +323,10 @@ export class Update {
     await waitOf(this.#volumes?.undoUpdate(this.#set));
   }
 
-  /** Does nothing outside an update that can be undone. Only a node on which no hold succeeds updates without one. */
+  /**
+   * Makes clients' connections wait, during an update that can be undone. The update proceeds without this only on a
+   * node where it has never succeeded.
+   */
   async holdClients(connections: Hold['connections']): Promise<void> {
     const attempt = this.#attempt;
     if (attempt === undefined || attempt.holdFailure !== undefined) return;
@@ -299,7 +334,7 @@ export class Update {
       await this.#applyHold(holdOf(attempt, connections));
       attempt.hasHeld = true;
     } catch (error) {
-      // The rules from before the start still apply, and the next round tries again.
+      // The firewall rules from before the start still apply, and the next round tries again.
       if (attempt.trial !== undefined) return;
       if (attempt.hasHeld === true) throw error;
       attempt.holdFailure = messageOf(error);
@@ -317,7 +352,7 @@ export class Update {
     }
   }
 
-  /** The snapshot on which this version starts instead of the present data. */
+  /** Returns the snapshot on which this version starts instead of the present data, if any. */
   restoreOf({ name, version }: Assignment): string | undefined {
     if (this.#passed?.isUndone === true && versionOf(this.#passed.earlier) === version) return this.#passed.snapshot;
     const wanted = this.#parts.records.definitions.local.get(name)?.value;
@@ -334,7 +369,7 @@ export class Update {
     return this.#parts.platform.clock.wall() - mark.at < stageMs ? mark.snapshot : undefined;
   }
 
-  /** Each node of a global service has its own. */
+  /** Returns the last healthy version. Each node of a global service has its own. */
   #lastHealthy(): string | undefined {
     const { records } = this.#parts;
     if (!records.isGlobal(this.#name)) return records.placementOf(this.#name).proven[0];
@@ -373,7 +408,10 @@ function canRestore(spec: ServiceSpec, hasSnapshot: boolean): boolean {
   return restoresVolumes && writtenPathsOf(spec).length === 0;
 }
 
-/** A global service has its own rule for its data. */
+/**
+ * Whether all of the service's input passes the firewall's traffic counter. False for a global service, which has its
+ * own rule for its data.
+ */
 function hasOnlyCountedInput(spec: ServiceSpec): boolean {
   const containers = Object.values(effectiveContainers(spec));
   const readsDevices = containers.some(({ devices = [], privileged = false }) => privileged || devices.length > 0);
@@ -385,7 +423,10 @@ function holdOf({ earlier, assignment: { spec } }: Attempt, connections: Hold['c
   return { connections, published, usesHostNetwork: [earlier, spec].some(usesHostNetwork), probedPort: spec.port };
 }
 
-/** A missing quorum or a busy volume says nothing about the version. */
+/**
+ * Awaits a change of the volumes, and converts a `Fault` to a `Wait`. A missing quorum or a busy volume is no fault of
+ * the version.
+ */
 async function waitOf(work: Promise<void> | undefined): Promise<Wait | undefined> {
   try {
     await work;

@@ -1,6 +1,7 @@
 /**
- * Which version of its own app a node runs. That is the assigned one, except while its images are on their way, and
- * after it has failed out of the leader's reach (docs/internals/updates.md#without-the-mesh).
+ * Chooses the version that a node runs of an app that cannot move off it. That is the assigned version, except while
+ * its images are downloading, and after it has failed while the leader is unreachable
+ * (docs/internals/updates.md#without-the-mesh).
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
@@ -20,9 +21,9 @@ import type { Assignment, PlacedReplica } from '../records/records.ts';
 /** An update that the node has undone by itself. It is saved, so that a reboot does not start the failed version. */
 export const fallback = z.object({
   version: z.string(),
-  /** False while the version is tried again. */
+  /** True while the node runs the earlier version, and false while `version` is tried again. */
   isActive: z.boolean(),
-  /** How often a restart of the node has ended its trial. */
+  /** How often a restart of the node has ended the trial of `version`. */
   interruptions: z.int(),
 });
 type Fallback = z.infer<typeof fallback>;
@@ -30,11 +31,11 @@ type Fallback = z.infer<typeof fallback>;
 interface Download {
   readonly version: string;
   isDone: boolean;
-  /** Its progress, or why it waits. */
+  /** The download's progress, or why it waits. */
   detail?: string;
 }
 
-/** A wrong architecture and a full disk. Waiting mends neither. */
+/** The error codes for a wrong architecture and for a full disk. Retrying fixes neither. */
 const LASTING_FAULTS: readonly string[] = [ERROR_CODE.imageForAnotherArchitecture, ERROR_CODE.noSpaceForImage];
 
 const needsOf = (spec: ServiceSpec): unknown => [imagesOf(spec), bundlesOf(spec), Object.keys(spec.volumes ?? {})];
@@ -45,9 +46,12 @@ export class VersionChoice {
   readonly #name: string;
   readonly #onChange: () => void;
   #download: Download | undefined;
-  /** The assigned version, while another one is chosen. */
+  /** The assigned version, while another version is chosen. */
   #deferred: string | undefined;
-  /** Monotonic. Infinity while a read is under way. */
+  /**
+   * The monotonic time from which the store may be read again to test the connection. Infinity while a read is under
+   * way.
+   */
   #nextReadAt = 0;
   #readDelayMs: number = LIMITS.scheduleMs;
 
@@ -58,7 +62,7 @@ export class VersionChoice {
     this.#onChange = onChange;
   }
 
-  /** Call in every round, with what the replica has now. */
+  /** Returns the version to run. Call this in every round, with the replica's current assignment and status. */
   choose(assigned: Assignment, current: Assignment, status: ReplicaStatus): Assignment {
     const { version } = assigned;
     if (this.fallback?.version !== version) this.fallback = undefined;
@@ -72,14 +76,17 @@ export class VersionChoice {
     return chosen;
   }
 
-  /** Call when it is no longer assigned, or no longer this node's own. */
+  /** Resets the choice. Call this when the app is no longer assigned to this node, or no longer tied to it. */
   end(): void {
     this.fallback = undefined;
     this.#download = undefined;
     this.#deferred = undefined;
   }
 
-  /** What the leader learns. Neither a lost link nor a restart of the node counts against the assigned version. */
+  /**
+   * Returns the status to report to the leader. Neither a lost link nor a restart of the node counts against the
+   * assigned version.
+   */
   report(status: ReplicaStatus): ReplicaStatus {
     const version = this.#deferred;
     if (version === undefined) return status;
@@ -90,7 +97,7 @@ export class VersionChoice {
     return { version, state: 'starting', restarts: 0, detail, ...running };
   }
 
-  /** This node's entry in the placement, as the leader would write it if it knew of the fallback. */
+  /** Returns this node's entry in the placement, as the leader would write it after learning of the fallback. */
   placed(): PlacedReplica | undefined {
     const own = this.#stored();
     if (own?.earlier === undefined || this.fallback?.isActive !== true || this.fallback.version !== own.version)
@@ -111,7 +118,10 @@ export class VersionChoice {
     } else this.#changeIf('cut-off', { version, isActive: true, interruptions });
   }
 
-  /** The failure detector takes up to a minute, so a read decides. */
+  /**
+   * Sets the fallback to `next` if the connection to the mesh is in the state `wanted`. A read of the store tests that,
+   * because the failure detector takes up to a minute.
+   */
   #changeIf(wanted: 'connected' | 'cut-off', next: Fallback): void {
     const { store, clock } = this.#parts.platform;
     if (clock.mono() < this.#nextReadAt) return;
@@ -129,7 +139,10 @@ export class VersionChoice {
     );
   }
 
-  /** Starts the download. A version that may no longer run does not stay for it. */
+  /**
+   * Whether the node can switch to the assigned version, starting its download if needed. A current version that may no
+   * longer run does not wait for the download.
+   */
   #hasAllFor(assigned: Assignment, current: Assignment): boolean {
     if (isDeepStrictEqual(needsOf(assigned.spec), needsOf(current.spec)) || !this.#mayRun(current)) return true;
     if (this.#download === undefined) {
@@ -139,7 +152,10 @@ export class VersionChoice {
     return this.#download.isDone;
   }
 
-  /** The replica meets a lasting error again when it starts, and reports it. */
+  /**
+   * Retries the download until it succeeds or meets a lasting error. The replica meets such an error again when it
+   * starts, and reports it.
+   */
   async #fetchUntilDone(assigned: Assignment, download: Download): Promise<void> {
     const { clock, signal } = this.#parts.platform;
     let delayMs: number = LIMITS.startingCheckMs;
@@ -157,7 +173,10 @@ export class VersionChoice {
     }
   }
 
-  /** Returns what it still waits for. */
+  /**
+   * Fetches a version's images and files, and reserves its volumes. Returns what is still awaited, or undefined when
+   * done.
+   */
   async #fetch(assigned: Assignment, download: Download): Promise<string | undefined> {
     const { platform, volumes } = this.#parts;
     if (assigned.spec.containers !== undefined) {
@@ -191,7 +210,10 @@ export class VersionChoice {
   }
 }
 
-/** A version that has outlasted its probation has no `earlyFailures`, and stays. */
+/**
+ * Whether the version was rejected or keeps failing. A version that has outlasted its probation has no `earlyFailures`,
+ * and does not count as failed.
+ */
 function hasFailed({ isRejected, failures = 0, earlyFailures }: ReplicaStatus): boolean {
   const keepsFailing = earlyFailures !== undefined && Math.max(failures, earlyFailures) >= LIMITS.crashLoopFailures;
   return isRejected === true || keepsFailing;

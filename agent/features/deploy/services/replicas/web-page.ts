@@ -1,4 +1,4 @@
-/** Finds the port of an app that serves its web page, by asking its containers. */
+/** Finds the port of an app that serves its web page, by probing its containers. */
 import { HTTP_PORT, HTTPS_PORT } from '#agent/features/deploy/ingress/public/publication.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import type { ProcessState, Workloads } from '#agent/platform/workloads/workloads.ts';
@@ -7,7 +7,7 @@ import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import type { ServiceSpec } from '../public/spec.ts';
 import { type HttpTarget, targetAt } from '../cluster/serving.ts';
 
-/** What forward proxies, WebSocket servers and the like respond to `GET /`. */
+/** The HTTP status codes with which forward proxies, WebSocket servers and the like respond to `GET /`. */
 const NO_PAGE = [400, 405, 407, 426, 501];
 
 export interface Page extends HttpTarget {
@@ -16,12 +16,15 @@ export interface Page extends HttpTarget {
   readonly rejectsForwardedFor: boolean;
 }
 
-/** The ports in the host's network have no order that says which is the main one. */
+/**
+ * Whether a response looks like the app's web page. A 404 does not count in the host's network, where no order of ports
+ * identifies the main port.
+ */
 export const isPage = ({ status, container }: Page): boolean =>
   !NO_PAGE.includes(status) && (status !== 404 || container !== undefined);
 
 export class PageFinder {
-  /** The last one that `refresh` has found. */
+  /** The last page that `refresh` has found. */
   page: Page | undefined;
   readonly #workloads: Workloads;
   readonly #service: string;
@@ -32,7 +35,7 @@ export class PageFinder {
     this.#service = service;
   }
 
-  /** Asks when the containers change, and at growing intervals while a better port may still open. */
+  /** Searches for the page when the containers change, and at growing intervals while a better port may still open. */
   async refresh(spec: ServiceSpec, { version, pid, containers, notListening }: ProcessState): Promise<void> {
     if (spec.publish === undefined || containers === undefined) return;
     const now = systemClock.mono();
@@ -48,9 +51,9 @@ export class PageFinder {
     this.#search.nextAt = isFinal ? Infinity : now + (now - this.#search.since) / 2 + LIMITS.restartMs;
   }
 
-  /** In the order of preference. */
+  /** Returns the ports that may serve the page, in order of preference. */
   async targetsOf(spec: ServiceSpec): Promise<readonly HttpTarget[]> {
-    // A failure is no fault of the app, and the next search asks again.
+    // A failure is no fault of the app, and the next search tries again.
     const open = mayHavePageOnHost(spec)
       ? await this.#workloads.containers.hostPorts(this.#service).catch(() => [])
       : [];
@@ -59,7 +62,7 @@ export class PageFinder {
     return [...httpPortsOf(spec), ...ofHost].slice(0, LIMITS.pagePortsMax).map((port) => targetAt(spec, port));
   }
 
-  /** The first target with a page, or else the first that speaks HTTP. */
+  /** Returns the response of the first target that has a page, or else of the first target that speaks HTTP. */
   async find(
     spec: ServiceSpec,
     targets: readonly HttpTarget[],
@@ -74,7 +77,7 @@ export class PageFinder {
     return fallback;
   }
 
-  /** At the container's own address, which the hold on clients leaves open. */
+  /** Requests `/` at the container's own address, which stays reachable while clients' connections wait. */
   async #request({ publish }: ServiceSpec, target: HttpTarget, timeoutMs: number): Promise<Page | undefined> {
     const { containers, services } = this.#workloads;
     const { container, innerPort: port } = target;

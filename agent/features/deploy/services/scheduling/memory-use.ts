@@ -3,10 +3,10 @@ import type { ReplicaStatus } from '../public/schemas.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 
 export class MemoryUse {
-  /** By service, since when it has used clearly less than is recorded, and its peak in that time. */
+  /** For each service that uses clearly less memory than is recorded: since when, and its peak in that time. */
   readonly #lows = new Map<string, { readonly since: number; readonly peakBytes: number }>();
 
-  /** Undefined if the record should stay as it is. */
+  /** Returns the memory use to record for a service, or undefined if the record should stay as it is. */
   toRecord(
     name: string,
     recordedBytes: number | undefined,

@@ -1,4 +1,7 @@
-/** Pins or stops a global service on one node. The placement holds that, so it outlasts updates and ends with the service. */
+/**
+ * Pins or stops a global service on one node. The placement stores that setting, so it survives updates and ends with
+ * the service.
+ */
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract/contract.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -11,7 +14,7 @@ import { KEYS, type Placement, putPlacement, UNPLACED } from '../records/records
 
 type Request = ParsedInputOf<Api['services.set-on-node']>;
 
-/** The scheduler writes the same key. */
+/** The most attempts to write the placement, which the scheduler also writes. */
 const TRIES_MAX = 5;
 
 export async function setOnNode(

@@ -1,4 +1,7 @@
-/** One step for a global service, whose replicas never move. Pure; docs/internals/services.md explains the rules. */
+/**
+ * One scheduling step for a global service, whose replicas never move. Pure; docs/internals/services.md explains the
+ * rules.
+ */
 import {
   isConvincing,
   isHealthyFor,
@@ -13,26 +16,26 @@ import {
 import type { Policy } from '../public/versions.ts';
 import { hasFailedOn, type PlacedReplica } from '../records/records.ts';
 
-/** A placement holds one reason for each node. */
+/** The longest stored reason for a failure. It is short because a placement holds one reason for each node. */
 const REASON_CHARACTERS_MAX = 200;
 
 type Replica = ObservedReplica & PlacedReplica;
 
-/** By node, its version. */
+/** The version to which each node is pinned, by node. */
 type Pins = Readonly<Record<string, string>>;
 
 export interface GlobalSituation extends Situation {
   readonly policy: Policy;
   readonly attempt: number;
-  /** In the order in which they are updated. */
+  /** The replicas, in the order in which they are updated. */
   readonly replicas: readonly Replica[];
   readonly pinned?: Pins | undefined;
   readonly stoppedOn?: readonly string[] | undefined;
-  /** Whether the owner expects the node to be out of reach at times. */
+  /** Whether the owner expects the node to be offline at times. */
   mayBeAway?(node: string): boolean;
-  /** Whether that version is meant for the node. */
+  /** Whether the version's `on` and `needs` select the node. */
   matches(node: string, version: string): boolean;
-  /** Whether that version is still known and approved. */
+  /** Whether the version's definition is still stored and approved. */
   mayRun(version: string): boolean;
 }
 
@@ -61,7 +64,7 @@ export function planGlobal(situation: GlobalSituation): GlobalPlan {
 
 class Step {
   readonly #situation: GlobalSituation;
-  /** A pin ends with the approval of its version. */
+  /** The pinned version of each node. A pin ends when the approval of its version ends. */
   readonly #pins: ReadonlyMap<string, string>;
   #replicas: readonly Replica[];
   #proven: readonly string[];
@@ -84,7 +87,10 @@ class Step {
     return this.#failed.includes(version) ? (this.#proven[0] ?? version) : version;
   }
 
-  /** The mark outlasts an absence of the node, and the start of a container whose device has returned. */
+  /**
+   * Marks the replicas that could not try every changed container. The mark survives an absence of the node, and the
+   * start of a container whose device has returned.
+   */
   markPartlyTried(): void {
     const { version, policy } = this.#situation;
     const isOnTrial = this.#target === version && (this.#proven[0] ?? version) !== version;
@@ -109,7 +115,10 @@ class Step {
     });
   }
 
-  /** A failure stops a rollout, and ends the rest of its stage. A proven version fails only once no node runs it. */
+  /**
+   * Marks the wanted version as failed if too many replicas failed, which stops its rollout and undoes the rest of its
+   * stage. A proven version fails only once no node runs it.
+   */
   judgeVersion(): void {
     const { version, attempt, policy } = this.#situation;
     const { updateFailureAction, updateMaxFailureRatio = 0 } = policy;
@@ -128,13 +137,16 @@ class Step {
     });
   }
 
-  /** A version that is meant for fewer nodes stops the others only once it is proven. */
+  /**
+   * Removes the replicas on nodes that no longer match. A version that selects fewer nodes stops the other nodes only
+   * once it is proven.
+   */
   removeUnmatched(): void {
     const versions = [this.#target, ...this.#proven.slice(0, 1)];
     this.#replicas = this.#replicas.filter(({ node }) => versions.some((each) => this.#situation.matches(node, each)));
   }
 
-  /** Only a version that may replace a good one goes out in stages. */
+  /** Updates the replicas that are due. Only a version that would replace a proven version is rolled out in stages. */
   roll(): void {
     const { version: wanted, attempt, policy } = this.#situation;
     const target = this.#target;
@@ -156,7 +168,7 @@ class Step {
       proving.length > 0 ? isUp(replica) : outdated.includes(replica);
     if (!hasPassed && !first.some(isAvailable) && !this.#canDoWithout(proving, outdated)) this.#awaited = first;
     if (this.#awaited.length > 0) return;
-    // A replica that fails anyway says nothing about the version, so it follows once that is proven.
+    // A replica that is already failing cannot test the version, so it is updated once that is proven.
     const telling = outdated.filter(
       ({ condition, isCanary }) => isCanary === true || !['failing', 'looping'].includes(condition),
     );
@@ -173,7 +185,10 @@ class Step {
       this.#proven = withFirst(target, this.#proven);
   }
 
-  /** A new node starts with the last good version, unless no node could prove a newer one. */
+  /**
+   * Adds replicas on matching nodes. A new node starts with the last proven version, unless no other node could prove a
+   * newer version.
+   */
   addMatching(): void {
     const [good] = this.#proven;
     if (this.#situation.count === 0) return;
@@ -212,7 +227,10 @@ class Step {
     return this.#situation.count > 0 && this.#situation.stoppedOn?.includes(node) !== true;
   }
 
-  /** Other nodes replace a first stage that has left as expected. That happens once, because the version may cut nodes off. */
+  /**
+   * Whether other nodes may replace a first stage that has gone offline as expected. That is allowed only once, because
+   * the version may be cutting nodes off.
+   */
   #canDoWithout(updated: readonly Replica[], outdated: readonly Replica[]): boolean {
     const { canary, updateParallelism = 1 } = this.#situation.policy;
     const areExpected = updated.every(({ node }) => this.#situation.mayBeAway?.(node) === true);
@@ -248,7 +266,10 @@ class Step {
     });
   }
 
-  /** Without a reason, it has failed on another node. A node that was only interrupted tries a proven version again. */
+  /**
+   * Returns the replica after undoing its update. An undefined `reason` means that the version failed on another node.
+   * A node that was only interrupted tries a proven version again.
+   */
   #undone(replica: Replica, reason: string | undefined): Replica {
     const { node, version, earlier, isMonitored = false, rejection } = replica;
     const isExcused = reason === undefined || (rejection?.isInterrupted === true && this.#proven[0] === version);

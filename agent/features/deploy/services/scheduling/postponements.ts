@@ -1,4 +1,7 @@
-/** Asks a node before the leader updates or moves its replica, so that a node with a hold keeps no other waiting. */
+/**
+ * Checks a node's holds before the leader updates or moves its replica, so that a node with a hold keeps no other node
+ * waiting.
+ */
 import { interruptionByMove } from '#agent/features/cluster/holds/public/interruptions.ts';
 import type { Interruption } from '#agent/features/cluster/holds/public/schemas.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -10,16 +13,17 @@ import type { PlacedReplica, Placement } from '../records/records.ts';
 
 interface Postponed {
   readonly interruption: Interruption;
-  /** Monotonic time at which the node is asked again. */
+  /** The monotonic time at which the node's holds are checked again. */
   readonly dueAt: number;
 }
 
-/** By node, whether it has postponed the change of its replica. */
+/** Whether each node has postponed the change of its replica, by node. */
 export type Verdicts = Map<string, boolean>;
 
 /**
- * A node may find a hold only after it was given an update, as when the download took long. The replica then returns to
- * the version that still runs, and leaves its stage to another node. A pin and the undo of a failed version stay.
+ * Returns the replica reassigned to the version that still runs, if its node found a hold only after it was given an
+ * update, as when the download took long. That frees its stage for another node. A pin and the undo of a failed version
+ * are not reverted.
  */
 export function withoutPostponedUpdate(
   replica: PlacedReplica,
@@ -37,7 +41,7 @@ const isMove = (name: string, { what }: Interruption): boolean => what === inter
 
 export class Postponements {
   readonly #parts: Parts;
-  /** By service and node. */
+  /** The postponed changes, by service and then by node. */
   readonly #known = new Map<string, Map<string, Postponed>>();
   /** By service and node, the monotonic time until which the node's permission for a move counts. */
   readonly #movableUntil = new Map<string, Map<string, number>>();
@@ -47,8 +51,8 @@ export class Postponements {
   }
 
   /**
-   * Adds the responses of these nodes to `verdicts`. The nodes that postponed earlier are asked together with them,
-   * because the planner would otherwise find them one stage at a time.
+   * Checks the holds of the nodes in `wanted`, and adds the results to `verdicts`. The nodes that postponed earlier are
+   * checked together with them, because the planner would otherwise find them one stage at a time.
    */
   async ask(name: string, wanted: ReadonlyMap<string, Interruption>, verdicts: Verdicts): Promise<void> {
     const known = this.#known.get(name) ?? new Map<string, Postponed>();
@@ -58,13 +62,16 @@ export class Postponements {
     const responses = requests.map(([node, interruption]) => this.#refresh(name, known, node, interruption));
     await Promise.race([Promise.all(responses), systemClock.sleep(LIMITS.responseMsMax, { ref: false })]);
     for (const [node, interruption] of requests) {
-      // Without a response an update goes ahead, because the node checks its holds again. For a move it does not check.
+      // Without a response an update goes ahead, because the node checks its holds again. A move waits, because the
+      // node does not.
       const lacksPermission = isMove(name, interruption) && !this.#mayMove(name, node);
       verdicts.set(node, known.has(node) || lacksPermission);
     }
   }
 
-  /** Call when the service has no change that a node could postpone. */
+  /**
+   * Discards what is known about a service's postponements. Call this when it has no change that a node could postpone.
+   */
   forget(name: string): void {
     this.#known.delete(name);
     this.#movableUntil.delete(name);
@@ -86,7 +93,7 @@ export class Postponements {
       .then((holds) => holds.check(node, interruption))
       .catch(() => undefined);
     if (postponement === null && isMove(name, interruption)) {
-      // A response that comes too late for this round must last until the end of the next one.
+      // A response that comes too late for this round must stay valid until the end of the next round.
       const until = systemClock.mono() + LIMITS.scheduleMs + 2 * LIMITS.responseMsMax;
       this.#movableUntil.set(name, new Map(this.#movableUntil.get(name)).set(node, until));
     }

@@ -37,10 +37,10 @@ import { nextArrival } from '../placement/arrival.ts';
 
 const REASON_CHARACTERS_MAX = 500;
 
-/** The nodes that were asked. Undefined for one that did not respond. */
+/** The report of each node that was queried. Undefined for a node that did not respond. */
 type Responses = ReadonlyMap<string, NodeReport | undefined>;
 
-/** What a decision must know before it can be written. */
+/** The nodes that must be queried before a decision can be written. */
 interface Unasked {
   /** The nodes that would get a replica, and have not reported yet. */
   readonly hosts?: readonly string[];
@@ -53,14 +53,17 @@ export class Scheduler {
   readonly #registry: Registry;
   readonly #postponements: Postponements;
   readonly #memory = new MemoryUse();
-  /** A decision must see the ports and the memory that the one before it has taken. */
+  /** Serializes decisions, because each must see the ports and the memory that the previous decision has taken. */
   readonly #decisions = new Semaphore(1);
   /** The services that ran as defined under these layouts, and needed no step. */
   readonly #settled = new WeakMap<Placed, Set<string>>();
   /** When each node was last seen online. */
   readonly #seenAt = new Map<string, number>();
   readonly #startedAt = systemClock.mono();
-  /** When this node last reached too few voters. After an outage of the network, the others return one by one. */
+  /**
+   * The monotonic time at which this node last reached too few voters. After a network outage, the other nodes return
+   * one by one.
+   */
   #cutOffAt = -Infinity;
 
   constructor(parts: Parts, registry: Registry) {
@@ -69,7 +72,10 @@ export class Scheduler {
     this.#postponements = new Postponements(parts);
   }
 
-  /** Neither one service's error nor its silent node keeps the others from being scheduled. */
+  /**
+   * Schedules all services once, if this node is the leader. Neither an error nor an unresponsive node of one service
+   * keeps the other services from being scheduled.
+   */
   async round(): Promise<void> {
     const { platform, records, nodes, volumes, layouts, permissions } = this.#parts;
     if (records.all().length === 0) return;
@@ -123,7 +129,10 @@ export class Scheduler {
     if (isSteady && !isPostponed) settled.add(name);
   }
 
-  /** Writes nothing if a node must be asked first, and returns those nodes. */
+  /**
+   * Plans a service's placement and writes it. If some nodes must be queried first, writes nothing and returns those
+   * nodes.
+   */
   async #assign(entry: Entry<Definition>, responses: Responses, verdicts: Verdicts): Promise<Unasked> {
     const { records, permissions, layouts, volumes } = this.#parts;
     const { key: name } = entry;
@@ -193,7 +202,7 @@ export class Scheduler {
     return {};
   }
 
-  /** By node, the changes in the plan that would not happen if every replica were postponed. */
+  /** Returns, by node, the changes in the plan that would not happen if every replica were postponed. */
   #interruptionsBy<Replica extends ObservedReplica>(
     name: string,
     planned: GlobalPlan,
@@ -222,7 +231,7 @@ export class Scheduler {
     known: ReadonlyMap<string, Assignment>,
   ): GlobalPlan {
     const { nodes, permissions } = this.#parts;
-    // As for settings, the nodes that the mesh depends on go last.
+    // The voters and the leader are updated last, as in a rollout of settings.
     const rank = ({ node }: ObservedReplica): number =>
       Number(nodes.find(node)?.voter) + Number(nodes.find(node)?.leader);
     return planGlobal({

@@ -19,7 +19,10 @@ import { hasVolumes } from '../data/volume-link.ts';
 
 type Caller = Pick<ApiContext, 'principal' | 'signal'>;
 
-/** For a client that has not signed an operation itself. The moves go on if it leaves. */
+/**
+ * Plans and runs a spread for a client that has not signed an operation itself, and yields each move. The moves
+ * continue if the client disconnects.
+ */
 export async function* spreadApps(
   parts: Parts,
   dryRun: boolean,
@@ -47,7 +50,7 @@ export async function* spreadApps(
   }
 }
 
-/** Only healthy apps move, and only to nodes that accept them. */
+/** Plans the moves of a spread. Only healthy apps move, and only to nodes that accept them. */
 async function planMoves(parts: Parts): Promise<readonly Move[]> {
   await parts.volumes.connect();
   const views = await listServices(parts, undefined);
@@ -62,14 +65,14 @@ async function planMoves(parts: Parts): Promise<readonly Move[]> {
   return spread({ hosts, apps: await Promise.all(apps.map(restrict)) });
 }
 
-/** It can be repeated. */
+/** Carries out one planned move, and waits until the app is healthy. Safe to repeat. */
 export async function moveApp(parts: Parts, move: PlannedMove, { principal, signal }: Caller): Promise<void> {
   const { platform, records, permissions } = parts;
   const { name, to, toId } = move;
   await records.definitions.get(name);
   const { spec } = records.find(name).value;
   const version = versionOf(spec);
-  // The operation's input may be a member's own.
+  // Check the rights again, because a member may have written the operation's input itself.
   platform.policy.check(principal, [permissions.touchOf(name, 'move it')]);
   if (hasVolumes(spec)) await platform.as(principal).api.call('volumes.move', { volume: name, to: toId }, { signal });
   else {
@@ -85,7 +88,10 @@ export async function moveApp(parts: Parts, move: PlannedMove, { principal, sign
     });
 }
 
-/** The scheduler leaves a replica on any node that can run it. */
+/**
+ * Moves a replica without volumes by editing its placement. The scheduler then leaves it there, as on any node that can
+ * run it.
+ */
 async function reassign({ platform, records }: Parts, { name, from, fromId, toId }: PlannedMove): Promise<void> {
   const stored = await records.placements.get(name);
   const hosts = stored?.value.replicas.map(({ node }) => node) ?? [];

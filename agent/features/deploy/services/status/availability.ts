@@ -9,7 +9,7 @@ import { isSelected, type Reports } from '../cluster/nodes.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 
-/** Nodes that are asked whether they would take a service. */
+/** The most nodes that are queried about whether they would take over a service. */
 const ASKED_MAX = 4;
 const LACKS: Readonly<Record<Shortfall['lacks'], string>> = {
   node: 'no other node can run it together with the other apps',
@@ -58,7 +58,10 @@ async function shortfallsOf({ layouts, nodes }: Parts, reports: Reports): Promis
   return shortfalls(cluster, (node, app) => responses.get(node)?.lacksImagesOf?.includes(app) === true);
 }
 
-/** Two voters both count as online while only the host connects them. */
+/**
+ * Whether a quorum of voters can reach each other without `host`. Being online is not enough: two voters both count as
+ * online while only `host` connects them.
+ */
 function hasQuorumWithout({ platform }: Parts, host: string, checks: ReadonlyMap<string, Check>): boolean {
   const voters = platform.members.online().filter(({ voter, aid }) => voter && aid !== host);
   const reaches = (from: NodeView, to: NodeView): boolean => {
@@ -82,7 +85,7 @@ async function describe(
   };
   const [host, second] = (await Promise.all(records.placementOf(service).replicas.map(isHealthyOn))).flat();
   if (host === undefined) return unhealthy(service);
-  // No node stands in for another, whose data is its own.
+  // No node can replace another, because each has its own data.
   if (spec.mode === 'global') return { service, survives: [], text: 'runs on each of its nodes without the others' };
   const why =
     second === undefined

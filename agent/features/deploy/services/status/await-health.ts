@@ -1,4 +1,4 @@
-/** Tells whether a service runs after an undo or a move. */
+/** Waits for a service to become healthy after an undo or a move. */
 import { patienceFor } from '../public/patience.ts';
 import { SERVICE_LIMITS as LIMITS } from '../public/limits.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -7,9 +7,9 @@ import type { Parts } from '../cluster/parts.ts';
 import { listServices } from './views.ts';
 
 const POLL_MS = 500;
-/** A replica's report may still be from before the change. */
+/** How long a service must be reported healthy, because a replica's report may still be from before the change. */
 const STEADY_MS = 5 * SECOND;
-/** For loading images, and for the restart delay of a replica that was failing. */
+/** Extra time for loading images, and for the restart delay of a replica that was failing. */
 const EXTRA_MS = 2 * MINUTE;
 
 /** Resolves to why this version does not run, or to null once it is healthy. */

@@ -1,4 +1,7 @@
-/** Accounts for changes of services: in the timeline, to Sentinel, and for undoing them. It keeps its own history, since a member can erase the replicated one. */
+/**
+ * Records changes of services for the timeline, for Sentinel, and for undoing them. Keeps a local history, since a
+ * member can erase the replicated history.
+ */
 import { DefinitionHistory } from '#agent/platform/definitions/definition-history.ts';
 import type { Span } from '#agent/platform/definitions/undo-points.ts';
 import type { ServiceSpec } from '../public/spec.ts';
@@ -37,7 +40,7 @@ export class Changes {
     observe();
   }
 
-  /** The replicated history, or what this node saw if that is gone. */
+  /** Returns a service's replicated history, or the changes that this node saw if that history is gone. */
   historyOf(name: string): readonly Change[] {
     const replicated = this.#records.historyOf(name);
     if (replicated.length > 0) return replicated;

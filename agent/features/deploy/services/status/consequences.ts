@@ -1,4 +1,7 @@
-/** What happens to the apps of a node that is taken out. The volumes feature adds what follows from their data. */
+/**
+ * Describes what happens to a node's apps when the node is taken out. The volumes feature adds the consequences for
+ * their data.
+ */
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { type Consequence, isPermanent, type NodeChange } from '#agent/platform/health/consequence.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
@@ -12,7 +15,7 @@ export function appConsequences(parts: Parts, node: NodeView, change: NodeChange
   if (change === 'readdress') return [];
   const others = parts.platform.members.online().filter(({ aid }) => aid !== node.aid);
   const assigned = parts.nodes.assignedTo(node.aid);
-  // After a failover, an app may wait on another node for the device that is plugged into this one.
+  // After a failover, an app may wait on another node for the device that is plugged into this node.
   const waiting = parts.records
     .all()
     .map(({ key: name, value: { spec } }) => ({ name, spec }))
@@ -52,7 +55,10 @@ function consequenceFor(parts: Parts, assignment: App, situation: Situation): Co
   return { ...app, impact: 'stops', text, facts: [fact('serving', name)] };
 }
 
-/** `free` are the online members that run no replica of the app yet. */
+/**
+ * Returns why the app cannot move off the node, or undefined if it can. `free` holds the online members that run no
+ * replica of the app yet.
+ */
 function whyNoMove(
   { platform, nodes, volumes }: Parts,
   { name, spec }: App,

@@ -8,12 +8,12 @@ import type { NodeReport } from '../public/schemas.ts';
 import { describeWithheld } from '../public/state-words.ts';
 import { withholdsFrontend } from '../cluster/serving.ts';
 
-/** For a service of which nothing runs. */
+/** Returns the problem of a service that cannot run at all without `device`. Undefined if no device is given. */
 export function missingDevice(name: string, device: string | undefined): Problem | undefined {
   return device === undefined ? undefined : unplugged(name, device);
 }
 
-/** For a service whose node is offline, while no other node has its device. */
+/** Returns the wording for a service whose node is offline while no other node has its hardware device. */
 export function outOfReach(
   name: string,
   host: string,
@@ -27,7 +27,7 @@ export function outOfReach(
   };
 }
 
-/** For a replica on this node that has started. */
+/** Returns the problems about missing and ambiguous devices of a replica that has started on this node. */
 export function deviceProblems(parts: Parts, replica: NodeReport['replicas'][number]): readonly Problem[] {
   const { name, version, withheld = [], page } = replica;
   const spec = parts.records.placementOf(name).versions[version];

@@ -13,7 +13,7 @@ export class Handover {
     this.#parts = parts;
   }
 
-  /** Call it before replicas are stopped. */
+  /** Notes which replicas are healthy while this node drains. Call this before replicas are stopped. */
   observe({ replicas }: NodeReport): void {
     if (this.#parts.platform.members.self().capabilities?.drain === undefined) this.#names.clear();
     else for (const { name, state } of replicas) if (state === 'healthy') this.#names.add(name);

@@ -1,4 +1,7 @@
-/** Reports that cost remote devices no traffic: the leader has theirs already, because it places their apps. */
+/**
+ * Gets the reports of remote devices from the leader, which has them already because it places their apps. That costs
+ * the remote devices no traffic.
+ */
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { ignoreFault } from '#core/errors/fault.ts';
 import type { Reports } from '../cluster/nodes.ts';
@@ -8,7 +11,10 @@ import type { NodeReport } from '../public/schemas.ts';
 
 type Known = Promise<readonly { readonly node: string; readonly report: NodeReport }[] | undefined>;
 
-/** Without a leader, remote devices count as unreachable. */
+/**
+ * Returns a function that fetches a node's report, from the leader if the node is a remote device. Without a leader,
+ * remote devices count as unreachable.
+ */
 export function reportsViaLeader(parts: Parts): Reports {
   const { nodes } = parts;
   const ask = nodes.reports();

@@ -5,7 +5,10 @@ import type { Parts } from '../cluster/parts.ts';
 
 const WORDS = { met: 'healthy', pending: 'starting', failed: 'degraded', unknown: 'unknown' } as const;
 
-/** Accounts for every service, because one that is starting or stopped is neither healthy nor a problem. */
+/**
+ * Returns the count of services in each state. Every state is listed, because a service that is starting or stopped is
+ * neither healthy nor a problem.
+ */
 export async function overviewOf({ platform, records }: Parts): Promise<readonly OverviewItem[]> {
   const entries = records.all();
   if (entries.length === 0) return [];

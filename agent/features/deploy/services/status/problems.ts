@@ -36,13 +36,15 @@ const adoption = (name: string): Remedy =>
 const roleFor = ({ permissions }: Parts, name: string): Remedy['role'] =>
   permissions.isProtected(name) ? 'admin-key' : 'admin';
 
-/** After an update was undone, a rollback only ends the report. */
+/**
+ * Returns the remedy that keeps the present version. After an update was undone, a rollback only clears the problem.
+ */
 const keeping = (parts: Parts, name: string): Remedy =>
   remedy('dismisses', `app rollback ${name}`, ['services.deploy', { name, target: { kind: 'rollback' } }], {
     role: roleFor(parts, name),
   });
 
-/** Why a definition is not being rolled out, and what to do. */
+/** Returns why a definition is not being rolled out and what to do about it, or null if it is not stalled. */
 export function stallOf(
   parts: Parts,
   { key: name, value: { spec, author } }: Entry<Definition>,
@@ -135,7 +137,10 @@ export class Problems {
     ];
   }
 
-  /** Each node reports this for itself, since only it knows whether it runs services at all. */
+  /**
+   * Returns the problem of a global service that cannot start on this node, or whose update waits. Each node reports
+   * this for itself, since only it knows whether it runs services at all.
+   */
   #missingHere({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
     const { platform, nodes } = this.#parts;
     const self = platform.members.self();
@@ -151,7 +156,10 @@ export class Problems {
     return [{ code: 'SERVICE_DEGRADED', severity: 'warning', subject: `${name} here`, service: name, ...words }];
   }
 
-  /** Apps do not return by themselves after a failover, because each move restarts one. */
+  /**
+   * Returns a notice if the apps are spread unevenly. Apps do not move back by themselves after a failover, because
+   * each move restarts an app.
+   */
   #uneven(): readonly Problem[] {
     const { platform, layouts } = this.#parts;
     const code = 'SERVICES_UNEVEN';
@@ -165,7 +173,10 @@ export class Problems {
     return [{ code, severity: 'notice', text, risks: ['mesh'], ...advice }];
   }
 
-  /** The volumes feature watches only replicated volumes. A lost local one shows as a replica that cannot start. */
+  /**
+   * Returns advice to restore a blocked replica's local volume, or ''. The volumes feature watches only replicated
+   * volumes, so a lost local volume shows as a replica that cannot start.
+   */
   #restoreOf({ name, isBlocked }: NodeReport['replicas'][number]): Advice | string {
     const { platform, records, volumes } = this.#parts;
     const spec = isBlocked === true ? records.definitions.local.get(name)?.value.spec : undefined;
@@ -174,7 +185,10 @@ export class Problems {
     return restore === undefined ? '' : advise` If its data is lost, ${restore}.`;
   }
 
-  /** A replica that moves because of a crash loop counts its failures anew, and looks healthy until it crashes again. */
+  /**
+   * Returns a warning for a replica that moved here because of a crash loop and is not stable yet. Its failure count
+   * was reset, so it looks healthy until it crashes again.
+   */
   #afterCrashLoop({ name, isStable }: NodeReport['replicas'][number]): readonly Problem[] {
     const { platform, records, nodes } = this.#parts;
     const { aid } = platform.members.self();
@@ -185,7 +199,9 @@ export class Problems {
     return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text, ...advise`Read ${logsOf(name)}.` }];
   }
 
-  /** A replica that its node cannot update counts as missing. */
+  /**
+   * Returns the problems of services with too few replicas. A replica that its node cannot update counts as missing.
+   */
   #degraded(entries: readonly Entry<Definition>[]): readonly Problem[] {
     const { platform, nodes } = this.#parts;
     const now = platform.clock.now().mono;

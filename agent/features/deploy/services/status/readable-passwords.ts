@@ -1,4 +1,7 @@
-/** Every member stores each app's definition, so a remote device's card reveals a password that is written in it. Pure. */
+/**
+ * Finds passwords that are written in a definition. Every member stores each definition, so a stolen remote device
+ * reveals them. Pure.
+ */
 import { passwordsIn } from '#agent/platform/config/redactor.ts';
 import type { Dependant } from '#agent/platform/authority/dependants.ts';
 import type { Problem } from '#agent/platform/feature.ts';
@@ -7,7 +10,7 @@ import type { ServiceSpec } from '../public/spec.ts';
 const PASSWORD_NAME = /(?:pass(?:word|wd|phrase)?|secret|token)$/i;
 const NO_PASSWORD = /^(?:|true|false|yes|no|[01]|\/.*)$/i;
 
-/** The names of the variables and files that seem to hold one. */
+/** Returns the names of the variables and files that seem to hold a password. */
 function placesOfPasswords({ containers = {} }: ServiceSpec): readonly string[] {
   const values = Object.values(containers).flatMap(({ environment = {}, mounts = [] }) => [
     ...Object.entries(environment),
@@ -20,7 +23,7 @@ function placesOfPasswords({ containers = {} }: ServiceSpec): readonly string[] 
   return [...new Set(places)];
 }
 
-/** For a mesh that has a remote device. */
+/** Returns a notice if a definition seems to hold a password. Call this only in a mesh that has a remote device. */
 export function readablePasswords(name: string, spec: ServiceSpec): readonly Problem[] {
   const places = placesOfPasswords(spec);
   if (places.length === 0) return [];
@@ -29,7 +32,7 @@ export function readablePasswords(name: string, spec: ServiceSpec): readonly Pro
   return [{ code: 'SERVICE_PASSWORD_READABLE', severity: 'notice', subject: name, text, next }];
 }
 
-/** For a remote device that leaves the mesh. */
+/** Returns the passwords in a definition that the owner should change when a remote device leaves the mesh. */
 export function passwordsToChange(name: string, spec: ServiceSpec): readonly Dependant[] {
   return placesOfPasswords(spec).map((place) => ({
     what: `${place} of ${name}, which the node can read`,

@@ -8,7 +8,7 @@ import type { VersionView } from '../public/schemas.ts';
 import type { Parts } from '../cluster/parts.ts';
 import { hasVolumes } from '../data/volume-link.ts';
 
-/** Oldest first. */
+/** Returns the snapshots of a service's volumes, oldest first. */
 export async function snapshotsOf(
   { platform, records, volumes }: Parts,
   name: string,
@@ -26,12 +26,12 @@ export async function snapshotsOf(
     .catch((error: unknown) => (isFault(error, ERROR_CODE.volumeNotFound) ? [] : Promise.reject(error)));
 }
 
-/** The data as that version last left it. */
+/** Returns the snapshot of the data as that version last left it. */
 export function snapshotOf(version: string, snapshots: readonly SnapshotView[]): SnapshotView | undefined {
   return snapshots.findLast(({ updates = [] }) => updates.some(({ from }) => from === version));
 }
 
-/** Oldest first, by when each was last deployed. */
+/** Returns a service's versions, ordered by when each was last deployed, oldest first. */
 export async function listVersions(parts: Parts, name: string): Promise<VersionView[]> {
   const { records } = parts;
   const current = records.find(name).value;
@@ -39,7 +39,7 @@ export async function listVersions(parts: Parts, name: string): Promise<VersionV
   const snapshots = await snapshotsOf(parts, name);
   // The history of a large definition is short, and an older agent kept none.
   const undated = [...Object.values(versions), current.spec].map((spec) => ({ spec, at: 0, author: undefined }));
-  // Taking a service over changes only its author.
+  // Adopting a service changes only its author.
   const changes = records
     .historyOf(name)
     .filter(({ spec }, index, all) => !isDeepStrictEqual(spec, all[index - 1]?.spec));

@@ -49,7 +49,7 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   const version = versionOf(spec);
   const stalled = stallOf(parts, entry)?.why ?? null;
   const { pinned, stoppedOn = [] } = records.placementOf(name);
-  // Both read the placement at once, so that a replica that is assigned meanwhile is in one of them.
+  // Both lines read the placement in the same tick, so a replica that is assigned meanwhile is in one of the two lists.
   const placed = records.placementOf(name).replicas;
   const pendingOn = await nodesAwaitingReplica(parts, name, spec, reports);
   const replicas = await Promise.all(
@@ -114,7 +114,10 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   return { ...view, state: stateOf(view) };
 }
 
-/** The node calls such a replica healthy, so that the scheduler updates and keeps it. Its owner must not read that. */
+/**
+ * Returns the fields that show a replica with withheld containers as failing. Its node reports it as healthy, so that
+ * the scheduler updates and keeps it, but the owner must not be shown that.
+ */
 function asFailingInPart({
   state,
   withheld,

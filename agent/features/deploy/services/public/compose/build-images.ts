@@ -14,7 +14,10 @@ import { refusal } from './read-source.ts';
 import type { Build } from './translation/build.ts';
 import { templateSuffixes } from '#agent/features/deploy/images/public/templates.ts';
 
-/** The paths of balena's templates, by suffix. A plain Dockerfile comes first, as in Docker. */
+/**
+ * Returns the suffix and path of each balena Dockerfile template of a build. A plain Dockerfile takes precedence, as in
+ * Docker.
+ */
 function templatesOf({ file, options }: Build): readonly (readonly [suffix: string, path: string])[] {
   const path = nativePath(file);
   if (existsSync(path)) {
@@ -34,7 +37,10 @@ function dockerfileOf(build: Build): Pick<BuildRequest, 'args' | 'dockerfile' | 
   return { args: { ...Object.fromEntries(used), ...args }, dockerfile: '', templates: Object.fromEntries(texts) };
 }
 
-/** Many published Compose files have `build` beside `image`, and come without their source. */
+/**
+ * Whether the context and the Dockerfile of a build exist. If not, warns for a service that names an `image`, and
+ * otherwise throws. Many published Compose files have `build` beside `image`, and come without their source.
+ */
 export function hasSource(build: Build, { output }: VerbContext): boolean {
   const { at, image, isNamed, context, file } = build;
   const missing = [context, file].map(nativePath).find((path) => !existsSync(path));
@@ -60,7 +66,7 @@ export function packContext(
   return packPath(folder, '.', { skips });
 }
 
-/** The images get their names only after all are built. */
+/** Builds the images on the mesh, and tags them only after all are built. */
 export async function buildImages(
   client: AgentClient,
   builds: readonly Build[],

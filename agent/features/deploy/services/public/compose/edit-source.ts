@@ -4,7 +4,7 @@ import { SourceTree } from './source-tree.ts';
 
 type Edits = Readonly<Record<string, string | null>>;
 
-/** One assignment of an environment file. A quoted value may span lines. */
+/** Matches one assignment of an environment file. A quoted value may span lines. */
 const ASSIGNMENT =
   /^[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)[^\S\n]*[=:][^\S\n]*(?:"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*')?[^\n]*\n?/gm;
 
@@ -14,7 +14,10 @@ function assignment(name: string, value: string | null): string {
   return `${name}="${value.replace(/["\\$]/g, '\\$&').replaceAll('\r', '\\r')}"\n`;
 }
 
-/** Replaces assignments in place, since later lines may refer to them, and appends the others. */
+/**
+ * Applies edits to the text of an environment file. Replaces existing assignments in place, since later lines may refer
+ * to them, and appends new variables.
+ */
 export function editDotenv(text: string, edits: Edits): string {
   const added = new Map(Object.entries(edits));
   const edited = text.replace(ASSIGNMENT, (line, name: string) => {
@@ -25,7 +28,10 @@ export function editDotenv(text: string, edits: Edits): string {
   return edited + separator + [...added].map(([name, value]) => assignment(name, value)).join('');
 }
 
-/** Null removes an entry. Variables go into the last environment file, so that an export has them. */
+/**
+ * Returns the source with these files and variables changed. Null removes an entry. Variables go into the last
+ * environment file, so that an export has them.
+ */
 export function editSource(source: AppSource, fileEdits: Edits = {}, variableEdits: Edits = {}): AppSource {
   const tree = new SourceTree(source);
   const files = new Map(Object.entries(source.files).map(([path, file]) => [tree.relative(path), file]));

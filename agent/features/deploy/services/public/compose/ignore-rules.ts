@@ -3,11 +3,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import dockerignore from '@balena/dockerignore';
 
-/** Takes a relative path. A folder does not match if an exception may apply to something inside it. */
+/**
+ * Tests whether a relative path is ignored. A folder is not ignored if an exception may apply to something inside it.
+ */
 export type PathMatcher = (path: string, isFolder: boolean) => boolean;
 
 export function matcherOf(patterns: string): PathMatcher {
-  // The library takes these characters for those of a regular expression.
+  // The library would read these characters as regular expression syntax.
   const rules = dockerignore.default({ ignorecase: false }).add(patterns.replaceAll(/(?<!\\)[(){}+|]/g, '[$&]'));
   const exceptions = Array.from(patterns.matchAll(/^\s*!\s*(?:\.?\/)?([^*?[\r\n]*)(.*\/|\*\*)?/gm));
   const mayHoldException = (path: string): boolean =>
@@ -15,7 +17,7 @@ export function matcherOf(patterns: string): PathMatcher {
   return (path, isFolder) => rules.ignores(path) && !(isFolder && mayHoldException(path));
 }
 
-/** The first of these files that exists applies. */
+/** Returns the possible paths of a build's ignore file. The first file that exists applies. */
 export const dockerignoreFiles = (context: string, dockerfile: string): readonly string[] => [
   `${dockerfile}.dockerignore`,
   join(context, '.dockerignore'),

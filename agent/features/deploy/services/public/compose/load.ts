@@ -41,7 +41,10 @@ export function readApp(given: ProjectOptions): LocalReading {
   return { options, local, findings, project, app: project && appOf(project, local, findings) };
 }
 
-/** Docker Compose takes the names of services as arguments. A service often has a folder of its name, for its source. */
+/**
+ * Whether a command-line argument names a Compose service, as Docker Compose allows, rather than a file or project. A
+ * service often has a folder of the same name, for its source code.
+ */
 function isServiceName(argument: string, { env }: VerbContext): boolean {
   if (!/^\w[\w.-]*$/.test(argument) || /\.(?:ya?ml|json)$/.test(argument)) return false;
   const status = statSync(argument, { throwIfNoEntry: false });
@@ -66,7 +69,10 @@ export function optionsOf(invocation: Invocation, context: VerbContext): Project
   };
 }
 
-/** Prints the warnings if it has a context, and throws the errors. */
+/**
+ * Returns an app's name and source from the local files. Throws the parser's errors, and prints its warnings if
+ * `context` is given.
+ */
 export function collectSource(
   { options, local, findings, project, app }: LocalReading,
   context?: VerbContext,
@@ -106,7 +112,10 @@ export function collectSource(
   return { name: app.name, source };
 }
 
-/** As under Docker Compose, naming some services removes none that the app already has. */
+/**
+ * Reads an app, adding its deployed services to those that the user named. As under Docker Compose, naming some
+ * services removes none that the app already has.
+ */
 export async function readWithDeployed(
   client: AgentClient,
   options: ProjectOptions,
@@ -122,7 +131,10 @@ export async function readWithDeployed(
   return readApp({ ...options, services: [...new Set([...services, ...kept])] });
 }
 
-/** Builds its images. Which folders the agent needs depends on the volumes that the app already has. */
+/**
+ * Returns the deployment request for a local Compose project, and builds its images if `build` is true. Which folders
+ * the request includes depends on the volumes that the app already has.
+ */
 export async function composeRequest(
   client: AgentClient,
   options: ProjectOptions,

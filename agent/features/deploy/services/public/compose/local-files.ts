@@ -1,4 +1,7 @@
-/** This computer's files as the parser's host. It keeps what is read, which becomes the app's source. */
+/**
+ * Gives the Compose parser access to this computer's files. Records the files that are read, which become the app's
+ * source.
+ */
 import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path/posix';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
@@ -12,9 +15,12 @@ import { tooLargeToCopy } from './read-source.ts';
 import { isWithin } from './source-tree.ts';
 import type { LocalPath } from './translation/mounts.ts';
 
-/** JSON around a path and its content. */
+/** The bytes of JSON that surround each file's path and content in a source. */
 const ENTRY_BYTES = 48;
-/** A subfolder with more entries is likely a cache or a database. It is read last, so that it hides no configuration. */
+/**
+ * The most entries of an ordinary subfolder. A larger subfolder is likely a cache or a database, and is read last, so
+ * that it does not crowd out configuration files.
+ */
 const CROWDED_ENTRIES = 100;
 
 interface Listing {
@@ -23,7 +29,10 @@ interface Listing {
   readonly names: readonly string[];
 }
 
-/** Such a file is never opened: those in /proc have the size 0 too, and reading one may never end. */
+/**
+ * Whether the path is a file of size 0. Callers never open such a file, because files in /proc have that size too, and
+ * reading them may never end.
+ */
 function isEmptyFile(path: string): boolean {
   const status = existsSync(nativePath(path)) ? statSync(nativePath(path)) : undefined;
   return status?.isFile() === true && status.size === 0;
@@ -33,7 +42,7 @@ const base64Of = (path: string): string => (isEmptyFile(path) ? '' : readFileSyn
 
 export class LocalFiles implements Host {
   readonly home: string;
-  /** By absolute path. All paths of this class are in the portable form. */
+  /** The files that have been read, by absolute path. All paths of this class are in the portable form. */
   readonly files = new Map<string, SourceFile>();
   /** Texts that stand in for missing files, by absolute path. */
   readonly implied = new Map<string, string>();
@@ -65,7 +74,7 @@ export class LocalFiles implements Host {
     }
   }
 
-  /** Adds all of a read-only mount. Follows symbolic links, whose targets would be missing on the node. */
+  /** Adds all files of a read-only mount. Follows symbolic links, whose targets would be missing on the node. */
   addCopy({ path: root, at }: LocalPath): void {
     const pending = [root];
     let bytes = 0;
@@ -93,7 +102,7 @@ export class LocalFiles implements Host {
 
   /**
    * Adds the small files of a writable folder, level by level, because configuration is usually near the top. Follows
-   * no link. `unread` names the rest, the latest change first.
+   * no symbolic link. The folder's `unread` lists what was left out, most recently changed first.
    */
   addOwnerFiles(root: string, bytesMax: number): void {
     const unread: { readonly path: string; readonly changedAt: number }[] = [];
@@ -139,7 +148,10 @@ export class LocalFiles implements Host {
     });
   }
 
-  /** The real paths of what was read outside these files and folders. A partial folder stands for its contents. */
+  /**
+   * Returns the real paths of the files that were read outside the `named` files and folders. A partly read folder is
+   * listed too.
+   */
   outside(named: readonly string[]): readonly string[] {
     const real = (path: string): string =>
       existsSync(nativePath(path)) ? portablePath(realpathSync(nativePath(path))) : path;

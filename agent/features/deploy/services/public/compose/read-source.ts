@@ -1,4 +1,7 @@
-/** Translates a source, and checks its sizes. The agent and `app config` both use it, so they refuse the same. Pure. */
+/**
+ * Translates a source, and checks its sizes. The agent and `app config` both use this module, so they refuse the same
+ * sources. Pure.
+ */
 import { hash } from 'node:crypto';
 import { IMAGE_LIMITS } from '#agent/features/deploy/images/public/limits.ts';
 import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
@@ -17,9 +20,9 @@ import type { PortsInUse } from './translation/publish.ts';
 
 export interface Reading {
   readonly findings: Findings;
-  /** Undefined if the files are not valid. */
+  /** The resolved Compose project. Undefined if the files are not valid. */
   readonly project: Project | undefined;
-  /** Undefined if they cannot be deployed. */
+  /** The translated app. Undefined if the files cannot be deployed. */
   readonly app: App | undefined;
 }
 
@@ -84,7 +87,7 @@ export function sizeProblems(app: App, source: AppSource, at: Position): FilePro
   return problems;
 }
 
-/** In order, with paths relative to `directory`. */
+/** Returns the problems sorted by file and line, with paths relative to `directory`. */
 export function locate(problems: readonly FileProblem[], directory: string): Required<FileProblem>[] {
   return problems
     .map(({ file = '', line, column, text }) => ({

@@ -88,7 +88,10 @@ function scalarsOf(field: Field, path: Scalar['path']): readonly Scalar[] {
   return [...entriesOf(field), ...itemsOf(field).entries()].flatMap(([key, inner]) => scalarsOf(inner, [...path, key]));
 }
 
-/** An item stays the same when it moves within its list. */
+/**
+ * Returns a key that identifies a value by its file, path and text. List indexes are ignored, so an item keeps its
+ * identity when it moves within its list.
+ */
 function identityOf({ at, path, text }: Scalar): string {
   return JSON.stringify([at.file, path.map((key) => (typeof key === 'number' ? 0 : key)), text]);
 }
@@ -101,14 +104,20 @@ function importsFile({ path: [section, , key] }: Scalar): boolean {
   return section === 'include' || (section === 'services' && (key === 'extends' || key === 'label_file'));
 }
 
-/** The name in `NAME=value` is public. */
+/**
+ * Whether the scalar is the value of a variable under `environment`. A list item counts only if it has a literal name,
+ * because the name in `NAME=value` is public.
+ */
 function isEnvironmentValue({ path, text }: Scalar): boolean {
   const [section, , key, entry] = path;
   if (section !== 'services' || key !== 'environment' || path.length !== 4) return false;
   return typeof entry === 'string' || /^[\w.-]+=/.test(text);
 }
 
-/** The uses that show a file or a part of it, such as the names in an environment file. */
+/**
+ * Returns the ways in which a project uses a file that reveal all or part of it, such as the names in an environment
+ * file.
+ */
 function usesOf({ project, app }: Reading, file: string): readonly string[] {
   const uses: string[] = [];
   if (project?.composeFiles.includes(file) === true) uses.push('compose');

@@ -12,7 +12,7 @@ const FOLDER: SourceFile = { content: null };
 
 export const isWithin = (folder: string, path: string): boolean => !/^\.\.(?:\/|$)/.test(relative(folder, path));
 
-/** Null for a folder. */
+/** Returns the content of a source file, or null for a folder. */
 export function bytesOf(file: SourceFile): Buffer | null {
   if (typeof file === 'string') return Buffer.from(file);
   return file.content === null ? null : Buffer.from(file.content, 'base64');
@@ -28,7 +28,7 @@ export class SourceTree implements Host {
   readonly directory: string;
   /** The computer and folder that the files come from. */
   readonly origin: string;
-  /** By absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
+  /** The files and folders by absolute path. Every folder above an entry has an entry too, and is in `#parents`. */
   readonly #files = new Map<string, SourceFile>();
   readonly #parents = new Set<string>();
 
@@ -77,13 +77,16 @@ export class SourceTree implements Host {
     return typeof file === 'object' && file.isPartial === true;
   }
 
-  /** Where a folder may hold files that the source lacks. The empty path is the folder itself. */
+  /**
+   * Returns the relative paths in a folder that may hold files which the source lacks. The empty path is the folder
+   * itself.
+   */
   unreadIn(path: string): readonly string[] {
     const file = this.#files.get(this.absolute(path));
     return typeof file === 'object' && file.isPartial === true ? (file.unread ?? ['']) : [];
   }
 
-  /** A file, or a folder with everything in it, in the order of their paths. */
+  /** Returns a file, or a folder with everything in it, as a list sorted by path. */
   bundle(path: string): readonly BundledFile[] {
     const root = this.absolute(path);
     return [...this.#files]

@@ -18,10 +18,13 @@ export interface WatchedPath {
   readonly skips?: (path: string, isFolder: boolean) => boolean;
 }
 
-/** By path, a text that changes when the file is saved. */
+/** A stamp for each file, by path. A stamp changes when its file is saved. */
 export type FileStamps = ReadonlyMap<string, string>;
 
-/** A project that has errors yields only the files that were read before them. */
+/**
+ * Returns the files and folders to watch. For a project with errors, returns only the files that were read before the
+ * errors.
+ */
 export function watchedPaths({ project, app, local }: LocalReading): readonly WatchedPath[] {
   for (const { path } of app?.seeds.values() ?? []) local.addOwnerFiles(path, LIMITS.ownerBytesMax);
   const read = [...local.files].flatMap(([path, file]) =>
@@ -38,7 +41,7 @@ export function watchedPaths({ project, app, local }: LocalReading): readonly Wa
   return [{ path: join(project.directory, '.env') }, ...plain, ...sources];
 }
 
-/** The paths of a service's `develop.watch`, or without those its whole build context. */
+/** Returns the paths of a service's `develop.watch` rules, or its whole build context if it has no rules. */
 function sourcesOf(rules: readonly Field[], build: Build | undefined): readonly WatchedPath[] {
   if (build === undefined) return rules.map((rule) => pathOfRule(rule, () => false));
   const { context, file } = build;

@@ -1,11 +1,14 @@
-/** What balena implies and Compose does not. It applies only to a project with a template, which Docker cannot build. */
+/**
+ * The defaults that balena implies and Compose does not. They apply only to a project with a Dockerfile template, which
+ * Docker cannot build.
+ */
 import { resolve } from 'node:path/posix';
 import { child, derived, entriesOf, type Field, mapEntries, textOf, withDefaults, withEntries } from './field.ts';
 import type { Host } from './sources.ts';
 
 export const TEMPLATE_NAME = 'Dockerfile.template';
 
-/** For a folder without a Compose file. */
+/** The Compose file that is assumed for a balena project that has none. */
 export const SINGLE_CONTAINER = `services:
   main:
     build: .
@@ -16,7 +19,10 @@ volumes:
   resin-data:
 `;
 
-/** Reading the template puts it into the app's source, so that the agent comes to the same result. */
+/**
+ * Whether the service is built from a Dockerfile template. Reading the template puts it into the app's source, so that
+ * the agent reaches the same result.
+ */
 function hasTemplate(host: Host, service: Field): boolean {
   const context = textOf(child(service, 'build', 'context'));
   if (!context.startsWith('/') || child(service, 'image') !== undefined) return false;

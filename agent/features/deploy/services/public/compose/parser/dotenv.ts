@@ -20,7 +20,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-/** Adds the file's variables to `variables`. In values, `outer` takes precedence over them. `isRaw` turns off quotes and variables. */
+/**
+ * Parses an environment file, and adds its variables to `variables`. When a value refers to a variable, `outer` takes
+ * precedence over the file. `isRaw` turns off quotes and substitution.
+ */
 export function readDotenv(
   source: string,
   file: string,

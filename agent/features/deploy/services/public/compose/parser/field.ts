@@ -8,14 +8,14 @@ type Value = Scalar | readonly Field[] | ReadonlyMap<string, Field>;
 export interface Field {
   readonly value: Value;
   readonly at: Position;
-  /** A number, date or extra host as it was typed, and as Compose turns it into text. */
+  /** The text of a number, date or extra host: as the user typed it, and as Compose converts it. */
   readonly spelling?: { readonly typed: string; readonly text: string };
   readonly tag?: 'reset' | 'override' | undefined;
-  /** It comes from a variable or an environment file. */
+  /** True if the value comes from a variable or an environment file. */
   readonly isPrivate?: boolean | undefined;
-  /** A path that was given relative to the Compose file. */
+  /** True for a path that was given relative to the Compose file. */
   readonly isRelative?: boolean | undefined;
-  /** The model leaves it out when it is empty, zero or false. */
+  /** True if the model omits this field when its value is empty, zero or false. */
   readonly isOptional?: boolean;
 }
 
@@ -28,7 +28,10 @@ export class FieldError extends Error {
   }
 }
 
-/** Errors prevent a deployment; warnings name what will differ from Docker. */
+/**
+ * Collects the errors and warnings about a Compose project. Errors prevent a deployment, and warnings name what will
+ * differ from Docker.
+ */
 export class Findings {
   readonly errors: FileProblem[] = [];
   readonly warnings: FileProblem[] = [];
@@ -41,7 +44,10 @@ export class Findings {
     addOnce(this.warnings, at, text);
   }
 
-  /** Records a `FieldError`, so that one run reports all mistakes. */
+  /**
+   * Runs `step`. If it throws a `FieldError`, records the error and returns undefined, so that one run reports all
+   * mistakes.
+   */
   attempt<Result>(step: () => Result): Result | undefined {
     try {
       return step();
@@ -68,12 +74,12 @@ export function child(field: Field | undefined, ...keys: readonly string[]): Fie
   return keys.reduce((parent, key) => (isMapping(parent?.value) ? parent.value.get(key) : undefined), field);
 }
 
-/** Empty for anything but a scalar. */
+/** Returns a scalar field as text, and '' for any other field. */
 export function textOf(field: Field | undefined): string {
   return field === undefined || typeof field.value === 'object' ? '' : (field.spelling?.text ?? String(field.value));
 }
 
-/** A value derived from `origin`. */
+/** Returns a field that holds `value`, with the position and the origin flags of the given field. */
 export function derived({ at, isPrivate, isRelative }: Field, value: Json | undefined): Field {
   const base = { at, isPrivate, isRelative };
   if (typeof value !== 'object' || value === null) return { ...base, value: value ?? null };
@@ -82,7 +88,7 @@ export function derived({ at, isPrivate, isRelative }: Field, value: Json | unde
   return { ...base, value: new Map(Object.entries(value).map(([key, part]) => [key, inner(part)])) };
 }
 
-/** Undefined removes a key. */
+/** Returns a copy of a mapping with these entries set. An undefined value removes its key. */
 export function withEntries(field: Field, entries: Iterable<readonly [string, Field | undefined]>): Field {
   const value = new Map(entriesOf(field));
   for (const [key, entry] of entries) {

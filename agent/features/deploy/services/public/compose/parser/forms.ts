@@ -18,13 +18,13 @@ import {
 import { bytesOf, cleanPath, durationText, nanosecondsOf } from './short-forms.ts';
 
 export interface Scope {
-  /** Relative paths start here. */
+  /** The folder against which relative paths are resolved. */
   readonly directory: string;
   readonly home: string;
   readonly findings: Findings;
 }
 
-/** `key` names the value in messages. */
+/** Validates a field and returns it in its normal form. `key` names the field in error messages. */
 export type Form = (field: Field, scope: Scope, key: string) => Field;
 
 function scalar(expected: string, convert: (text: string) => Json | undefined): Form {
@@ -38,7 +38,7 @@ function scalar(expected: string, convert: (text: string) => Json | undefined): 
 export const anything: Form = (field) => field;
 export const text = scalar('text; put a value that contains ": " in quotes', (typed) => typed);
 export const integer = scalar('a whole number', (typed) => (/^[-+]?\d+$/.test(typed) ? Number(typed) : undefined));
-/** Compose keeps 32 bits, and prints the shortest number that has them. */
+/** Parses a decimal number as Compose does: as a 32-bit float, written with the fewest digits that identify it. */
 export const decimal = scalar('a number such as 0.5', (typed) => {
   const single = Math.fround(typed.trim() === '' ? NaN : Number(typed));
   return Array.from({ length: 9 }, (_, digits) => Number(single.toPrecision(digits + 1))).find(
@@ -61,7 +61,7 @@ export const oneOf = (...choices: readonly string[]): Form =>
 
 export const path: Form = (field, scope, key) => {
   const typed = textOf(text(field, scope, key));
-  // No node has a path of Windows, so even an absolute one names files that travel with the app.
+  // No node has Windows paths, so even an absolute Windows path names files that are sent with the app.
   if (isFromWindows(scope.directory) && !isAbsolute(typed)) {
     const local = fromWindows(typed).replace(/^~/, () => scope.home);
     return { ...derived(field, resolve(scope.directory, local)), isRelative: true };
@@ -71,7 +71,7 @@ export const path: Form = (field, scope, key) => {
   return { ...derived(field, cleanPath(join(scope.directory, typed))), isRelative: true };
 };
 
-/** Stays in the model even when it is empty, zero or false. */
+/** Wraps a form so that its value stays in the model even when it is empty, zero or false. */
 export function kept(form: Form): Form {
   return (...given) => ({ ...form(...given), isOptional: false });
 }
@@ -113,12 +113,12 @@ function mapping(
   });
 }
 
-/** A mapping with keys of the user's choice. */
+/** Returns the form of a mapping whose keys the user chooses. */
 export function dictionary(value: Form): Form {
   return (field, scope, key) => mapping(field, scope, key, (entry, name) => value(entry, scope, name));
 }
 
-/** A mapping with known keys. Extensions (`x-…`) are dropped, as in Compose. */
+/** Returns the form of a mapping with known keys. Extensions (`x-…`) are dropped, as in Compose. */
 export function record(forms: Readonly<Record<string, Form>>): Form {
   return kept((field, scope, key) =>
     mapping(field, scope, key, (entry, name) => {
@@ -140,7 +140,10 @@ export function record(forms: Readonly<Record<string, Form>>): Form {
   );
 }
 
-/** `NAME=value` items or a mapping, as a mapping of text. `absent` stands for a name without a value. */
+/**
+ * Returns a form that converts `NAME=value` items, or a mapping, to a mapping of text. `absent` stands for a name
+ * without a value.
+ */
 export function pairs(absent: '' | null): Form {
   const values = dictionary((entry, scope, name) => {
     const { spelling } = entry;
@@ -161,7 +164,7 @@ export function pairs(absent: '' | null): Form {
   };
 }
 
-/** A list of names or a mapping, as a mapping. */
+/** Returns a form that converts a list of names, or a mapping, to a mapping. */
 export function named(value: Form): Form {
   return (field, scope, key) => {
     const entries = isList(field.value)
@@ -179,7 +182,7 @@ export function nullable(form: Form): Form {
   return (field, scope, key) => (field.value === null ? { at: field.at, value: null } : form(field, scope, key));
 }
 
-/** The same form for several keys, separated by spaces. */
+/** Assigns one form to several keys, which `keys` lists separated by spaces. */
 export function all(form: Form, keys: string): Record<string, Form> {
   return Object.fromEntries(keys.split(' ').map((key) => [key, form]));
 }

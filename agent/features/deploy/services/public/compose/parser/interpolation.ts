@@ -1,10 +1,13 @@
-/** `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`. */
+/**
+ * Compose's variable substitution: `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and
+ * `$$`.
+ */
 import type { Position } from '#core/node/user-files/problem.ts';
 import { type Field, FieldError, type Findings, isList, isMapping, mapEntries } from './field.ts';
 
 export type Lookup = (name: string) => string | undefined;
 
-/** Variables can double each other's length. */
+/** The longest result of a substitution. A limit is needed because each variable can double the length of another. */
 const CHARACTERS_MAX = 1024 * 1024;
 const DEPTH_MAX = 32;
 
@@ -48,7 +51,7 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
   return result + template.slice(position);
 }
 
-/** The matching brace on this line, or else the line's last one. */
+/** Returns the index of the matching closing brace on this line, or else of the line's last closing brace, or -1. */
 function closingBrace(template: string, start: number): number {
   let open = 1;
   let last = -1;
@@ -62,7 +65,7 @@ function closingBrace(template: string, start: number): number {
   return last;
 }
 
-/** Substitutes in values, not in keys. */
+/** Substitutes variables in all values of a field, but not in its keys. */
 export function interpolate(field: Field, lookup: Lookup, findings: Findings): Field {
   const { value, at } = field;
   if (isList(value)) return { ...field, value: value.map((item) => interpolate(item, lookup, findings)) };

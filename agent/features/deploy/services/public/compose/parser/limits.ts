@@ -1,20 +1,20 @@
 const MIB = 1024 * 1024;
 
 export const APP_LIMITS = {
-  /** A Compose file or environment file; a larger one is refused. */
+  /** The largest Compose file or environment file; a larger file is refused. */
   fileBytesMax: MIB,
-  /** Compose files that a project reads, counting each `include` and `extends`; more are refused. */
+  /** The most Compose files that a project reads, counting each `include` and `extends`; more are refused. */
   composeFilesMax: 256,
-  /** Text of a project's Compose files, counting each `include` and `extends`; more is refused. */
+  /** The largest total size of a project's Compose files, counting each `include` and `extends`; more is refused. */
   composeBytesMax: 2 * MIB,
-  /** An app's source as JSON with base64; a larger one is refused. */
+  /** The largest source of an app, measured as JSON with base64 contents; a larger source is refused. */
   sourceBytesMax: 96 * MIB,
-  /** An app's source without its read-only mounts; a larger one is refused. */
+  /** The largest source of an app without its read-only mounts; a larger source is refused. */
   storedSourceBytesMax: 8 * MIB,
-  /** Entries of one writable folder in which `app up` looks for edits. The plan names a larger folder. */
+  /** The most entries of one writable folder that `app up` checks for edits. The plan names a folder that has more. */
   ownerFilesMax: 1_000,
-  /** Bytes of all writable folders in which `app up` looks for edits. */
+  /** The most bytes that `app up` checks for edits, in all writable folders together. */
   ownerBytesMax: 4 * MIB,
-  /** Latest changes of an app whose private values are kept, besides those of its last healthy version. */
+  /** The number of an app's latest changes whose private values are kept, besides those of its last healthy version. */
   secretVersionsMax: 3,
 } as const;

@@ -10,7 +10,10 @@ const keyed =
     keys.map((key) => textOf(child(item, key))).join(':');
 const beforeEquals = (item: Field): string => textOf(item).split('=')[0] ?? '';
 
-/** In these lists, a later item replaces an earlier one with the same identity. */
+/**
+ * For each of these lists, the function that gives an item's identity. A later item replaces an earlier item with the
+ * same identity.
+ */
 const IDENTITIES = new Map<string, (item: Field) => string>([
   ...'aliases cap_add cap_drop dns dns_opt dns_search expose link_local_ips links profiles tags tmpfs'
     .split(' ')
@@ -22,7 +25,10 @@ const IDENTITIES = new Map<string, (item: Field) => string>([
   ['ports', (item) => (keyed('host_ip')(item) || '0.0.0.0') + keyed('', 'published', 'target', 'protocol')(item)],
 ]);
 
-/** `path` is the position of both in the file, such as `services/web`. A `!reset` stays in the result until `settle`. */
+/**
+ * Merges `override` into `base`. `path` is the position of both in the file, such as `services/web`. A `!reset` stays
+ * in the result until `settle`.
+ */
 export function merge(base: Field | undefined, override: Field, path: string): Field {
   if (base === undefined || base.tag === 'reset' || override.tag !== undefined || REPLACED.test(path)) return override;
   if (override.value === null) return base;
@@ -42,7 +48,7 @@ export function merge(base: Field | undefined, override: Field, path: string): F
   );
 }
 
-/** Removes what was reset, and duplicates. */
+/** Removes the entries that `!reset` marks, and duplicate list items, from a merged field. */
 export function settle(field: Field, path = ''): Field {
   if (path.startsWith('x-')) return field;
   if (isMapping(field.value))

@@ -17,12 +17,15 @@ const OVERRIDE_NAMES = [
 
 export interface ProjectOptions {
   readonly workingDirectory: string;
-  /** Later files override earlier ones. A folder stands for its Compose file and override file; none, for the working directory. */
+  /**
+   * The Compose files, of which later files override earlier ones. A folder stands for its Compose file and override
+   * file. An empty list means the working directory.
+   */
   readonly files: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly name?: string | undefined;
   readonly profiles?: readonly string[];
-  /** Only these services and those that they depend on. Default: all that the profiles enable. */
+  /** Enables only these services and their dependencies. By default, all services that the profiles enable. */
   readonly services?: readonly string[];
   readonly envFiles?: readonly string[];
 }
@@ -36,11 +39,11 @@ export interface Project {
   readonly composeFiles: readonly string[];
   /** The names of all services in the files, also of those that are not enabled. */
   readonly declaredServices: readonly string[];
-  /** The names that `lookup` has been asked for. */
+  /** The names of the variables that were passed to `lookup`. */
   readonly variables: ReadonlySet<string>;
 }
 
-/** Undefined if `findings` has errors. */
+/** Loads and resolves a Compose project. Returns undefined if `findings` has errors afterwards. */
 export function loadProject(host: Host, options: ProjectOptions, findings: Findings): Project | undefined {
   const project = findings.attempt(() => load(host, options, findings));
   return findings.errors.length === 0 ? project : undefined;
@@ -132,7 +135,7 @@ function normalName(typed: string): string {
     .replace(/^[_-]+/, '');
 }
 
-/** The model as a Compose file, in which a dollar sign is written twice. */
+/** Returns the model as a Compose document, with each dollar sign escaped as `$$`. */
 export function documentOf({ model }: Project): Readonly<Record<string, Json>> {
   return JSON.parse(JSON.stringify(toJson(model)).replaceAll('$', () => '$$')) as Record<string, Json>;
 }

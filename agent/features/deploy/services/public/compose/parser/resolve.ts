@@ -18,7 +18,10 @@ interface Project {
   readonly name: string;
   readonly directory: string;
   readonly profiles: readonly string[];
-  /** If any are named, only these and their dependencies are enabled, whatever their profiles. */
+  /**
+   * The services that the user named. If there are any, only they and their dependencies are enabled, whatever their
+   * profiles.
+   */
   readonly services: readonly string[];
 }
 
@@ -105,7 +108,9 @@ function complete({ lookup }: Context, service: Field, { directory }: Project): 
   ]);
 }
 
-/** Links, shared namespaces and shared volumes imply a dependency. */
+/**
+ * Returns a service's `depends_on`, including the dependencies that links, shared namespaces and shared volumes imply.
+ */
 function dependenciesOf(service: Field): Field {
   const implied = (origin: Field, name: string, restart: boolean): [string, Field] => [
     name,

@@ -94,7 +94,7 @@ const fileMode: Form = (field, _scope, key) => {
 };
 const fileReference = under('source', record({ ...all(text, 'source target uid gid'), mode: fileMode }));
 
-/** As sorted `HOST=ADDRESS` items. */
+/** Converts `extra_hosts` to a list of `HOST=ADDRESS` items. */
 const extraHosts: Form = (field, scope, key) => {
   const lines = isMapping(field.value)
     ? entriesOf(field).flatMap(([host, entry]) =>
@@ -264,7 +264,10 @@ const service = record({
   volumes: list(mount),
 });
 
-/** A network, volume, secret or config. `external: {name: …}` is the old way to name one. */
+/**
+ * Returns the form of a top-level section of networks, volumes, secrets or configs. Also accepts the old spelling
+ * `external: {name: …}`.
+ */
 function shared(forms: Readonly<Record<string, Form>>): Form {
   const form = record({ name: text, driver: text, driver_opts: labels, labels, external: flag, ...forms });
   return dictionary((field, scope, key) => {
@@ -278,7 +281,7 @@ function shared(forms: Readonly<Record<string, Form>>): Form {
   });
 }
 
-/** The `device` of a volume that binds a folder is a path. */
+/** Resolves the `device` of a volume that binds a local folder as a path. */
 const localBind: Form = (field, scope, key) => {
   const options = child(field, 'driver_opts');
   const device = child(field, 'driver_opts', 'device');

@@ -16,7 +16,7 @@ const NANOSECONDS: Readonly<Record<string, number>> = {
   w: 604_800e9,
 };
 
-/** `[[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]`, where both ports may be ranges. */
+/** Expands `[[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]` to ports in the long form. Both ports may be ranges. */
 export function expandPorts(field: Field): readonly Json[] {
   const invalid = (why: string): FieldError =>
     new FieldError(field.at, `${why}; write a port as 8080:80, 127.0.0.1:8080:80 or 53:53/udp`);
@@ -55,7 +55,9 @@ export function portRange(text: string): { readonly first: number; readonly coun
     : undefined;
 }
 
-/** `[SOURCE:]TARGET[:OPTIONS]`. A single letter before a colon is a Windows drive. */
+/**
+ * Expands `[SOURCE:]TARGET[:OPTIONS]` to a mount in the long form. A single letter before a colon is a Windows drive.
+ */
 export function expandMount(field: Field, findings: Findings): Json {
   const text = textOf(field);
   if (text.length > 0 && text.length <= 2) return { type: 'volume', target: text };
@@ -131,7 +133,7 @@ export function splitCommand(field: Field, findings: Findings): readonly string[
   return word === undefined ? words : [...words, word];
 }
 
-/** Units are powers of 1024, however they are spelled. */
+/** Parses a size such as `512m` to bytes, or returns undefined. Units are powers of 1024, however they are spelled. */
 export function bytesOf(text: string): number | undefined {
   const [, amount, unit] = /^(-1|\d+\.?\d*|\.\d+) ?(?:([kmgtp])(?:i?b)?|b)?$/i.exec(text) ?? [];
   return amount === undefined
@@ -145,7 +147,7 @@ export function nanosecondsOf(text: string): number | undefined {
   return parts.reduce((sum, [, amount, unit = '']) => sum + Math.round(Number(amount) * (NANOSECONDS[unit] ?? 0)), 0);
 }
 
-/** As Go prints a duration. */
+/** Formats a duration as Go does, such as `1m30s`. */
 export function durationText(nanoseconds: number): string {
   if (nanoseconds > 0 && nanoseconds < 1e9) {
     const unit = nanoseconds < 1e3 ? 'ns' : nanoseconds < 1e6 ? 'µs' : 'ms';

@@ -25,7 +25,7 @@ import { parseFields } from './yaml-fields.ts';
 
 export const RESOURCES = ['networks', 'volumes', 'secrets', 'configs'] as const;
 
-/** The computer that the files are on. All paths are absolute. */
+/** The file system of the computer that has the Compose files. All paths are absolute. */
 export interface Host {
   readonly home: string;
   readonly read: (path: string) => TextFile;
@@ -38,7 +38,7 @@ export interface Context {
   readonly lookup: Lookup;
   /** Collects the paths of the environment files that are read. */
   readonly environmentFiles: Set<string>;
-  /** Collects each reading of a Compose file. */
+  /** Collects the path and length of each Compose file, every time that it is read. */
   readonly readings: { readonly file: string; readonly length: number }[];
 }
 
@@ -50,7 +50,10 @@ export function readText(host: Host, file: string, at: Position): string {
   return source.text;
 }
 
-/** Adds the variables of `files`, or else of the folder's `.env`, beneath those of the context. */
+/**
+ * Returns a context that also has the variables of `files`, or else of the folder's `.env`. The context's own variables
+ * take precedence.
+ */
 export function withVariables(context: Context, directory: string, files: readonly string[]): Context {
   const { host, findings, lookup } = context;
   const variables = new Map<string, Field>();
@@ -80,7 +83,10 @@ export function parseFile({ host, readings }: Context, file: string, at = startO
   return root;
 }
 
-/** `chain` holds the files that include these. */
+/**
+ * Merges parsed Compose files into one tree, resolving `extends` and `include`. `chain` holds the files that include
+ * these files.
+ */
 export function loadFiles(
   context: Context,
   files: readonly Field[],

@@ -4,7 +4,7 @@ import type { Position } from '#core/node/user-files/problem.ts';
 import { parseYaml, scalarText, type YamlSource } from '#core/node/user-files/yaml-source.ts';
 import { entriesOf, type Field, FieldError, isList, isMapping } from './field.ts';
 
-/** After aliases are expanded. */
+/** The most values in one YAML file, counted after aliases are expanded. */
 const FIELDS_MAX = 100_000;
 const REPAIRS_MAX = 50;
 const INTEGER = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+|0|[1-9]\d*)$/i;
@@ -74,7 +74,10 @@ export function parseFields(text: string, file: string): Field {
   return convert(document.contents, { line: 1, column: 1, file });
 }
 
-/** Unlike the standard, Compose accepts a comment right after a quote, and any indentation inside quotes and brackets. Spaces change neither. */
+/**
+ * Parses YAML, inserting spaces to repair what only Compose accepts: a comment right after a quote, and any indentation
+ * inside quotes and brackets. The spaces change no value.
+ */
 function parseLeniently(typed: string): YamlSource {
   const original = parseYaml(typed);
   let source = original;
@@ -108,7 +111,7 @@ function scalar(node: YamlScalar): Pick<Field, 'value' | 'spelling'> {
   return timestamp(typed) ?? { value: typed };
 }
 
-/** Go's `%v`. */
+/** Formats a float as Go's `%v` does. */
 function floatText(value: number): string {
   const [mantissa = '', exponent = ''] = value.toExponential().split('e');
   if (Object.is(value, -0)) return '-0';

@@ -1,4 +1,4 @@
-/** A Compose project as a service. Pure, apart from what it reads through `Host`. */
+/** Translates a Compose project to a service definition. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/public/spec.ts';
 import { containerName, type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 import {
@@ -23,24 +23,30 @@ import { rolloutOf } from './rollout.ts';
 
 export interface App {
   readonly name: string;
-  /** Without the secret of `privateValues`, and with a `pendingDigest` for each upload. */
+  /**
+   * The service definition. It lacks the secret that will hold `privateValues`, and has a `pendingDigest` for each
+   * upload.
+   */
   readonly spec: ServiceSpec & { readonly containers: Containers };
   readonly uploads: readonly LocalPath[];
-  /** By volume, the folder that fills it when it is created. */
+  /** The folder that fills each volume when the volume is created, by volume name. */
   readonly seeds: ReadonlyMap<string, LocalPath>;
-  /** By volume, the folder that it replaces, which may be empty or missing. */
+  /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders: ReadonlyMap<string, string>;
-  /** By its name in the file, each volume that has another name in the mesh. */
+  /** The name in the mesh of each renamed volume, keyed by its name in the Compose file. */
   readonly renamed: ReadonlyMap<string, string>;
   readonly privateValues: ReadonlyMap<string, string>;
   readonly builds: readonly Build[];
   /** Containers whose image is looked up at every deployment. */
   readonly alwaysPulled: readonly string[];
-  /** The file asks for no name and publishes no port. */
+  /** True if the file neither has `publish` nor publishes a port that the LAN can reach. */
   readonly isNameOptional: boolean;
 }
 
-/** Undefined if `findings` has errors. `existing` are the volumes that the app already has. */
+/**
+ * Translates a Compose project to an app. Returns undefined if `findings` has errors. `existing` names the volumes that
+ * the app already has.
+ */
 export function appOf(
   project: Project,
   host: Host,
@@ -136,7 +142,9 @@ export function appOf(
   );
 }
 
-/** A project's name may have underscores, and a host name may not. */
+/**
+ * Converts a Compose project's name to an app's name. A project's name may have underscores, and a host name may not.
+ */
 export const appName = (project: string): string => project.toLowerCase().replaceAll('_', '-');
 
 function runs(draft: Draft, service: Field): boolean {

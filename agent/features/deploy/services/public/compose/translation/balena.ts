@@ -1,4 +1,4 @@
-/** The labels with which a balena project asks for parts of its host. */
+/** Translates the labels with which a balena project requests access to parts of its machine. */
 import { child, entriesOf, type Field, textOf } from '#agent/features/deploy/services/public/compose/parser/field.ts';
 import type { ContainerMount } from '#agent/platform/workloads/container-spec.ts';
 import type { Draft } from './draft.ts';
@@ -8,7 +8,7 @@ const PREFIX = /^io\.(?:balena|resin)\./;
 const writable = (source: string, target = source): ContainerMount => ({ type: 'host', source, target });
 const readOnly = (source: string): ContainerMount => ({ type: 'host', source, target: source, readOnly: true });
 
-/** Host paths, so each needs approval. */
+/** The mounts that each balena label requests. They are host paths, so each needs approval. */
 const MOUNTS = new Map([
   ['features.dbus', [writable('/run/dbus', '/host/run/dbus')]],
   ['features.kernel-modules', [writable('/lib/modules')]],
@@ -30,7 +30,9 @@ const ADVICE = new Map([
   ['update.strategy', 'a node downloads the new images, and then replaces the changed containers'],
 ]);
 
-/** Each mount with its label. It warns of every other label of balena. */
+/**
+ * Returns the mounts that a service's balena labels request, each with its label. Warns about every other balena label.
+ */
 export function balenaMountsOf(draft: Draft, service: Field): (readonly [Field, ContainerMount])[] {
   const labels = entriesOf(child(service, 'labels')).filter(([label]) => PREFIX.test(label));
   if (labels.length > 0 && child(service, 'restart') === undefined)

@@ -8,19 +8,19 @@ export interface Build {
   readonly at: Field['at'];
   readonly service: string;
   readonly image: string;
-  /** The file names the image, so a registry may have it. */
+  /** True if the Compose file names the image, so that a registry may have it. */
   readonly isNamed: boolean;
   readonly context: string;
   /** The path of the Dockerfile, unless `options` has its text. */
   readonly file: string;
-  /** What a balena template can use besides the arguments. */
+  /** The variables that a balena template can use besides the build arguments. */
   readonly variables: Readonly<Record<string, string>>;
   readonly options: Omit<BuildRequest, 'needs' | 'on'>;
 }
 
 const UNSUPPORTED = ['additional_contexts', 'secrets', 'ssh', 'privileged', 'entitlements'];
 
-/** Undefined if the image must come from elsewhere. */
+/** Returns the build of a Compose service, or undefined if roboNet does not build its image. */
 export function buildOf(draft: Draft, name: string, service: Field): Build | undefined {
   const build = child(service, 'build');
   if (build === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** One Compose service as a container. */
+/** Translates one Compose service to a container. */
 import { SERVICE_LIMITS } from '#agent/features/deploy/services/public/limits.ts';
 import {
   type ContainerSpec,
@@ -30,14 +30,14 @@ const RESTARTS: Readonly<Record<string, string>> = {
   false: 'no',
 };
 
-/** The range of Docker's networks, one of them, or its gateway. */
+/** Matches the address range of Docker's networks, the address of one such network, or its gateway. */
 const DOCKER_ADDRESS = /\b172\.(?:1[6-9]|2\d|3[01])\.0\.[01]\b/;
 const OWN_RANGE = /\b10\.(?:0\.0\.0\/8|89\.0\.0\/16)/;
 
 const textsOf = (field: Field): string[] => itemsOf(field).map(textOf);
 const positive = (field: Field): number | undefined => (Number(textOf(field)) > 0 ? numberOf(field) : undefined);
 
-/** Keys that only change their name. Of several for one field, the last applies. */
+/** The Compose keys that map directly to a field of the container. If several keys set one field, the last applies. */
 const DIRECT: readonly (readonly [key: string, field: keyof ContainerSpec, convert: (field: Field) => unknown])[] = [
   ['image', 'image', textOf],
   ['user', 'user', (field) => textOf(field).replace(/:$/, '').replace(/^:/, '0:') || undefined],

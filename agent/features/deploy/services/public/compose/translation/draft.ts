@@ -19,7 +19,7 @@ export class Draft {
   readonly findings: Findings;
   /** Values that only the app's nodes may read. */
   readonly privateValues = new Map<string, string>();
-  /** Variable: name of a secret that the mesh must already have. */
+  /** The names of the secrets that the mesh must already have, by the variable that refers to each. */
   readonly secrets = new Map<string, string>();
   readonly #used = new WeakSet<Field>();
 
@@ -29,7 +29,10 @@ export class Draft {
     this.findings = findings;
   }
 
-  /** Marks a key as honoured or reported, with everything in it. Undefined if the model leaves it out. */
+  /**
+   * Returns the field under these keys, and marks it and everything in it as handled. Undefined if the model omits the
+   * field.
+   */
   take(parent: Field | undefined, ...keys: readonly string[]): Field | undefined {
     const field = child(parent, ...keys);
     if (field === undefined || isOmitted(field)) return undefined;
@@ -47,7 +50,10 @@ export class Draft {
     ];
   }
 
-  /** `label` names a private value inside the secret. */
+  /**
+   * Returns a field as a container value: its text, or for a private field a reference into the app's secret. `label`
+   * names the value inside that secret.
+   */
   valueOf(field: Field, label: string): ContainerValue {
     return field.isPrivate === true && textOf(field) !== '' ? this.conceal(textOf(field), label) : textOf(field);
   }

@@ -23,31 +23,31 @@ export interface LocalPath {
   readonly at: Position;
 }
 
-/** Stands for the upload with this index until its digest is known. */
+/** Returns the placeholder digest that stands for the upload with this index until its real digest is known. */
 export const pendingDigest = (index: number): string => `sha256:${String(index).padStart(64, '0')}`;
 
 /** The usual names of folders through which people hand files to an app, or get files from it. */
 const EXCHANGE_FOLDER = /^(?:consume|inbox|incoming|ingest|imports?|exports?|scans?|watch|downloads?)$/i;
 
 export class Mounts {
-  /** Mounted as they are, and copied again at every deployment. */
+  /** The local files and folders that are mounted as they are, and copied again at every deployment. */
   readonly uploads: LocalPath[] = [];
-  /** By volume, the folder that fills it when it is created. */
+  /** The folder that fills each volume when the volume is created, by volume name. */
   readonly seeds = new Map<string, LocalPath>();
-  /** By volume, the folder that it replaces, which may be empty or missing. */
+  /** The project folder that each volume replaces, by volume name. The folder may be empty or missing. */
   readonly folders = new Map<string, string>();
   readonly volumes = new Set<string>();
   /** The entries of `renamed` that apply. */
   readonly renamed = new Map<string, string>();
   readonly #draft: Draft;
   readonly #settings: Settings;
-  /** Paths beside the file that some container may write. */
+  /** The mounted paths, given relative to the Compose file, that some container may write. */
   readonly #written = new Set<string>();
-  /** All mounted paths beside the file. */
+  /** All mounted paths that are given relative to the Compose file. */
   readonly #mounted = new Set<string>();
   /** The volumes that the app already has. */
   readonly #existing: readonly string[];
-  /** By service. Without it, each level of `volumes_from` would multiply the work. */
+  /** Caches each service's mounts. Without the cache, each level of `volumes_from` would multiply the work. */
   readonly #resolved = new Map<string, (readonly [Field, ContainerMount])[]>();
 
   constructor(draft: Draft, settings: Settings, existing: readonly string[]) {
@@ -64,7 +64,7 @@ export class Mounts {
     }
   }
 
-  /** Each mount with the item that it comes from. */
+  /** Returns all mounts of a service, each with the Compose item that it comes from. */
   of(name: string, service: Field): (readonly [Field, ContainerMount])[] {
     const draft = this.#draft;
     const each = (
@@ -114,7 +114,7 @@ export class Mounts {
     const source = draft.take(item, 'source');
     const target = textOf(draft.take(item, 'target'));
     const access = { target, readOnly: draft.take(item, 'read_only') && true };
-    // Neither has an effect on Debian, with Docker or without.
+    // Neither option has an effect on Debian, with Docker or without.
     for (const keys of [['consistency'], ['bind', 'selinux']]) draft.take(item, ...keys);
     if (type === 'tmpfs')
       return {
@@ -213,13 +213,14 @@ export class Mounts {
       );
     if (host.kindOf(root) === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
       this.seeds.set(volume, this.#local(root, item));
-    // An empty one gets the image's files and their owner, so that the image's user can write to it.
+    // An empty volume gets the image's files and their owner, so that the image's user can write to it.
     return { type: 'volume', source: volume, subpath: relative(root, path) || undefined, ...access };
   }
 
   /**
-   * The folder whose volume holds `path`: the outermost mounted one, so that nested mounts are one tree. A volume that
-   * exists or has settings comes first, so that adding or removing a mount never hands a container other data.
+   * Returns the folder whose volume holds `path`: the outermost mounted folder, so that nested mounts form one tree. A
+   * folder whose volume exists or has settings takes precedence, so that adding or removing a mount never gives a
+   * container other data.
    */
   #rootOf(path: string): string {
     const folders = [path];
@@ -333,7 +334,10 @@ export class Mounts {
   }
 }
 
-/** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
+/**
+ * Returns a valid volume name for a Compose volume or a path. The name depends only on the arguments, so that no edit
+ * of another mount gives a container different data.
+ */
 export function volumeNameOf(origin: string, prefix: string): string {
   const plain = prefix + origin.replaceAll('/', '.');
   const isFaithful =

@@ -19,7 +19,7 @@ export function networkOf(draft: Draft, mode: Field): ContainerSpec['network'] {
   const text = textOf(mode);
   if (text === 'host' || text === 'none') return text;
   const container = ownerOf(draft, 'network_mode', mode);
-  // Otherwise it is `bridge`, `default` or the name of a network.
+  // Without an owner, the mode is `bridge`, `default` or the name of a network.
   return container === undefined ? undefined : { container };
 }
 
@@ -38,7 +38,7 @@ export function ownerOf(draft: Draft, key: string, mode: Field): string | undefi
   return container;
 }
 
-/** Its names besides that of the service. */
+/** Returns a container's host names besides the name of its Compose service. */
 export function aliasesOf(draft: Draft, name: string, service: Field): readonly string[] {
   const own = entriesOf(child(service, 'networks')).flatMap(([, network]) => itemsOf(draft.take(network, 'aliases')));
   const linked = servicesOf(draft)
@@ -51,7 +51,9 @@ export function aliasesOf(draft: Draft, name: string, service: Field): readonly 
   return [...new Set(names)].filter((alias) => alias !== '' && alias !== name);
 }
 
-/** The names that its networks have in Docker. Undefined for the project's default network alone. */
+/**
+ * Returns the names that a service's networks have in Docker. Undefined if it is only on the project's default network.
+ */
 export function networksOf({ project: { model } }: Draft, service: Field): readonly string[] | undefined {
   const names = entriesOf(child(service, 'networks')).map(
     ([key]) => textOf(child(model, 'networks', key, 'name')) || key,
@@ -59,7 +61,7 @@ export function networksOf({ project: { model } }: Draft, service: Field): reado
   return names.every((name) => name === `${textOf(child(model, 'name'))}_default`) ? undefined : names;
 }
 
-/** Consecutive ports become one range. */
+/** Converts Compose's ports to a container's ports, joining consecutive ports into one range. */
 export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] {
   const ports = items.map((item): Port => {
     const published = textOf(draft.take(item, 'published'));

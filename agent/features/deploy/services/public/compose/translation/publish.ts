@@ -4,22 +4,31 @@ import { HTTP_PORT, HTTPS_PORT } from '#agent/features/deploy/ingress/public/pub
 import { publishSpec } from '#agent/features/deploy/ingress/public/publish-spec.ts';
 import { type Containers, reachablePorts } from '#agent/platform/workloads/container-spec.ts';
 
-/** Two ports for each app, below those that Linux assigns to outgoing connections. */
+/**
+ * The host ports to which apps' ports 80 and 443 are moved. Each app gets a pair, below the ports that Linux assigns to
+ * outgoing connections.
+ */
 const MOVED_PORTS = { first: 22_100, pairs: 2_400 } as const;
 
 type PortRange = NonNullable<Containers[string]['ports']>[number];
 
 interface Published {
   readonly containers: Containers;
-  /** Not validated yet. */
+  /** The `publish` field of the definition, not validated yet. */
   readonly publish: unknown;
 }
 
-/** The ports to which the app's 80 and 443 have moved before, and all ports of other services. */
+/**
+ * `own` holds the host ports to which the app's ports 80 and 443 were moved earlier. `others` holds all ports of other
+ * services.
+ */
 export type PortsInUse = Readonly<Record<'own' | 'others', readonly number[]>>;
 const NO_PORTS: PortsInUse = { own: [], others: [] };
 
-/** An app that the LAN can reach gets its name, unless `given` is false. */
+/**
+ * Returns an app's `publish` field and its adjusted containers. `given` is `publish` from the file. An app that the LAN
+ * can reach gets a name, unless `given` is false.
+ */
 export function publishApp(name: string, given: unknown, containers: Containers, inUse = NO_PORTS): Published {
   if (given === false) return { containers, publish: undefined };
   if (given !== undefined && given !== true) return behindProxy(name, { containers, publish: given }, inUse);
@@ -31,7 +40,10 @@ export function publishApp(name: string, given: unknown, containers: Containers,
   return { containers, publish: reachable.length > 0 ? { http: false } : undefined };
 }
 
-/** The first port of the pair that the app has, or else of the first free one from where its name points. */
+/**
+ * Returns the first port of the pair that the app already has, or else of the first free pair, searching from a hash of
+ * the app's name.
+ */
 function pairOf(name: string, { own, others }: PortsInUse): number {
   const { first, pairs } = MOVED_PORTS;
   const start = createHash('sha256').update(name).digest().readUInt32BE() % pairs;
@@ -40,7 +52,7 @@ function pairOf(name: string, { own, others }: PortsInUse): number {
   return candidates.find((pair) => isIn(own, pair)) ?? candidates.find((pair) => !isIn(others, pair)) ?? first;
 }
 
-/** Moves the host ports 80 and 443 to high ones, and lets the proxy lead there. */
+/** Moves the host ports 80 and 443 to high ports, and makes the proxy forward to those. */
 function behindProxy(name: string, app: Published, inUse: PortsInUse): Published {
   const spec = publishSpec.safeParse(app.publish).data;
   const ranges = Object.values(app.containers).flatMap(({ ports = [] }) => ports);
@@ -67,7 +79,10 @@ function behindProxy(name: string, app: Published, inUse: PortsInUse): Published
   };
 }
 
-/** A port on one address stays, because the proxy listens on all. */
+/**
+ * Whether the range publishes this TCP port on all addresses. A port on a single address is not moved, because the
+ * proxy listens on all addresses.
+ */
 function includes({ host, count = 1, protocol, address }: PortRange, port: number): boolean {
   return host !== undefined && protocol !== 'udp' && address === undefined && host <= port && port < host + count;
 }

@@ -3,7 +3,10 @@ import { child, entriesOf, type Field, textOf } from '#agent/features/deploy/ser
 import type { Draft } from './draft.ts';
 import { millisecondsOf, numberOf, type Settings } from './settings.ts';
 
-/** Fields of the definition, which its schema checks later. */
+/**
+ * Returns the definition's fields for the mode, the update stages and the variables by node. The definition's schema
+ * validates them later.
+ */
 export function rolloutOf(draft: Draft, services: readonly Field[], settings: Settings): Record<string, unknown> {
   const shared = (...keys: readonly string[]): Field | undefined => {
     const [first, ...others] = services.flatMap((service) => draft.take(service, 'deploy', ...keys) ?? []);

@@ -35,7 +35,7 @@ import { editDistance } from '#core/terminal/suggest.ts';
 
 const APP_FIELDS = SERVICE_FIELDS.filter(({ isForApps }) => isForApps);
 
-/** Values are written as elsewhere in a Compose file. */
+/** How each kind of value is validated and read. The values are written as elsewhere in a Compose file. */
 const KINDS: Readonly<Record<ServiceField['kind'], { form: Form; read: (field: Field) => unknown }>> = {
   number: { form: integer, read: (field) => numberOf(field) },
   duration: { form: duration, read: (field) => millisecondsOf(field) },
@@ -68,7 +68,7 @@ export interface VolumeSettings {
   readonly field: Field;
   readonly copies: number | undefined;
   readonly windowMs: number | undefined;
-  /** Do not fill it from the folder beside the file. */
+  /** True if the volume starts empty, instead of being filled from the folder beside the Compose file. */
   readonly isEmpty: boolean;
 }
 
@@ -79,7 +79,7 @@ export interface Settings {
   readonly fields: Partial<ServiceSpec>;
   readonly copies: number | undefined;
   readonly windowMs: number | undefined;
-  /** By the name that a volume would get, the earlier name under which it keeps its data. */
+  /** The earlier name under which each renamed volume keeps its data, keyed by the name that it would otherwise get. */
   readonly renamed: ReadonlyMap<string, Field>;
   readonly volumes: ReadonlyMap<string, VolumeSettings>;
 }

@@ -2,7 +2,10 @@
 import { child, type Field } from '#agent/features/deploy/services/public/compose/parser/field.ts';
 import type { Draft } from './draft.ts';
 
-/** The first row whose pattern matches the start of a key's path applies. An error: the app cannot work without the key. */
+/**
+ * The advice for each unsupported key. The first row whose pattern matches the start of a key's path applies. `error`
+ * marks a key without which the app cannot work.
+ */
 const ADVICE: readonly (readonly [keys: string, advice: string, severity?: 'error'])[] = [
   [
     'labels|label_file|annotations|deploy.labels',
