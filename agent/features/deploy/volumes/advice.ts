@@ -1,4 +1,7 @@
-/** The next steps for volumes that their holder cannot serve: its own data first, then the newest copy, then a backup. */
+/**
+ * Advice for volumes that their holder cannot serve. It prefers the holder's own data, then the newest copy, then a
+ * backup.
+ */
 import { DATA_DISK_SKILL } from '#agent/platform/state/data-disk.ts';
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import { isProtected } from '#agent/platform/definitions/protected-services.ts';
@@ -40,7 +43,10 @@ export function preparation({ platform }: Parts, name: string): Remedy {
   return remedy('repairs', `node prepare ${name}`, ['approvals.request', operation], { role: 'admin-key' });
 }
 
-/** Without a quorum the command also repairs that, which only the survivor itself can do. */
+/**
+ * Returns the remedy `node take-over`. Without a quorum the command also repairs the quorum, so it must then run on the
+ * surviving node itself.
+ */
 export function takeOver(parts: Parts, lost: string, survivor: string): Remedy {
   const node = nameOf(parts, lost);
   const words = `node take-over ${node}`;
@@ -49,13 +55,19 @@ export function takeOver(parts: Parts, lost: string, survivor: string): Remedy {
     : remedy('discards', words, null, { role: 'local', node: survivor, assumesOff: [node] });
 }
 
-/** The names of the nodes that have not adopted this node's quorum repair. They can take over nothing. */
+/**
+ * Returns the names of the nodes that have not adopted this node's quorum repair. Such a node cannot take over any
+ * volume.
+ */
 export function beforeRepair({ platform }: Parts): readonly string[] {
   const repairs = platform.node.ownStatus().mesh?.repairs ?? [];
   return repairs.flatMap(({ kind, nodes }) => (kind === 'unfollowed' ? nodes : []));
 }
 
-/** A clause for going on without the holder's data. `newest` names the standby with the newest usable copy. */
+/**
+ * Returns advice, as a clause, for continuing without the holder's data. `newest` names the standby with the newest
+ * usable copy.
+ */
 export function rescue(
   parts: Parts,
   service: string,
@@ -91,7 +103,10 @@ export function rescue(
   return advise`use the newest copy with ${useCopy}`;
 }
 
-/** Only a node of the same name continues the volumes that a global service had on a removed one. */
+/**
+ * Returns advice for the volumes that a global service had on a removed node. Only a node of the same name can continue
+ * them.
+ */
 export function adviceForLostNodeSet(parts: Parts, set: string): Advice {
   const removal = remedy('discards', `volume remove ${set}`, ['volumes.remove', { volume: set }], {
     role: 'admin-key',
@@ -105,7 +120,10 @@ export function adviceForLostNodeSet(parts: Parts, set: string): Advice {
     : advise`If that data is still missing, ${restore}. Then run ${removal}.`;
 }
 
-/** A node with a new system may still have, on its data disk, the changes that a failover lost. */
+/**
+ * Returns advice to recover a reinstalled holder's old data disk, which may still have the changes that a failover
+ * lost. Returns '' if that does not apply.
+ */
 export function oldCopy({ platform, sets }: Parts, service: string, on: string): Advice | string {
   const holder = platform.members.get(sets.local.get(service)?.value.holder ?? '');
   const hasDisk = holder?.capabilities?.skills.some((skill) => skill.startsWith(DATA_DISK_SKILL)) === true;

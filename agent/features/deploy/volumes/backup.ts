@@ -5,7 +5,9 @@ import { folderNameOf } from './local-set.ts';
 import { KEYS, retention, sizeLimit, volumeSet } from './records.ts';
 import type { Retention } from './snapshots.ts';
 
-/** The contents of volumes have generations of their own. */
+/**
+ * The snapshot retention rules in a backup. The contents of volumes are backed up separately, in their own generations.
+ */
 const rules: StateKind<Retention> = {
   kind: 'snapshot rule',
   schema: retention,

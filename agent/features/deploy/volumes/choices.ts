@@ -1,21 +1,23 @@
-/** Which standby takes over. Pure. */
+/** The rules for whether a standby may take over. Pure. */
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { Snapshot } from './snapshots.ts';
 
 export interface StandbyCopy {
   readonly node: string;
   readonly newest: Snapshot | undefined;
-  /** Since the holder of this epoch last had the same contents. Null if the standby does not know. */
+  /**
+   * The time since the holder of this epoch last had the same contents as this copy. Null if the standby does not know.
+   */
   readonly ageMs: number | null;
   readonly windowMs?: number | undefined;
 }
 
-/** Whether the copy may take over by itself. */
+/** Whether the copy is recent enough for its standby to take over automatically. */
 export function isRecent({ ageMs, windowMs = LIMITS.roundMs }: Pick<StandbyCopy, 'ageMs' | 'windowMs'>): boolean {
   return ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax + windowMs - LIMITS.roundMs;
 }
 
-/** Whether the copy could have taken over by itself that long ago. */
+/** Whether the copy was recent enough for an automatic takeover `agoMs` ago. */
 export function wasRecent({ ageMs, windowMs }: Pick<StandbyCopy, 'ageMs' | 'windowMs'>, agoMs: number): boolean {
   return isRecent({ ageMs: ageMs === null ? null : ageMs - agoMs, windowMs });
 }

@@ -41,7 +41,10 @@ function holderConsequences(parts: Parts, name: string, record: VolumeSet, chang
   return [{ ...volume, impact: 'loses', text }];
 }
 
-/** Replaces the answer of the services feature, which may expect the app to move. */
+/**
+ * Returns the consequence that the app stops without its holder. It replaces the consequence from the services feature,
+ * which may expect the app to move.
+ */
 function stoppedApp(parts: Parts, name: string, holder: string, why: string): readonly Consequence[] {
   const plan = parts.plans.get(name);
   // The services feature has the more useful reason for an app that only this node can run.

@@ -1,4 +1,4 @@
-/** The folders of a service's volumes on its holder. Call these on the disk queue. */
+/** The folders of a service's volumes on their holder. Call these functions on the disk queue. */
 import { join } from 'node:path';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VolumePlan } from './contract.ts';
@@ -45,12 +45,15 @@ export async function finishImport(set: LocalSet, pending = set.record.pendingIm
   await set.write(({ pendingImport: _finished, ...rest }) => rest);
 }
 
-/** Without systemd, volumes are in the service's home. */
+/** Calls the pool's `keepFolderOf`, except without systemd, where volumes are in the service's home. */
 function keepFolderOf(set: LocalSet, kind: VolumeKind): void {
   if (set.hasSystemd) set.parts.pool.keepFolderOf(kind);
 }
 
-/** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
+/**
+ * Creates this epoch's live subvolume from its base snapshot, unless it exists. An empty subvolume is created only
+ * while the service has no replicated volume.
+ */
 export async function openLive(set: LocalSet): Promise<void> {
   const { copy, service, self } = set;
   await finishImport(set);
@@ -64,7 +67,7 @@ export async function openLive(set: LocalSet): Promise<void> {
   await copy.createLive(record.epoch, usableBase(set), volumesOfKind(record, 'replicated'));
 }
 
-/** The copy must be loaded. */
+/** Whether this epoch's live subvolume is missing and cannot be recreated. The copy must be loaded. */
 export function isLiveLost(set: LocalSet): boolean {
   return (
     volumesOfKind(set.record, 'replicated').length > 0 &&
@@ -74,7 +77,10 @@ export function isLiveLost(set: LocalSet): boolean {
   );
 }
 
-/** Needs no place in the disk queue. False while this node cannot tell yet. */
+/**
+ * Whether the holder has lost one of the volumes. False while this node cannot determine that yet. May be called
+ * outside the disk queue.
+ */
 export async function hasLostVolume(set: LocalSet): Promise<boolean> {
   const { copy, record, parts } = set;
   if (record.pendingImport?.epoch === record.epoch) return false;
@@ -85,20 +91,26 @@ export async function hasLostVolume(set: LocalSet): Promise<boolean> {
   return false;
 }
 
-/** Of the local volumes. Needs no place in the disk queue. */
+/** Returns a fingerprint of the contents of the local volumes. May be called outside the disk queue. */
 export async function fingerprintOf(set: LocalSet): Promise<string> {
   const paths = volumesOfKind(set.record, 'local').map((name) => pathOf(set, name, 'local'));
   return (await Array.fromAsync(paths, (path) => set.parts.pool.disk.fingerprint(path))).join();
 }
 
-/** Snapshots of this epoch show that its subvolume existed, and had more than the base. */
+/**
+ * Returns the base snapshot if the live subvolume may be created from it, or null. Snapshots of this epoch rule that
+ * out: they show that the subvolume existed, and had more than the base.
+ */
 function usableBase({ copy: { snapshots }, record: { base, epoch } }: LocalSet): string | null {
   return base !== null && snapshots.includes(base) && !snapshots.some((id) => Number.parseInt(id, 10) === epoch)
     ? base
     : null;
 }
 
-/** A volume that is replicated stays so if btrfs fails, and the service then does not start. */
+/**
+ * Returns whether a volume should be local or replicated. A volume that is already replicated stays so if btrfs fails,
+ * and the service then does not start.
+ */
 export async function kindFor(set: LocalSet, name: string, copies: number | undefined): Promise<VolumeKind> {
   if (copies === 1) return 'local';
   if (set.record.volumes[name] === 'replicated') return 'replicated';

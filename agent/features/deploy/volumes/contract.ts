@@ -118,13 +118,13 @@ const report = z.object({
   snapshots,
   ageMs,
   windowMs,
-  /** The latest that the node knows. */
+  /** The latest epoch that the reporting node knows. */
   epoch: z.int().optional(),
   missesHolder: z.boolean().optional(),
   isDiskFull: z.boolean().optional(),
   damage: z.string().optional(),
   wall: z.number().optional(),
-  /** The rest is from the holder. */
+  /** What the holder is doing, such as a move, or null. Only the holder fills this field and the following fields. */
   activity: z.string().nullable(),
   failure: z.string().nullable(),
   standbyAges: z.record(z.string(), ageMs),
@@ -148,23 +148,23 @@ export type RenewalRequest = z.infer<typeof renewalRequest>;
 const renewal = z.object({
   isPromised: z.boolean(),
   acceptsBatches: z.boolean().optional(),
-  /** The standby knows of a later holder. */
+  /** True if the standby knows of a later holder. */
   isSuperseded: z.boolean().optional(),
   ticket: z.object({ port: z.int().min(1).max(65_535), seed: z.string().max(64) }).optional(),
   snapshots: snapshots.nullable(),
-  /** Later ones, of which it has only the streams. */
+  /** The later snapshots, of which the standby has only logged the streams. */
   logged: snapshots.optional(),
-  /** What its disk can afford. Release 0.3 states none, and has no log. */
+  /** The replication window that the standby's disk can afford. Release 0.3 reports none, and logs no streams. */
   windowMs,
   failure: z.string().nullable(),
   wall: z.number().optional(),
 });
 export type Renewal = z.infer<typeof renewal>;
 
-/** `digest` is of the standby's snapshots as the holder knows them. */
+/** One renewal in a batch. `digest` is a hash of the standby's list of snapshots, as the holder last received it. */
 const batchedRequest = renewalRequest.extend({ digest: z.string().max(64) });
 export type BatchedRequest = z.infer<typeof batchedRequest>;
-/** `omitted` says why the response lists no snapshots. */
+/** One response in a batch of renewals. `omitted` gives the reason why it lists no snapshots. */
 const batchedRenewal = renewal.extend({ omitted: z.enum(['unchanged', 'too long']).optional() });
 export type BatchedRenewal = z.infer<typeof batchedRenewal>;
 
@@ -184,7 +184,7 @@ export const foundVolumes = z.object({
 export type FoundVolumes = z.infer<typeof foundVolumes>;
 
 const sizes = z.record(volumeName, z.number().nullable());
-/** `SERVICE`, or `SERVICE@NODE`. */
+/** The name of a volume set: `SERVICE`, or `SERVICE@NODE` for a global service. */
 export const setName = serviceName;
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
@@ -224,19 +224,22 @@ const progress = z.object({ text: z.string() });
 export interface VolumeState extends Pick<VolumeSet, 'epoch' | 'holder' | 'standbys' | 'policy'> {
   readonly kinds: VolumeSet['volumes'];
   readonly canMove: boolean;
-  /** Only until its lease has ended. */
+  /** The holder before the last takeover. Set only until that node's lease has ended. */
   readonly formerHolder?: string | undefined;
-  /** By standby. Only the holder knows them, so the order of successors must not depend on them. */
+  /**
+   * Whether each standby's copy is recent. Only the holder has this information, so the order of successors must not
+   * depend on it.
+   */
   readonly copies: Readonly<Record<string, 'recent' | 'old'>>;
 }
 
 /** Where a service's volumes should be. */
 export interface VolumeLayout {
-  /** The present holder, or `nextHolder` if the present one must hand over. */
+  /** The present holder, or `nextHolder` if the present holder must hand over. */
   readonly holder: string;
   readonly nextHolder: string | undefined;
   readonly standbys: readonly string[];
-  /** The standbys that can run the service. Of those with the newest copy, the first takes over. */
+  /** The standbys that can run the service, best first. Of those with the newest copy, the first takes over. */
   readonly successors: readonly string[];
 }
 
@@ -245,20 +248,23 @@ export interface VolumePlan {
   readonly volumes: Readonly<
     Record<string, { readonly copies?: number | undefined; readonly windowMs?: number | undefined }>
   >;
-  /** `stopped`: scaled to 0. `removed`: no service asks for these volumes. */
+  /** Whether the service should run. `stopped`: it is scaled to 0. `removed`: no service uses these volumes. */
   readonly use: 'running' | 'stopped' | 'removed';
-  /** A standby takes over only on the owner's command. */
+  /** True if a standby takes over only on the owner's command. */
   readonly isManual?: boolean | undefined;
-  /** Identities of the only nodes that may run it; empty for all. */
+  /** The identities of the only nodes that may run the service. Empty if all nodes may. */
   readonly on: readonly string[];
-  /** The reachable nodes that can start it now, followed by those in `awaitingDevice`, which lack only its device. */
+  /**
+   * The reachable nodes that can start the service now, followed by the nodes in `awaitingDevice`, which lack only its
+   * hardware device.
+   */
   readonly candidates: readonly string[];
   readonly awaitingDevice?: readonly string[];
   /** The device names that the service follows from node to node. */
   readonly devices?: readonly string[];
-  /** The members that may ever run it, even if they are offline or draining. */
+  /** The members that may ever run the service, even if they are offline or draining. */
   readonly allowed: readonly string[];
-  /** The layout is valid only in this epoch. Both are undefined until the volumes exist. */
+  /** The only epoch in which `layout` is valid. Both fields are undefined until the volumes exist. */
   readonly epoch: number | undefined;
   readonly layout: VolumeLayout | undefined;
 }
@@ -267,23 +273,23 @@ export interface VolumePlan {
 export interface Update {
   readonly from: string | null;
   readonly to: string;
-  /** Clients are held, so the update can be undone until it is committed. */
+  /** True if clients' connections wait, so that the update can be undone until it is committed. */
   readonly isTrial: boolean;
   /** The snapshot on which the new version starts, instead of the present contents. */
   readonly restore?: string | undefined;
 }
 
 export interface UndoStep {
-  /** Of the service. */
+  /** The name of the service. */
   readonly name: string;
   readonly action: string;
-  /** The data to which it returns. Absent for a move. */
+  /** The snapshot that the step restores. Absent for a move. */
   readonly snapshot?: string;
   readonly run: () => Promise<void>;
 }
 
 export interface VolumeUndo {
-  /** A service's data comes before its move. */
+  /** The steps in order. A service's data is restored before its volumes move back. */
   readonly steps: UndoStep[];
   readonly skips: { name: string; reason: string }[];
 }
@@ -293,32 +299,41 @@ export interface HeldFolder {
   readonly release?: () => void;
 }
 
-/** For the guard against apps that fill a disk. */
+/** Information about this node's volumes, for the guard against apps that fill a disk. */
 export interface LocalSpace {
-  /** Of the file system of replicated volumes. Starts no process. */
+  /** Returns the free and total space of the file system of replicated volumes, without starting a process. */
   measure(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
-  /** Empty unless this node holds the volumes. */
+  /** Returns the folders of a service's volumes. Empty unless this node holds the volumes. */
   foldersOf(
     service: string,
   ): readonly { volume: string; kind: VolumeView['kind']; path: string; limitBytes: number | null }[];
   noteSize(service: string, volume: string, bytes: number): void;
-  /** Looks again only after a new snapshot, or once a minute. */
+  /**
+   * Whether a volume contains the path. A file that was found is looked up again only after a new snapshot, or once a
+   * minute.
+   */
   hasFile(service: string, volume: string, path: string): Promise<boolean>;
-  /** A sentence about the space that its snapshots hold, or none. */
+  /** Returns a sentence about the space that the service's snapshots hold, or empty advice. */
   pruningAdvice(service: string): Advice;
 }
 
-/** For a move to another data disk. */
+/** The steps of moving this node's volumes to another data disk. */
 export interface VolumeRelocation {
-  /** Undefined if this node has never kept a volume. Throws while the disk is missing. */
+  /**
+   * Returns the folder that has this node's volumes, or undefined if the node has never kept a volume. Throws while the
+   * disk is missing.
+   */
   folder(): string | undefined;
-  /** The folder that has this node's volumes, if it is missing. */
+  /** Returns the folder that has this node's volumes if that folder is missing, and otherwise undefined. */
   missingFolder(): string | undefined;
   /** The services whose volumes this node holds. */
   heldServices(): readonly string[];
-  /** One pass, which mends damaged files, and returns the damaged snapshots. The final one runs within `whileStopped`. */
+  /**
+   * Runs one pass of copying the pool to `folder`. Repairs damaged files, and returns the damaged snapshots. The final
+   * pass runs within `whileStopped`.
+   */
   copyPool(folder: string, isFinal: boolean, rescue: Rescue): Promise<readonly VolumeLoss[]>;
-  /** Mends the damaged files of local volumes. Returns false if there are none. */
+  /** Repairs the damaged files of local volumes. Returns false if there are none. */
   mendLocal(rescue: Rescue): Promise<boolean>;
   /** Resolves when no import, restore, update or transfer is under way. */
   untilIdle(signal: AbortSignal): Promise<void>;
@@ -331,13 +346,22 @@ export interface VolumeRelocation {
 export interface Volumes {
   relocation(): VolumeRelocation;
   readonly space: LocalSpace;
-  /** For a plan: the window of the service's volumes on these nodes, unless it demands one. Undefined without standbys. */
+  /**
+   * Returns the replication window, in milliseconds, that these nodes' disks can afford for the service's volumes, for
+   * a plan. Undefined without standbys.
+   */
   windowOn(service: string, nodes: readonly string[]): Promise<number | undefined>;
-  /** Call before `by` can change the service's data. Throws if `sentinel undo` needs a snapshot and none can be taken. */
+  /**
+   * Keeps a snapshot for `sentinel undo`. Call this before `by` can change the service's data. Throws if a snapshot is
+   * needed and none can be taken.
+   */
   keepUndoPoint(service: string, by: Principal): Promise<void>;
-  /** What returns all volumes to their state before a node's changes. */
+  /** Plans the steps that return all volumes to their state before a node's changes. */
   planUndo(span: Span, caller: ApiContext): VolumeUndo;
-  /** The volumes' id, the version that clients last reached, and the one on trial. Undefined without replicated volumes. */
+  /**
+   * Returns the volumes' id, the version that clients last reached, and the version on trial. Undefined without
+   * replicated volumes.
+   */
   versionsOf(service: string):
     | {
         readonly id: string;
@@ -346,29 +370,41 @@ export interface Volumes {
         readonly marks: readonly (Mark & { readonly at: number })[];
       }
     | undefined;
-  /** Takes a marked snapshot. Call on the holder after `attach`, and attach again after a restore. */
+  /**
+   * Takes the snapshot that precedes an update. Call this on the holder after `attach`, and attach again if the update
+   * restores a snapshot.
+   */
   beginUpdate(service: string, update: Update): Promise<void>;
-  /** Must succeed before any client reaches the version. */
+  /** Makes the data of a version on trial permanent. Must succeed before any client reaches that version. */
   commitUpdate(service: string, version: string): Promise<void>;
   /** If this node holds volumes that are on trial, stops the service and returns them to the marked snapshot. */
   undoUpdate(service: string): Promise<void>;
   /** The name of this node's volumes of a global service, which need not exist yet. */
   ownSetOf(service: string): string;
-  /** By service, the volumes that exist. */
+  /** Returns the state of all existing volumes, by service. */
   states(): ReadonlyMap<string, VolumeState>;
-  /** Replaces all plans. Volumes without one stay where they are. */
+  /** Replaces all plans. Volumes without a plan stay where they are. */
   follow(plans: ReadonlyMap<string, VolumePlan>): void;
-  /** Sets the listener that renews the plans. It runs before a move, and before this feature acts on a changed record. */
+  /**
+   * Sets the listener that renews the plans. The listener runs before a move, and before this feature acts on a changed
+   * record.
+   */
   onChange(listener: () => void): void;
   /** The only node that may run the service. Undefined until its volumes have been created. */
   holderOf(service: string): { readonly node: string; readonly canMove: boolean } | undefined;
-  /** Why no standby would take over if the holder failed now, or null. */
+  /** Returns why no standby would take over if the holder failed now, or null if one would. */
   whyNoFailover(service: string): Promise<string | null>;
-  /** For reading on the holder: a local volume, or a volume in a snapshot, which is kept until it is released. */
+  /**
+   * Returns a folder to read on the holder: a local volume, or a volume in a snapshot. The folder is kept until it is
+   * released.
+   */
   holdFolder(service: string, name: string, snapshot: string | undefined): HeldFolder;
   /** Where a volume is on this node, which must be its holder. */
   folderOf(service: string, name: string): Promise<string>;
-  /** Call while the service is not running, and start it at once. Throws if the data is not here. */
+  /**
+   * Prepares a service's volumes on this node, and returns their paths or what to wait for. Call this while the service
+   * is not running, and start it at once. Throws if the data is not here.
+   */
   attach(service: string, volumes: VolumePlan['volumes']): Promise<AttachedVolumes | Wait>;
 }
 
@@ -475,7 +511,7 @@ export const contract = {
       }),
       output: ofService.extend({ description: z.string(), request: pending }),
     },
-    // It needs an admin for every service, because a local volume has no snapshot for an undo.
+    // This method needs an admin for every service, because a local volume has no snapshot for an undo.
     'volumes.delete-file': {
       summary: 'Delete one file of a volume, also while its service is stopped. Earlier snapshots keep it.',
       role: 'admin',

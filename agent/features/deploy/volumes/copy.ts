@@ -1,7 +1,8 @@
 /**
- * This node's copy of a service's replicated volumes: `live-EPOCH` is the holder's subvolume with one folder for each volume,
- * `snapshots/` has read-only subvolumes, and a link in `partial/` marks one that is not complete. `replaced-ID` keeps a snapshot while it is received again.
- * `whole-ID` stands in for a snapshot that lacks nested subvolumes, when that is read.
+ * This node's copy of a service's replicated volumes. In its folder, `live-EPOCH` is the holder's writable subvolume
+ * with one folder for each volume, `snapshots/` has read-only subvolumes, and a link in `partial/` marks a snapshot
+ * that is not complete. `replaced-ID` keeps a snapshot while it is received again. `whole-ID` is read in place of a
+ * snapshot that lacks nested subvolumes.
  */
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -22,7 +23,7 @@ import {
 } from './snapshots.ts';
 import { type LoggedStream, StreamLog } from './stream-log.ts';
 
-/** With less free space, a failed replay is blamed on the disk. */
+/** The free space below which a failed replay of logged streams is attributed to the disk. */
 const REPLAY_BYTES = 4 * LIMITS.loggedStreamsMax * LIMITS.loggedBytesMax;
 
 const liveName = (epoch: number): string => `live-${String(epoch)}`;
@@ -32,12 +33,12 @@ const wholeName = (id: string): string => `whole-${id}`;
 interface SnapshotRequest {
   readonly epoch: number;
   readonly wall: number;
-  /** The volumes that it must contain. */
+  /** The volumes that the snapshot must contain. */
   readonly volumes: readonly string[];
   /** Snapshots that thinning must keep. */
   readonly needed: readonly (string | null | undefined)[];
   readonly label: Label | undefined;
-  /** `wasWritten` has said so, which spares the comparison and its sync. */
+  /** True if `wasWritten` has already found a change, which saves the comparison and its sync. */
   readonly isChanged?: boolean;
 }
 
@@ -48,19 +49,21 @@ interface Policy {
 
 type MountedPool = Pick<Pool, 'disk' | 'folder' | 'mounts' | 'open'>;
 
-/** Calls that change it must not overlap. */
+/** The subvolumes and snapshots of one service on this node. Calls that change them must not overlap. */
 export class Copy {
-  /** Those that exist as subvolumes. */
+  /** The ids of the snapshots that exist as subvolumes. */
   snapshots: readonly string[] = [];
   /** The epochs in which this node was the holder, and whose subvolume it still has. */
   lives: readonly number[] = [];
-  /** The subvolumes that an app had made in the holder's at the last look, which its snapshots lack. */
+  /**
+   * The subvolumes that an app had created inside the live subvolume at the last search. Snapshots lack their contents.
+   */
   nested: readonly string[] = [];
-  /** The snapshots that have a whole copy. */
+  /** The snapshots that have a `whole-ID` copy, which includes nested subvolumes. */
   #whole: readonly string[] = [];
-  /** The subvolumes of imports that have not become the holder's. */
+  /** The subvolumes of imports that have not become the live subvolume. */
   #staged: readonly string[] = [];
-  /** The mount of the pool from which the lists were read. */
+  /** The pool's `mounts` count when the lists were read. Undefined if they must be read again. */
   #loadedFrom: number | undefined;
   #log: StreamLog | undefined;
   readonly #pool: MountedPool;
@@ -85,17 +88,20 @@ export class Copy {
     return join(this.#path, 'snapshots', id);
   }
 
-  /** Where a backup or an export reads the snapshot. */
+  /** Returns the path at which a backup or an export reads the snapshot. */
   readPath(id: string): string {
     return this.#whole.includes(id) ? join(this.#path, wholeName(id)) : this.snapshotPath(id);
   }
 
-  /** The later snapshots, oldest first, of which a standby has only the streams. */
+  /** The later snapshots, oldest first, of which a standby has only logged the streams. */
   get logged(): readonly string[] {
     return this.#log?.idsAfter(newestOf(this.snapshots)?.id) ?? [];
   }
 
-  /** Also replays the log, so that `snapshots` has all that this node can offer. `wanted` is kept if it is logged. */
+  /**
+   * Reads the lists of subvolumes and replays the log, so that `snapshots` has all that this node can offer. The
+   * snapshot `wanted` is kept if it is logged.
+   */
   async load(wanted?: string): Promise<void> {
     await this.loadLists();
     if (this.logged.length === 0) return;
@@ -103,7 +109,7 @@ export class Copy {
     await this.#log?.clear();
   }
 
-  /** Leaves the log's file in place. */
+  /** Applies the logged streams as snapshots, and leaves the log's file in place. */
   async replayLog(wanted?: string): Promise<void> {
     await this.loadLists();
     const entries = (await this.#log?.readAfter(newestOf(this.snapshots)?.id)) ?? [];
@@ -125,7 +131,10 @@ export class Copy {
     this.#loadedFrom = this.#pool.mounts;
   }
 
-  /** From a snapshot, or empty. A snapshot from during an import also has the unpacked archive. */
+  /**
+   * Creates an epoch's live subvolume from the snapshot `base`, or empty. A snapshot from during an import also has the
+   * unpacked archive.
+   */
   async createLive(epoch: number, base: string | null, volumes: readonly string[]): Promise<void> {
     const origin = base === null ? null : { base, newest: newestOf(this.snapshots)?.id ?? base, volumes };
     await this.#change(this.#disk.createLive(this.#path, liveName(epoch), origin));
@@ -143,7 +152,7 @@ export class Copy {
     this.#staged = [...this.#staged, stagedName(id)];
   }
 
-  /** Makes it the subvolume of that epoch, if it is still there. */
+  /** Makes an import's subvolume the live subvolume of that epoch, if it still exists. */
   async adoptStaged(id: number, epoch: number): Promise<void> {
     if (!this.#staged.includes(stagedName(id))) return;
     const live = this.livePath(epoch);
@@ -157,7 +166,7 @@ export class Copy {
     this.#staged = [];
   }
 
-  /** May overlap other calls. */
+  /** Returns the subvolumes that an app has created inside the live subvolume. May overlap other calls. */
   async findNested(epoch: number): Promise<readonly string[]> {
     this.nested = await this.#disk.nested(this.#path, liveName(epoch));
     return this.nested;
@@ -171,8 +180,9 @@ export class Copy {
   }
 
   /**
-   * Makes a whole copy for the snapshot that was just taken. It is never sent: its new inodes could have the numbers and
-   * generations of others in later snapshots, which `btrfs send` would take for the same files.
+   * Makes a copy that includes nested subvolumes, for the snapshot that was just taken. That copy is never sent: its
+   * new inodes could have the numbers and generations of other inodes in later snapshots, which `btrfs send` would take
+   * for the same files.
    */
   async makeWhole(epoch: number, id: string, nested: readonly string[]): Promise<void> {
     await this.#change(this.#disk.flatten(this.#path, liveName(epoch), nested, wholeName(id)));
@@ -190,13 +200,19 @@ export class Copy {
     this.#whole = this.#whole.filter((id) => !unused.includes(id));
   }
 
-  /** Since the snapshot `latest`. Undefined if only `snapshot` can tell. */
+  /**
+   * Whether the live subvolume was written since the snapshot `latest`. Undefined if only `snapshot` can determine
+   * that.
+   */
   async wasWritten(epoch: number, latest = this.#lastOf(epoch)): Promise<boolean | undefined> {
     if (latest === undefined || latest !== this.#lastOf(epoch)) return undefined;
     return this.#disk.wasWritten(this.#path, liveName(epoch), latest);
   }
 
-  /** Takes one if there are changes or a label, and thins the others. Returns the newest, or undefined if a volume is missing. */
+  /**
+   * Takes a snapshot if there are changes or a label, and thins the other snapshots. Returns the newest snapshot, or
+   * undefined if a volume is missing.
+   */
   async snapshot({ epoch, wall, volumes, needed, label, isChanged }: SnapshotRequest): Promise<string | undefined> {
     const last = label === undefined && isChanged !== true ? this.#lastOf(epoch) : undefined;
     const id = nextSnapshotId(this.snapshots, epoch, wall, label);
@@ -209,7 +225,10 @@ export class Copy {
     return id;
   }
 
-  /** Deletes the subvolume of a past epoch. Unless it equals the snapshot `passedOn`, it is kept as a snapshot with the date of its last one, which is returned. */
+  /**
+   * Deletes the live subvolume of a past epoch. Unless it equals one of the snapshots `passedOn`, its contents are
+   * first kept as a new snapshot, dated like the epoch's last snapshot. Returns that new snapshot, if any.
+   */
   async retire(
     epoch: number,
     passedOn: readonly (string | null)[],
@@ -228,7 +247,10 @@ export class Copy {
     return isKept ? id : undefined;
   }
 
-  /** The bytes that the snapshot `id` has and `other` lacks. The next snapshot stands in for one that is gone. */
+  /**
+   * Returns the bytes that the snapshot `id` has and `other` lacks. The next snapshot stands in for a snapshot that is
+   * gone.
+   */
   async difference(id: string, other: string): Promise<number> {
     const history = historyOf(this.snapshots);
     const [first, second] = [id, other].map(
@@ -244,7 +266,10 @@ export class Copy {
     this.snapshots = this.snapshots.filter((id) => !ids.includes(id));
   }
 
-  /** What the snapshots hold beyond `current`, and what each holds alone, as far as the time allows. May overlap. */
+  /**
+   * Measures the space that the snapshots hold beyond `current`, and that each holds alone, as far as the time allows.
+   * May overlap other calls.
+   */
   async usage(current: string | undefined, timeoutMs: number): Promise<Usage> {
     const folders = [
       ...(current === undefined ? [] : [current]),
@@ -265,7 +290,10 @@ export class Copy {
     return this.#disk.send(this.#path, id, parent);
   }
 
-  /** The snapshot counts, and replaces one with the same ID, only if the stream has ended in order and `confirm` does not throw. */
+  /**
+   * Receives a snapshot from a btrfs stream. The snapshot is kept, replacing any with the same ID, only if the stream
+   * ends cleanly and `confirm` does not throw.
+   */
   async receive(
     id: string,
     input: AsyncIterable<Uint8Array>,
@@ -283,7 +311,7 @@ export class Copy {
     if (this.logged.length === 0) await this.#log?.clear();
   }
 
-  /** Keeps the stream without applying it. */
+  /** Appends a stream to the standby's log without applying it. */
   async log(entry: LoggedStream): Promise<void> {
     const { logged } = this;
     const newest = logged.at(-1) ?? newestOf(this.snapshots)?.id;
@@ -299,7 +327,10 @@ export class Copy {
     await this.#change(this.#disk.prepareCheck(this.#path, path));
   }
 
-  /** May overlap other calls. Paths begin with `./`. */
+  /**
+   * Reads these files, or all if none is given, and returns the unreadable ones. Paths begin with `./`. May overlap
+   * other calls.
+   */
   unreadable(files: readonly string[]): Promise<readonly string[]> {
     return this.#disk.unreadable(this.#path, files);
   }
@@ -327,7 +358,10 @@ export class Copy {
     this.#loadedFrom = mounts;
   }
 
-  /** Returns false if the streams do not apply. Throws if the disk is the cause, so that they stay in the log. */
+  /**
+   * Applies logged streams. Returns false if they do not apply. Throws if the disk is the cause, so that they stay in
+   * the log.
+   */
   async #replay(entries: readonly LoggedStream[], wanted: string | undefined): Promise<boolean> {
     const ids = entries.map(({ id }) => id);
     const last = ids.at(-1);
@@ -363,7 +397,10 @@ export class Copy {
     return newestOf(this.snapshots.filter((id) => Number.parseInt(id, 10) === epoch))?.id;
   }
 
-  /** After a failure, the lists may be wrong until the next `load`. */
+  /**
+   * Awaits a change of the disk. After a failure, marks the lists as stale, because they may be wrong until the next
+   * `load`.
+   */
   #change<Result>(call: Promise<Result>): Promise<Result> {
     return call.catch((error: unknown) => {
       this.#loadedFrom = undefined;

@@ -14,7 +14,7 @@ export function describeState({ state, detail, pinned }: VolumeView): string {
   return detail === null ? (pinned === null ? state : `pinned: ${pinned}`) : `${state}: ${detail}`;
 }
 
-/** Oldest first. */
+/** Returns the undismissed losses of a volume set, oldest first. */
 export function lossesOf({
   loss,
   earlierLosses = [],
@@ -45,7 +45,7 @@ export function describeRange(service: string, { after, before }: Omit<SnapshotR
   return `the snapshots of ${service} from ${start}before ${timeOf(before)}`;
 }
 
-/** A question mark stands for what has not been measured. */
+/** Formats a volume's size, growth and snapshots. A question mark stands for what has not been measured. */
 export function describeSpace(
   all: readonly VolumeSpace[],
   { service, name }: VolumeView,

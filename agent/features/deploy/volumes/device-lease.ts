@@ -1,6 +1,6 @@
 /**
- * The lease that attached devices renew. A device that exists only once cannot be on two nodes, so it excludes a second
- * writer without the mesh. Pure; docs/internals/volumes.md gives the argument.
+ * The lease that attached hardware devices renew. A device that exists only once cannot be on two nodes, so it excludes
+ * a second writer without the mesh. Pure; docs/internals/volumes.md gives the argument.
  */
 import * as z from 'zod';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
@@ -10,7 +10,10 @@ import type { VolumeSet } from './records.ts';
 export const deviceBinding = z.object({
   epoch: z.int(),
   devices: z.array(z.string()).readonly(),
-  /** A former holder may still use any one of the devices. This holder then needs all, and nothing else renews its lease. */
+  /**
+   * True if a former holder may still use any one of the devices. This holder then needs all of them, and nothing else
+   * renews its lease.
+   */
   needsAll: z.boolean(),
 });
 export type DeviceBinding = z.infer<typeof deviceBinding>;
@@ -23,7 +26,7 @@ export function bindingOf(record: VolumeSet): DeviceBinding | undefined {
   return isBoundToDevices(record) ? { epoch, devices, needsAll: unawareHolders.length > 0 } : undefined;
 }
 
-/** What holds while it is unknown whether the write of `next` has taken effect. */
+/** Returns the binding that is safe while it is unknown whether the write of `next` has taken effect. */
 export function bindingDuringWrite(
   present: DeviceBinding | undefined,
   next: DeviceBinding | undefined,
@@ -42,9 +45,9 @@ export function withUnawareHolder(next: VolumeSet, before: VolumeSet): VolumeSet
 }
 
 export class DeviceLease {
-  /** Undefined until this agent has renewed or ended the lease. */
+  /** The time at which the lease ends. Undefined until this agent has renewed or ended the lease. */
   #until: number | undefined;
-  /** The first and the last of the latest observations in a row that found the devices. */
+  /** The times of the first and the last observation in the current unbroken series that found the devices. */
   #attached: { readonly since: number; readonly at: number } | undefined;
 
   get until(): number | undefined {

@@ -9,15 +9,21 @@ import type { VolumeSet } from './records.ts';
 
 type Terms = Record<'devices' | 'sharedDevices' | 'unawareHolders', readonly string[]>;
 
-/** Makers of cheap adapters leave the serial number out, or give every unit one such as 0001. A50285BI is on many FT232R clones. */
+/**
+ * Matches a USB id whose serial number looks unique. Makers of cheap adapters leave the serial number out, or give
+ * every unit the same, such as 0001. A50285BI is on many FT232R clones.
+ */
 const UNIQUE_USB_ID = /\/[\da-f]{4}-[\da-f]{4}-(?!(?:SN)?0*1?$|0?123456\w*$|A50285BI$)/i;
 
-/** Whether no second device can have the `name` by which `device` was found, as far as its serial number tells. */
+/** Whether no second device can have the `name` by which `device` was found, judging by its serial number. */
 export function identifiesOneDevice(name: string, device: Pick<Device, 'stableNames'>): boolean {
   return [name, ...device.stableNames].filter(isUsbId).every((id) => UNIQUE_USB_ID.test(id));
 }
 
-/** Leaves out empty lists, so that the record of a service without devices stays as earlier releases write it. */
+/**
+ * Returns the record with these device lists. Empty lists are left out, so that the record of a service without devices
+ * stays as earlier releases write it.
+ */
 export function withTerms(record: VolumeSet, { devices, sharedDevices, unawareHolders }: Terms): VolumeSet {
   const { devices: _devices, sharedDevices: _shared, unawareHolders: _unaware, ...others } = record;
   return {
@@ -39,7 +45,10 @@ export class DeviceTerms {
     this.#set = set;
   }
 
-  /** A device that is unplugged stays in the record, so that its absence needs no write. */
+  /**
+   * Returns the device lists that the record should have. An unplugged device stays in the record, so that its absence
+   * needs no write.
+   */
   wanted(record: VolumeSet): Terms {
     const { parts, service, self } = this.#set;
     const { devices: bound = [], sharedDevices: shared = [], unawareHolders = [] } = record;
@@ -59,14 +68,17 @@ export class DeviceTerms {
     };
   }
 
-  /** Asks the former holders which epoch they know. */
+  /** Queries the former holders, and notes those that have learned of the current epoch. */
   async askFormerHolders(): Promise<void> {
     const { parts, service, record } = this.#set;
     for (const node of record.unawareHolders ?? [])
       if ((await reportOf(parts, node, service))?.epoch === record.epoch) this.#informed.add(node);
   }
 
-  /** A stick that has just been moved here is still announced by its last node, so a twin must last for a while. */
+  /**
+   * Whether another node has a device of the same name. That must last for a while, because a USB device that has just
+   * been moved here is still announced by its last node.
+   */
   #hasTwin(name: string): boolean {
     const { platform, attachedDevices } = this.#set.parts;
     const isElsewhere = platform.members

@@ -13,7 +13,7 @@ export class DeviceWatch {
   readonly #parts: Parts;
   readonly #file: StateFile;
   #saved: DeviceBinding | undefined;
-  /** What the fence was last given. An earlier agent may have given it others. */
+  /** The devices that this agent last gave the fence. An earlier agent may have given it others. */
   #fenced: FenceDevices | undefined;
 
   constructor(parts: Parts, id: string) {
@@ -48,13 +48,19 @@ export class DeviceWatch {
     this.#saved = binding;
   }
 
-  /** The volumes are gone. A later service of the same name must not inherit the fence's devices. */
+  /**
+   * Clears the devices after the volumes were removed, so that a later service of the same name does not inherit them
+   * in the fence.
+   */
   forget(fence: ServiceFence | undefined): void {
     if (this.#fenced !== undefined) fence?.setDevices({ files: [], needsAll: false }, LIMITS.leaseMs);
     this.save(undefined);
   }
 
-  /** Prefers udev's link, because the kernel gives a number such as ttyUSB0 to the next device. */
+  /**
+   * Returns the file of an attached device. Prefers udev's link, because the kernel reuses a number such as ttyUSB0 for
+   * the next device.
+   */
   #fileOf(name: string): string | undefined {
     const device = findDevice(this.#parts.attachedDevices(), name);
     return device && ([name, ...device.stableNames].find((each) => !isUsbId(each)) ?? device.path);

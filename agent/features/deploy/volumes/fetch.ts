@@ -4,7 +4,7 @@ import type { LocalSet } from './local-set.ts';
 import { snapshotsByNode } from './parts.ts';
 import { newestOf } from './snapshots.ts';
 
-/** Does nothing if this node has it. Do not call on the disk queue. */
+/** Fetches a snapshot from another node, unless this node has it. Do not call this on the disk queue. */
 export async function fetchSnapshot(
   { parts, copy, disk, service, record }: LocalSet,
   snapshot: string,

@@ -19,7 +19,10 @@ export async function unpackInto(disk: FolderCalls, path: string, input: AsyncIt
   }
 }
 
-/** With `entry`, only that file or folder. `path` must then be in a snapshot, which cannot change after the check. */
+/**
+ * Streams a folder as a tar archive, or with `entry` only that file or folder. With `entry`, `path` must be in a
+ * snapshot, which cannot change after the check for links.
+ */
 export async function* packFolder(disk: FolderCalls, path: string, entry?: string): AsyncGenerator<Uint8Array> {
   if (entry !== undefined && !(await disk.hasEntry(path, entry)))
     throw notFound(

@@ -3,18 +3,18 @@ import type { VolumeLayout } from './contract.ts';
 
 export interface HolderFacts {
   readonly self: string;
-  /** Those that could take the volumes now. The layout can be a round old. */
+  /** The standbys that could take the volumes now. `layout` can be a round old. */
   readonly standbys: readonly string[];
   readonly layout: VolumeLayout | undefined;
   /** A move, restore, import or takeover is under way. */
   readonly isBusy: boolean;
   readonly isShuttingDown: boolean;
-  /** Its own settings forbid work, which other nodes cannot see. */
+  /** True if this node's own settings forbid work, which other nodes cannot see. */
   readonly refusesWork: boolean;
   readonly hasMoveJustFailed: boolean;
-  /** A standby has snapshots of a later epoch, which the record does not know. */
+  /** True if a standby has snapshots of a later epoch than the record's. */
   readonly hasUndoneTakeover: boolean;
-  /** The fence may be up, although no service should use the volumes. */
+  /** True if the fence may be running although no service should use the volumes. */
   readonly hasIdleFence: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** The holder's side, for one epoch: it follows the plan, and stops the service for a move, a restore or an import. */
+/**
+ * The holder's side of a service's volumes, for one epoch. It follows the plan, and stops the service for a move, a
+ * restore or an import.
+ */
 import type { AttachedVolumes } from '#agent/platform/workloads/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -65,7 +68,7 @@ export class Holder {
         if (this.#set.record.epoch !== this.epoch) return;
         await openLive(this.#set);
         const isIdle = !this.#mayHaveFence && parts.plans.get(service)?.use !== 'running' && record.standbys.length > 0;
-        // Unlike a round, this syncs, and does not wait for the budget of a card.
+        // Unlike a round's snapshot, this one syncs, and does not wait for the write budget of an SD card.
         if (isIdle && !this.#isSyncedSinceStop) await this.snapshotOfStopped();
         this.#isSyncedSinceStop = isIdle;
         const current = await this.replicator.round();
@@ -84,7 +87,10 @@ export class Holder {
     }
   }
 
-  /** Leaves a node that drains, shuts down or may no longer run the service. */
+  /**
+   * Performs the holder's next step, such as moving the volumes off a node that drains, shuts down or may no longer run
+   * the service.
+   */
   async follow(): Promise<void> {
     const step = nextHolderStep(this.#observe());
     switch (step.kind) {
@@ -163,8 +169,9 @@ export class Holder {
   }
 
   /**
-   * The service keeps running until `to` has nearly everything. It starts here again if the move fails. Returns null
-   * once the volumes have moved, or else the hold that keeps them here. A shutdown of the node waits for no hold.
+   * Moves the volumes to the node `to`. The service keeps running until that node has nearly everything, and starts
+   * here again if the move fails. Returns null once the volumes have moved, or else the hold that keeps them here. A
+   * shutdown of the node waits for no hold.
    */
   async handOver(to: string): Promise<Postponement | null> {
     const { parts, service, disk, fence } = this.#set;
@@ -204,7 +211,7 @@ export class Holder {
     });
   }
 
-  /** Returns the snapshot that undoes it, unless the present contents were lost. */
+  /** Restores a snapshot. Returns the snapshot that undoes the restore, or null if the present contents were lost. */
   restore(snapshot: string): Promise<string | null> {
     const { self } = this.#set;
     return this.#exclusive('restoring a snapshot', async () => {
@@ -218,12 +225,12 @@ export class Holder {
     }).finally(this.replicator.hold(snapshot));
   }
 
-  /** See `Volumes.beginUpdate`. */
+  /** Takes the snapshot that precedes an update, and records the update; see `Volumes.beginUpdate`. */
   async beginUpdate({ from, to, isTrial, restore }: Update): Promise<void> {
     const set = this.#set;
     const begin = async (snapshot: string): Promise<void> => {
       const mark = { snapshot, from, to };
-      // A standby accepts it only in this epoch. One that misses it shows as lagging.
+      // A standby accepts the snapshot only in this epoch. A standby that misses it shows as lagging.
       if (restore !== undefined)
         await Promise.allSettled(set.record.standbys.map((node) => this.replicator.flush(node)));
       await set.edit((record) => {
@@ -250,7 +257,7 @@ export class Holder {
     }).finally(this.replicator.hold(restore));
   }
 
-  /** See `Volumes.commitUpdate`. */
+  /** Makes the data of a version on trial permanent; see `Volumes.commitUpdate`. */
   commitUpdate(version: string): Promise<void> {
     return this.#set.edit((record) => {
       const isUndone =
@@ -260,7 +267,7 @@ export class Holder {
     });
   }
 
-  /** See `Volumes.undoUpdate`. */
+  /** Returns volumes that are on trial to their snapshot from before the update; see `Volumes.undoUpdate`. */
   async undoUpdate(): Promise<void> {
     const set = this.#set;
     if (set.record.trial === undefined) return;
@@ -286,7 +293,7 @@ export class Holder {
     return this.#exclusive(activity, () => this.#whileStopped(work));
   }
 
-  /** A replicated volume is read from a new snapshot. */
+  /** Streams a volume as a tar archive. A replicated volume is read from a new snapshot. */
   async *pack(name: string): AsyncGenerator<Uint8Array> {
     if (this.#set.record.volumes[name] !== 'local') {
       yield* this.packSnapshot(name, await this.checkpoint());
@@ -301,7 +308,10 @@ export class Holder {
     }
   }
 
-  /** A snapshot of the present contents, which is not thinned for a while. It is read with its nested subvolumes. */
+  /**
+   * Returns a snapshot of the present contents, which is protected from thinning for a while. Reading it includes
+   * nested subvolumes.
+   */
   checkpoint(): Promise<string> {
     return this.#set.disk.run(async () => {
       const isOnTrial = this.#set.record.trial?.epoch === this.epoch;
@@ -314,7 +324,10 @@ export class Holder {
     });
   }
 
-  /** Unlike others, it has the contents of nested subvolumes. Call on the disk queue, while the service cannot run. */
+  /**
+   * Takes a snapshot that, unlike other snapshots, has the contents of nested subvolumes. Call this on the disk queue,
+   * while the service cannot run.
+   */
   async snapshotOfStopped(label?: 'undo'): Promise<string> {
     await this.#openLive();
     await this.#set.copy.flatten(this.epoch);
@@ -340,7 +353,10 @@ export class Holder {
     }
   }
 
-  /** The agent stops in order. The service keeps running for the longer lease, and no standby takes over by itself. */
+  /**
+   * Marks the record as paused when the agent shuts down cleanly. The service keeps running under the longer lease, and
+   * no standby takes over by itself.
+   */
   async pause(): Promise<void> {
     // The longer lease would only delay the takeover after a shutdown, when the owner moves the devices.
     const awaitsDevices = this.#followsDevices() && !this.#mayHaveFence;
@@ -395,7 +411,10 @@ export class Holder {
     return plan?.epoch === this.epoch ? plan.layout : undefined;
   }
 
-  /** The fence holds up the shutdown until it is closed. */
+  /**
+   * Hands the volumes over, or sends their last changes, when the node shuts down. The fence delays the shutdown until
+   * it is closed.
+   */
   async #shutDown(to: string | undefined): Promise<void> {
     try {
       if (to === undefined) return await this.#sendLastChanges();
@@ -408,7 +427,10 @@ export class Holder {
     }
   }
 
-  /** The volumes stay with the devices. The standbys get every change, in case the owner moves the devices next. */
+  /**
+   * Sends every change to the standbys at a shutdown, for volumes that stay with their devices, in case the owner moves
+   * the devices next.
+   */
   async #sendLastChanges(): Promise<void> {
     const { parts, record } = this.#set;
     const reachable = record.standbys.filter((node) => isOnline(parts, node));
@@ -431,7 +453,7 @@ export class Holder {
     // A holder whose disk has failed serves nothing, but still votes.
     const mayFailOver = this.renewal.hasDiskFailed || hasVotersForFailover(parts, { holder: self, standbys });
     const terms = this.deviceTerms.wanted(record);
-    // A robot must not pause out of range, even if another stick could have the name of its own.
+    // A robot must not pause when out of range, even if another USB device could have the same name as its own.
     const isEdgeWithSharedNames =
       this.#followsDevices() && terms.devices.length === 0 && classOf(parts.platform.members.self()) === 'edge';
     const isManual = (plan ?? record.policy)?.isManual === true || isEdgeWithSharedNames;
@@ -460,7 +482,10 @@ export class Holder {
     );
   }
 
-  /** A damaged standby then offers no parent, and so gets a whole snapshot. An earlier release lacks the method. */
+  /**
+   * Has a standby check its copy for damage. A damaged standby then offers no parent, and so gets a full snapshot.
+   * Failures are only logged, because an earlier release lacks the method.
+   */
   async #verifyCopyOn(node: string): Promise<void> {
     const { parts, service, fence } = this.#set;
     if (fence.isStopping) return;

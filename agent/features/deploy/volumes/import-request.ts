@@ -1,4 +1,7 @@
-/** `volumes.import-all` on the node that is asked: checks the request, and chooses the node that gets the data. */
+/**
+ * Handles `volumes.import-all` on the node that receives the request: checks it, and chooses the node that gets the
+ * data.
+ */
 import type { ApiContext } from '#agent/platform/contract/contract.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
 import { emptySet, swapRecord } from './record-writes.ts';
@@ -76,7 +79,10 @@ function chooseHolder(parts: Parts, service: string, record: VolumeSet, preferre
   );
 }
 
-/** A volume that the service no longer uses may stay as it is, if it still exists. */
+/**
+ * Throws unless the request has an archive for every needed volume. A volume that the service no longer uses may be
+ * left out, if it still exists.
+ */
 function requireAll(parts: Parts, { service, volumes }: Request, record: VolumeSet, isLost: boolean): void {
   const used = servicePlanOf(parts, service)?.volumes ?? {};
   const needed = Object.keys(record.volumes).filter((name) => isLost || Object.hasOwn(used, name));

@@ -22,16 +22,19 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export interface Archive {
   readonly name: string;
-  /** A new volume is local, unless its service asks for copies. */
+  /** True if a new volume should be local, unless its service's definition asks for copies. */
   readonly isLocal: boolean;
-  /** Called in the order of the archives, each after the last has been read. */
+  /** Opens the archive. Called in the order of the archives, each time after the previous archive has been read. */
   readonly open: () => AsyncIterable<Uint8Array>;
 }
 
 /** For each archive, the snapshot or the folder with the earlier contents. */
 type Earlier = (string | null)[];
 
-/** With `mayTakeOver`, this node replaces a holder that is absent, or fills its own set of a global service. */
+/**
+ * Imports archives into a service's volumes on this node. With `mayTakeOver`, this node replaces a holder that is
+ * absent, or fills its own set of a global service.
+ */
 export async function importVolumes(
   local: LocalVolumes,
   name: string,
@@ -55,7 +58,7 @@ class Import {
   readonly #set: LocalSet;
   readonly #archives: readonly Archive[];
   readonly #id: number;
-  /** The epoch whose data it replaces. */
+  /** The epoch whose data the import replaces. */
   readonly #epoch: number;
   readonly #kinds: Record<string, VolumeKind> = {};
 
@@ -76,7 +79,7 @@ class Import {
       const present = replicated.length === 0 ? null : await this.#snapshotUnlessLost(holder);
       const hasLostData = replicated.length > 0 && (present === null || holder.replicator.standbyAhead() !== undefined);
       await this.#stage(present);
-      // Only now, or refused imports would push out the snapshots that undo earlier ones.
+      // Take the undo snapshot only now, or refused imports would evict the snapshots that undo earlier imports.
       const undo = present === null ? null : await holder.replicator.snapshot('undo');
       const earlier = await this.#earlier(undo);
       const pending = this.#pending(undo, hasLostData);
@@ -90,7 +93,10 @@ class Import {
     });
   }
 
-  /** The former holder keeps the volumes until all archives are here. */
+  /**
+   * Imports the archives and becomes the holder in place of an absent one. The former holder keeps the volumes until
+   * all archives are here.
+   */
   async takeOver(): Promise<Earlier> {
     const set = this.#set;
     this.#requireAbsentHolder();
@@ -118,7 +124,10 @@ class Import {
     }
   }
 
-  /** The replicated volumes without an archive stay as in the snapshot `present`. */
+  /**
+   * Unpacks the archives beside the present data. The replicated volumes without an archive stay as in the snapshot
+   * `present`.
+   */
   async #stage(present: string | null): Promise<void> {
     const set = this.#set;
     const { disk } = set.parts.pool;
@@ -142,7 +151,10 @@ class Import {
     }
   }
 
-  /** A holder that has lost one volume can take no snapshot of the others. */
+  /**
+   * Copies the replicated volumes without an archive into the staged subvolume, because a holder that has lost one
+   * volume can take no snapshot of the others.
+   */
   async #keepSurvivors(): Promise<void> {
     const set = this.#set;
     const { disk } = set.parts.pool;
@@ -175,12 +187,18 @@ class Import {
     });
   }
 
-  /** Skipping epochs makes the other nodes keep their last snapshot, which may be the newest data. */
+  /**
+   * Returns the record's entry for this import. Skipping epochs makes the other nodes keep their last snapshot, which
+   * may be the newest data.
+   */
   #pending(undo: string | null, skipsEpochs: boolean): PendingImport {
     return { id: this.#id, epoch: this.#epoch + (skipsEpochs ? LIMITS.forcedEpochStep : 1), undo };
   }
 
-  /** Undoing an update that is on trial would also undo the import. */
+  /**
+   * Returns the record that switches to the imported data. It ends any trial, because undoing that update would also
+   * undo the import.
+   */
   #switched(record: VolumeSet, pendingImport: PendingImport): VolumeSet {
     const volumes = { ...record.volumes, ...this.#kinds };
     return {
@@ -204,7 +222,10 @@ class Import {
   }
 }
 
-/** On a remote device, repeats a step that has failed for want of the link. The failed attempt may have had its effect. */
+/**
+ * Runs a step, and on a remote device repeats it while it fails for lack of the link. A failed attempt may have taken
+ * effect.
+ */
 async function acrossOutages<Result>(set: LocalSet, step: () => Promise<Result>): Promise<Result> {
   const { clock, members, signal } = set.parts.platform;
   const deadline = clock.now().mono + LIMITS.remoteImportWaitMs;

@@ -10,12 +10,15 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import type { LocalSet } from './local-set.ts';
 import type { Parts } from './parts.ts';
 
-/** A standby pauses this many times as long as it has read. */
+/** The pause between a standby's checks, as a multiple of the time that a check took. */
 const PAUSE_PER_READ = 200;
-/** A planned move has just had the copy read. */
+/** How long after a planned move's check a new holder need not read its copy again. */
 const JUST_READ_MS = 10 * MINUTE;
 
-/** The error count and the running time at which every copy was intact, and that at which the standbys' are due. */
+/**
+ * The saved state of the checks: btrfs's error count and the running time when every copy was last intact, and the
+ * running time at which the standbys' copies are due.
+ */
 const lastCheck = z.object({ errors: z.number(), at: z.number(), standbysDueAt: z.number().default(0) });
 type LastCheck = z.infer<typeof lastCheck>;
 
@@ -35,7 +38,7 @@ export class Integrity {
     this.#file = parts.platform.state.file({ name: 'last-check.json', isCache: true });
   }
 
-  /** On the target of a planned move. */
+  /** Reads a whole copy, and returns whether it is undamaged. Runs on the target of a planned move. */
   async isIntact(set: LocalSet): Promise<boolean> {
     const found = await set.findDamage([]);
     this.#readForMoveAt.set(set, sinceBoot());
@@ -75,7 +78,10 @@ export class Integrity {
     if (sets.every(({ damage }) => damage.length === 0)) this.#save(this.#last);
   }
 
-  /** After a failover, while another node may still have the files intact. */
+  /**
+   * Whether this node has become the holder without just having read its copy, as after a failover. Another node may
+   * then still have the files intact.
+   */
   #isUnreadHolder(set: LocalSet): boolean {
     return (
       !isStandby(set) &&

@@ -7,7 +7,10 @@ import { refused } from './public/errors.ts';
 import { volumesOfKind } from './records.ts';
 import { parseSnapshot } from './snapshots.ts';
 
-/** On the successor, before it writes the record. Returns the snapshot, which this node then has. */
+/**
+ * Fetches the former holder's last changes, and returns their snapshot. Runs on the successor, before it writes the
+ * record.
+ */
 export async function fetchLastChanges(set: LocalSet, from: string): Promise<string> {
   const { parts, service, record } = set;
   const { epoch } = record;
@@ -21,7 +24,10 @@ export async function fetchLastChanges(set: LocalSet, from: string): Promise<str
   return snapshot;
 }
 
-/** On the former holder: kills the service, and returns a snapshot of all that it has written. `epoch` is the successor's. */
+/**
+ * Kills the service on the former holder, and returns a snapshot of all that it has written. `epoch` is the
+ * successor's.
+ */
 export async function sealLastChanges(set: LocalSet, successor: string, epoch: number): Promise<string> {
   const { parts, copy, service } = set;
   const name = nameOf(parts, set.self);

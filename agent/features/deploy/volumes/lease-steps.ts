@@ -7,7 +7,7 @@ import { newestOf } from './snapshots.ts';
 
 export interface RenewalFacts {
   readonly record: Pick<VolumeSet, 'isDegraded' | 'isPinned' | 'waitMs'>;
-  /** Until every earlier holder has been fenced. */
+  /** The time until every earlier holder has been fenced. */
   readonly waitLeftMs: number;
   /** A standby knows of a later holder. */
   readonly isSuperseded: boolean;
@@ -35,27 +35,30 @@ export function decideRenewal(facts: RenewalFacts): RenewalStep {
   if (waitLeftMs > LIMITS.roundMs) return { kind: 'none' };
   if (waitLeftMs > 0) return { kind: 'wait', ms: waitLeftMs };
   if (!facts.isConfirmed) return { kind: 'write' };
-  // The standbys answer the fence, so it is this agent that is slow. Its view of the others may be wrong.
+  // The standbys respond to the fence, so it is this agent that is slow. Its view of the other nodes may be wrong.
   if (facts.isRenewedByFence && !record.isDegraded) return { kind: 'none' };
   if (facts.isOutdated) return { kind: 'write' };
   const needsRead = facts.lacksOtherRenewal || (record.isDegraded && !record.isPinned);
   return { kind: needsRead && !facts.isDiskHung ? 'read' : 'none' };
 }
 
-/** What the other nodes have said, after a read with a quorum. */
+/** What the other nodes reported to a standby, after a read with a quorum. */
 export interface Survey {
   readonly revision: number;
   readonly at: number;
   readonly holderResponds: boolean;
   readonly isMissedByOther: boolean;
-  /** On the standbys that can run the service, the preferred first. */
+  /** The copies on the standbys that can run the service, the preferred standby first. */
   readonly copies: readonly StandbyCopy[];
 }
 
 export interface DeviceFacts {
   /** A reachable node other than the holder has all of the service's devices, and those of the record. */
   readonly haveMoved: boolean;
-  /** For how long the holder has sent no changes. The owner takes time to move a device, which does not count as a copy's age. */
+  /**
+   * How long the holder has sent no changes. The owner takes time to move a device, which does not count towards a
+   * copy's age.
+   */
   readonly waitedMs: number;
 }
 
@@ -68,11 +71,14 @@ export interface StandbyFacts {
   readonly isCurrent: boolean;
   /** The service is meant to run, or its holder's disk has failed and this copy lacks nothing. */
   readonly isWanted: boolean;
-  /** Undefined for a service that follows no device. */
+  /** The facts about the service's hardware devices. Undefined for a service that follows no device. */
   readonly devices?: DeviceFacts | undefined;
-  /** `failed`: it has left the mesh, or says that its disk has failed. Otherwise as the failure detector finds it. */
+  /**
+   * The holder's state. `failed`: it has left the mesh, or reports that its disk has failed. Otherwise the failure
+   * detector's verdict.
+   */
   readonly holder: 'up' | 'down' | 'failed';
-  /** Since this node last promised, or first saw this revision. */
+  /** The time since this node last promised not to take over, or first saw this revision. */
   readonly silenceMs: number;
   /** This node was cut off itself, and its links may not all be back. */
   readonly isReconnecting: boolean;
@@ -106,7 +112,7 @@ function mayReplaceHolder({ record, devices }: StandbyFacts): boolean {
   return devices.haveMoved && (!record.isPinned || isBoundToDevices(record));
 }
 
-/** When the holder counts as lost, unless it renews. Undefined if it may be working. */
+/** Returns the time at which the holder counts as lost unless it renews its lease. Undefined if it may be working. */
 function lostAt({ record, holder, silenceMs, now }: StandbyFacts, survey: Survey): number | undefined {
   if (holder === 'failed') return survey.at;
   // A holder with a quorum would mark the record as degraded. The wait counts from the last promise, so an earlier

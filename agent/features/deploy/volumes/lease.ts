@@ -11,12 +11,18 @@ export interface Versioned {
 
 const leaseOf = ({ isPaused }: VolumeSet): number => (isPaused ? LIMITS.pausedLeaseMs : LIMITS.leaseMs);
 
-/** Otherwise a standby knows of every renewal: it is a promise of its own, or a write of the record. */
+/**
+ * Whether the holder may renew its lease by reading the record. Otherwise a standby knows of every renewal: it is
+ * either the standby's own promise, or a write of the record.
+ */
 const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolean => isDegraded || isPaused || isPinned;
 
 export const needsNoLease = (set: VolumeSet): boolean => set.isPinned && !isBoundToDevices(set);
 
-/** A fence's tokens are valid while this stays the same, because the same nodes can then take over. */
+/**
+ * Returns the parts of a record that determine who can take over, as text. A fence's tokens are valid while this text
+ * stays the same.
+ */
 export const termsOf = ({ id, epoch, holder, standbys }: VolumeSet): string => [id, epoch, holder, standbys].join(' ');
 
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
@@ -41,29 +47,37 @@ export function takenOver(set: VolumeSet, to: string, base: string | null): Volu
   return { ...handedOver(set, to, base), epoch, waitMs: Math.max(set.waitMs, leaseOf(set) + LIMITS.fenceMarginMs) };
 }
 
-/** An undismissed loss stays beside the new one, for as many takeovers as there are snapshots of unreplicated changes. */
+/**
+ * Returns the record with a new loss. Undismissed losses stay beside it, for as many takeovers as there are snapshots
+ * of unreplicated changes.
+ */
 export function withLoss(set: VolumeSet, loss: LostWrites): VolumeSet {
   return set.loss === null
     ? { ...set, loss }
     : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };
 }
 
-/** One node's state for one service, in memory. Only `isPinned` and `binding` must survive the agent. */
+/**
+ * One node's lease state for one service, in memory. Only `isPinned` and `binding` must survive a restart of the agent.
+ */
 export class Lease {
   readonly #self: string;
   #isPinned: boolean;
-  /** Never set together with `#isPinned`. */
+  /** The devices that renew the lease, if any. Never set together with `#isPinned`. */
   #binding: DeviceBinding | undefined;
   readonly #byDevices = new DeviceLease();
-  /** Undefined until this agent knows something; a deadline that an earlier agent set then stays. */
+  /**
+   * When the lease from the mesh ends. Undefined until this agent has learned anything, so that a deadline from an
+   * earlier agent stays.
+   */
   #until: number | undefined;
   /** A read with a quorum has shown that the local copy of the store is not from before this agent's start. */
   #isCurrent = false;
   /** The last write that this agent saw succeed. No write that was sent before it can take effect any more. */
   #written: { readonly epoch: number; readonly revision: number | undefined } | undefined;
-  /** Every earlier holder's lease was last renewed before `at`. */
+  /** The epoch in which this node is the holder. Every earlier holder's lease was last renewed before `at`. */
   #seen: { readonly epoch: number; readonly at: number } | undefined;
-  /** As a standby: when it last promised, or first saw this revision. */
+  /** When this node, as a standby, last promised not to take over, or first saw this revision. */
   #contact: { readonly revision: number; readonly at: number } | undefined;
   /** The epoch that this node's takeover would begin, if its wait may count from `#contact`. */
   #takenEpoch: number | undefined;
@@ -91,7 +105,10 @@ export class Lease {
     return this.#isCurrent;
   }
 
-  /** When the service must be frozen. 0 once it must be killed, because its epoch has ended. */
+  /**
+   * The time at which the service must be frozen. 0 once it must be killed, because its epoch has ended. Undefined if
+   * not yet known.
+   */
   get deadline(): number | undefined {
     if (this.#isPinned) return Infinity;
     const byDevices = this.#byDevices.until;
@@ -99,7 +116,10 @@ export class Lease {
     return byDevices === undefined ? this.#until : Math.max(byDevices, this.#until ?? 0);
   }
 
-  /** Call with each record that this node sees, before acting on it. Only a new one costs a reading of the clock. */
+  /**
+   * Notes a record. Call this with each record that this node sees, before acting on it. `now` is called only for a new
+   * record.
+   */
   observe({ value: set, revision }: Versioned, now: () => number): void {
     if (set.holder !== this.#self) {
       this.#release();
@@ -108,19 +128,22 @@ export class Lease {
       this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now()) : now() };
   }
 
-  /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */
+  /**
+   * Call this with the record that a takeover replaces, before sending the takeover. Returns how much of the wait for
+   * the former holder's lease has already passed.
+   */
   beforeTakeover(set: VolumeSet, now: number): number {
     assert(set.standbys.includes(this.#self), 'only a standby takes over');
     this.#takenEpoch = isRenewedByReads(set) || set.waitMs > 0 ? undefined : set.epoch + 1;
     return this.#takenEpoch === undefined ? 0 : this.silenceMs(now);
   }
 
-  /** As a standby: the time since it last promised, or first saw this revision. */
+  /** Returns the time since this node, as a standby, last promised not to take over, or first saw this revision. */
   silenceMs(now: number): number {
     return now - (this.#contact?.at ?? now);
   }
 
-  /** Until every earlier holder has been fenced. The holder must not write the record before. */
+  /** Returns the time until every earlier holder has been fenced. The holder must not write the record before then. */
   waitLeftMs(set: VolumeSet, now: number): number {
     return this.#seen?.epoch === set.epoch ? Math.max(0, this.#seen.at + set.waitMs - now) : Infinity;
   }
@@ -131,41 +154,57 @@ export class Lease {
     return this.#isPinned || (isOwnEpoch && now < (this.deadline ?? 0));
   }
 
-  /** Call at least once a round. `fencedUntil` is the deadline that the fence has obtained by itself. */
+  /**
+   * Records whether the devices are attached, and renews the lease from them. Call this at least once a round.
+   * `fencedUntil` is the deadline that the fence has obtained by itself.
+   */
   onDevices(isAttached: boolean, now: number, fencedUntil: number): void {
     this.#byDevices.observe(isAttached, now);
     if (this.#binding !== undefined) this.#byDevices.renew(Math.max(this.deadline ?? 0, fencedUntil));
   }
 
-  /** If not, the holder writes the record again, even unchanged. */
+  /**
+   * Whether this agent wrote this revision of the record. If not, the holder writes the record again, even unchanged.
+   */
   hasWritten(revision: number): boolean {
     return this.#written?.revision === revision;
   }
 
-  /** A read with a quorum, which began at `askedAt`, has returned this record. */
+  /**
+   * Records that a read with a quorum, which began at `askedAt`, has returned this record. That may extend the lease.
+   */
   onRead(set: VolumeSet, askedAt: number): void {
     this.#isCurrent = true;
     if (set.holder === this.#self && set.waitMs === 0 && isRenewedByReads(set)) this.#extend(askedAt + LIMITS.leaseMs);
   }
 
-  /** A standby's answer to the holder, which is also its promise to wait for a whole lease before it writes. */
+  /**
+   * Returns a standby's response to the holder's renewal. True is a promise to wait for a whole lease before writing to
+   * the volumes.
+   */
   promise(own: Versioned, from: string, revision: number, now: number): boolean {
     const isPromised = this.#isCurrent && own.value.holder === from && own.revision === revision;
     if (isPromised) this.#contact = { revision, at: now };
     return isPromised;
   }
 
-  /** The same promise to the holder's fence, whose tokens were issued under these terms. */
+  /**
+   * Gives the promise of `promise` to the holder's fence, if the record still has the `terms` under which the fence's
+   * tokens were issued.
+   */
   promiseToFence(own: Versioned, terms: string, now: number): boolean {
     return termsOf(own.value) === terms && this.promise(own, own.value.holder, own.revision, now);
   }
 
-  /** Every standby of the record has promised, after `askedAt`. */
+  /** Extends the lease after every standby of the record has promised in response to a request from `askedAt`. */
   onPromised({ revision }: Versioned, askedAt: number): void {
     if (this.hasWritten(revision)) this.#extend(askedAt + LIMITS.leaseMs);
   }
 
-  /** Call before the holder sends a write, which may take effect even if it seems to fail. Then apply `deadline` and save `isPinned` and `binding`. */
+  /**
+   * Restricts the lease to what is safe under both records. Call this before the holder sends a write, which may take
+   * effect even if it seems to fail. Then apply `deadline` and save `isPinned` and `binding`.
+   */
   beforeWrite(set: VolumeSet, next: VolumeSet, now: number): void {
     assert(set.holder === this.#self && this.waitLeftMs(set, now) === 0, 'only the holder writes, after its wait');
     assert(next.epoch >= set.epoch, 'the epoch never falls');

@@ -12,75 +12,90 @@ export const VOLUME_LIMITS = {
   quietCheckMs: MINUTE,
   /** What snapshots and their transfer may write to an SD card, eMMC or USB stick, beyond the apps' own data. */
   cardBytesPerDay: 1_500_000_000,
-  /** Changes in a row that are copied at once after a quiet time, also on a card. */
+  /** The number of changes in a row that are copied without delay after a quiet time, even on an SD card. */
   burstChanges: 5,
-  /** The longest that the budget of a card delays a change. */
+  /** The longest time that the write budget of an SD card delays the copy of a change. */
   windowMsMax: 15 * MINUTE,
-  /** Replaces `windowMsMax` while a standby runs release 0.3. */
+  /** The longest delay of a change's copy while a standby runs release 0.3, in place of `windowMsMax`. */
   olderStandbyWindowMsMax: 20 * SECOND,
-  /** Streams that a standby logs, which a takeover must first replay. */
+  /** The most streams that a standby logs. A takeover must first replay them. */
   loggedStreamsMax: 24,
   /** The largest stream that a standby logs. */
   loggedBytesMax: MIB / 4,
-  /** Time after which a standby gets its logged changes again as one stream to apply. It grows with the window. */
+  /**
+   * The shortest time after which a standby gets its logged changes again as one stream to apply. The time grows with
+   * the replication window.
+   */
   checkpointMsMin: 2 * MINUTE,
-  /** Upper bound of the time that starts at `checkpointMsMin`. */
+  /** The longest time after which a standby gets its logged changes again as one stream to apply. */
   checkpointMsMax: 15 * MINUTE,
-  /** A service is frozen this long after its node last confirmed that it holds the volumes. */
+  /** The length of a lease: a service is frozen this long after its node last confirmed that it holds the volumes. */
   leaseMs: 10 * SECOND,
-  /** The same after the agent has stopped in order, as for an upgrade. */
+  /** The length of a lease after the agent has shut down cleanly, as for an update of roboNet. */
   pausedLeaseMs: MINUTE,
-  /** The holder renews its lease through the quorum if a standby has not promised for this long. */
+  /** How long the holder waits for a standby's promise before it renews its lease through the quorum. */
   promiseMsMax: 3 * SECOND,
   /** How long all standbys must promise in time before the holder stops renewing through the quorum. */
   steadyMs: 10 * SECOND,
-  /** An overloaded holder still accepts a promise this long after its request, and counts the lease from the request. */
+  /** How long after its request an overloaded holder still accepts a promise. The lease counts from the request. */
   latePromiseMsMax: 20 * SECOND,
-  /** A standby takes over from a holder whose disk has been unavailable for this time. */
+  /** How long a holder's disk must be unavailable before a standby takes over. */
   diskFailureMs: 10 * SECOND,
-  /** The same for a disk that completes none of its requests. Linux resets a USB disk after 30 s, which may revive it. */
+  /**
+   * How long a holder's disk must complete none of its requests before a standby takes over. Linux resets a USB disk
+   * after 30 s, which may revive it.
+   */
   diskStallMs: 40 * SECOND,
-  /** A standby that was cut off itself gives the holder twice as long to reach it again, but at most this. */
+  /**
+   * The longest time that a standby which was cut off itself gives the holder to reach it again. It allows twice the
+   * length of the outage, up to this.
+   */
   reconnectMsMax: 15 * SECOND,
-  /** Standbys with equally new copies try to take over this long after one another. */
+  /** The time between the takeover attempts of standbys with equally new copies. */
   successorStepMs: 4 * SECOND,
-  /** A successor starts without the former holder's last changes if fetching them takes longer than this. */
+  /** The longest time for fetching the former holder's last changes. A successor then starts without them. */
   lastChangesMsMax: 30 * SECOND,
-  /** Leases that one call renews. */
+  /** The most leases that one call renews. */
   renewalsPerCall: 64,
-  /** Snapshots that the response to a renewal lists. */
+  /** The most snapshots that the response to a renewal lists. */
   listedSnapshotsMax: 2_000,
-  /** After a restart, the holder waits this long for its standbys, in case they have newer data. */
+  /** How long the holder waits for its standbys after a restart, in case they have newer data. */
   compareMs: 10 * SECOND,
-  /** After a reboot, a pinned holder whose standbys were offline before waits this long for them. */
+  /** How long a pinned holder waits after a reboot for standbys that were offline before. */
   rejoinMs: 30 * SECOND,
-  /** A standby takes over only after this time without a renewal, whatever its failure detector says. */
+  /** The least time without a renewal after which a standby takes over, whatever its failure detector reports. */
   silenceMsMin: 5 * SECOND,
-  /** A device name counts as shared once two nodes have had it for this long. It outlasts the detection of a dead node. */
+  /**
+   * How long two nodes must both have a device name before it counts as shared. This outlasts the detection of a dead
+   * node.
+   */
   twinDeviceMs: 30 * SECOND,
   /** Epochs that a takeover from a pinned holder skips, because that holder may live and begin epochs of its own. */
   forcedEpochStep: 1_000,
-  /** A snapshot that a backup or an export has read is kept this much longer. */
+  /** How much longer a snapshot is kept after a backup or an export has read it. */
   holdMs: MINUTE,
-  /** A new holder waits this much longer than the lease, for the fence and for clocks that differ in rate. */
+  /** How much longer than the lease a new holder waits, to allow for the fence and for clocks that differ in rate. */
   fenceMarginMs: 2 * SECOND,
-  /** Added to a stated loss, because the holder's report of a copy's age takes time to arrive. */
+  /** The time that is added to a reported loss, because the holder's report of a copy's age takes time to arrive. */
   transitMs: SECOND,
-  /** A standby takes over by itself only if its copy is at most this old, plus any delay by the budget of a card. */
+  /**
+   * The greatest age of a copy with which a standby takes over by itself, plus any delay from the write budget of an SD
+   * card.
+   */
   takeoverAgeMsMax: MINUTE,
-  /** A call to another node fails after this time. */
+  /** The timeout of a call to another node. */
   responseMsMax: 3 * SECOND,
-  /** A transfer of a snapshot fails if it makes no progress for this time. */
+  /** How long a transfer of a snapshot may make no progress before it fails. */
   stallMsMax: MINUTE,
   /** The age at which a copy is reported as lagging. */
   lagWarningMs: MINUTE,
   /** The age at which a lagging copy sends an alert. */
   lagAlertMs: 5 * MINUTE,
-  /** A holder may be unreachable this long before its volumes are reported as waiting. */
+  /** How long a holder may be unreachable before its volumes are reported as waiting. */
   waitingGraceMs: 45 * SECOND,
   /** Delay before a failed move or transfer is tried again. */
   retryMs: 10 * SECOND,
-  /** The same for a long transfer that has failed many times. */
+  /** The longest delay before a long transfer that has failed many times is tried again. */
   retryMsMax: 60 * MINUTE,
   /** Running time after which a node reads its copies to find damage. */
   verifyMs: 30 * DAY,
@@ -88,27 +103,33 @@ export const VOLUME_LIMITS = {
   verifyStandbyMsMin: 6 * HOUR,
   /** Longest time between a standby's checks of its copies for damage. */
   verifyStandbyMsMax: 7 * DAY,
-  /** A planned move waits this long for its target to read its copy. The reading then goes on beside the app. */
+  /**
+   * How long a planned move waits for its target to check its copy for damage. The check then continues while the app
+   * runs.
+   */
   verifyBeforeMoveMs: 30 * SECOND,
   /** Time between searches for nested subvolumes, once one is known. A search then walks all files. */
   nestedRecheckMs: 10 * MINUTE,
-  /** Damaged files that are remembered for one service. */
+  /** The most damaged files that are remembered for one service. */
   damagedFilesMax: 100,
   /** Time between checks of the free space and of btrfs's error count. */
   spaceCheckMs: 30 * SECOND,
-  /** Space that the image leaves free on its disk, at most a tenth of it. */
+  /** The space that the pool's image file leaves free on its disk, but at most a tenth of that disk. */
   reserveBytes: 256 * MIB,
-  /** A standby accepts a larger transfer only while twice the reserve is free, and a smaller one while the reserve is. */
+  /**
+   * The largest transfer that a standby accepts while only the reserve is free. A larger transfer needs twice the
+   * reserve.
+   */
   smallTransferBytes: MIB,
-  /** Snapshots that hold less than this are not deleted for their space. */
+  /** The least space that snapshots must hold to be deleted for their space. */
   freedBytesMin: 16 * MIB,
-  /** The same for `volume prune` without a file. */
+  /** The least space that snapshots must hold for `volume prune` without a file to delete them. */
   prunedBytesMin: MIB,
-  /** Free space below a tenth of the disk is reported, unless it is more than this. */
+  /** The free space above which a disk is never reported as low. Otherwise it is reported below a tenth of its size. */
   ampleBytes: 5_120 * MIB,
-  /** The latest snapshots, which each node keeps. */
+  /** The number of latest snapshots that each node keeps. */
   latestSnapshots: 2,
-  /** Each node keeps a snapshot for this many of the last minutes with changes. */
+  /** The number of latest minutes with changes for which each node keeps a snapshot. */
   minutelySnapshots: 10,
   /** Ten-minute periods with changes for which a snapshot is kept, by default. */
   tenMinutelySnapshots: 36,
@@ -118,19 +139,22 @@ export const VOLUME_LIMITS = {
   dailySnapshots: 14,
   /** The most that the counts of `volume retention` may add up to. */
   retainedSnapshotsMax: 300,
-  /** Recent snapshots that no other follows for this time are also kept. */
+  /** The pause in changes after which the preceding recent snapshot is also kept. */
   pauseMs: 5 * SECOND,
-  /** Snapshots from before a restore or an import, and the same for unreplicated changes. */
+  /**
+   * The number of snapshots that are kept from before restores and imports, and likewise of snapshots with unreplicated
+   * changes.
+   */
   labelledSnapshots: 10,
-  /** This many of the earliest snapshots from before recent restores and imports are kept too. */
+  /** The number of earliest snapshots from before recent restores and imports that are also kept. */
   recentUndoSnapshots: 30,
   /** How long a restore or import counts for `recentUndoSnapshots`. */
   recentUndoMs: 7 * DAY,
-  /** The earliest snapshots with unreplicated changes from this period are kept too. */
+  /** The period from which the earliest snapshots with unreplicated changes are also kept. */
   recentFailoverMs: 35 * DAY,
-  /** Snapshots from before a service's updates. */
+  /** The number of snapshots that are kept from before a service's updates. */
   markedSnapshots: 10,
-  /** Failovers and undone updates whose abandoned snapshots are recognized. */
+  /** The most failovers and undone updates whose abandoned snapshots are recognized. */
   forksMax: 50,
   /** Default time for measuring the space of snapshots. */
   usageMs: 5 * SECOND,

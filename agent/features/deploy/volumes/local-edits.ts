@@ -1,11 +1,14 @@
-/** The changes that the only possible holder has made to its record without a quorum. They count at once, and reach the store later. */
+/**
+ * The changes that the only possible holder has made to its record without a quorum. They take effect at once, and
+ * reach the store later.
+ */
 import * as z from 'zod';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import type { Versioned } from './lease.ts';
 import type { Parts } from './parts.ts';
 import { volumeSet, type VolumeSet, withoutTrial } from './records.ts';
 
-/** No other node changes these while the holder stays. */
+/** The fields of a record that no other node changes while the holder stays the same. */
 const holderFields = volumeSet.pick({
   holder: true,
   epoch: true,
@@ -18,9 +21,12 @@ const holderFields = volumeSet.pick({
 
 const edits = z.object({
   fields: holderFields,
-  /** Only the new and the converted ones, because the owner may remove another meanwhile. */
+  /** The new and the converted volumes. The others are left out, because the owner may remove one meanwhile. */
   volumes: volumeSet.shape.volumes,
-  /** The first revision that has them. They stay, because a power cut can leave an older copy of the store. */
+  /**
+   * The first revision of the record that contains the edits. The edits are kept even then, because a power cut can
+   * leave an older copy of the store.
+   */
   publishedAt: z.int().optional(),
 });
 type Edits = z.infer<typeof edits>;
@@ -34,7 +40,10 @@ export class LocalEdits {
     if (this.#file.isInUse) this.#edits = this.#file.readJson((json) => edits.parse(json)).value;
   }
 
-  /** Undefined if that record has them, or if a restore on another node has overruled them. */
+  /**
+   * Returns the edits that a stored record lacks. Undefined if it has them, or if a restore on another node has
+   * overruled them.
+   */
   lackedBy({ value, revision }: Versioned): Edits | undefined {
     const own = this.#edits;
     if (own === undefined || revision >= (own.publishedAt ?? Infinity)) return undefined;
@@ -53,7 +62,7 @@ export class LocalEdits {
     this.#save({ fields: holderFields.parse(next), volumes: Object.fromEntries(changed) });
   }
 
-  /** Does nothing if there are later edits. */
+  /** Records the revision at which the edits reached the store. Does nothing if there are later edits. */
   onPublished(published: Edits, revision: number): void {
     if (published === this.#edits) this.#save({ ...published, publishedAt: revision });
   }

@@ -35,7 +35,10 @@ import { isRemote } from '#agent/platform/peers/remote.ts';
 
 export const folderNameOf = (service: string, id: string): string => `${service}.${id}`;
 
-/** Without systemd nothing is mounted into a service's home, so local volumes are in it. */
+/**
+ * Returns the folder of a service's local volumes. Without systemd nothing is mounted into a service's home, so they
+ * are in that home.
+ */
 export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
   return platform.workloads.services.hasSystemd()
     ? join(pool.folder(), 'local', folderNameOf(service, id))
@@ -60,13 +63,16 @@ export class LocalSet {
   readonly lease: Lease;
   readonly copy: Copy;
   readonly guard: TakeoverGuard;
-  /** For everything that changes the copy or the folders. */
+  /** The disk queue, which serializes everything that changes the copy or the folders. */
   readonly disk = new Semaphore(1);
-  /** While it is set, the fence has no lease. */
+  /** While true, the fence gets no lease. */
   isClosed = false;
   /** Files of this node's copy that cannot be read. */
   damage: readonly string[] = [];
-  /** Has all that the stopped service wrote here. It stays known when the disk fails, and is cleared before a start. */
+  /**
+   * The snapshot that has all that the stopped service wrote here. It stays set when the disk fails, and is cleared
+   * before a start.
+   */
   finalSnapshot: string | undefined;
   /** This agent's last automatic takeover. */
   succession: Succession | undefined;
@@ -84,7 +90,7 @@ export class LocalSet {
   readonly #devices: DeviceWatch;
   readonly #pin: StateFile;
   #isPinSaved: boolean;
-  /** The tickets that the fence has, as text. */
+  /** The standbys' tickets that the fence was last given, as JSON. */
   #delegated: string | undefined;
 
   constructor(parts: Parts, service: string, id: string) {
@@ -105,7 +111,7 @@ export class LocalSet {
     }));
   }
 
-  /** From the local copy of the store, with this node's edits. */
+  /** The record from the local copy of the store, with this node's unpublished edits applied. */
   get entry(): Versioned {
     const entry = this.#edits.applyTo(this.#stored);
     this.lease.observe(entry, sinceBoot);
@@ -118,14 +124,19 @@ export class LocalSet {
     return entry;
   }
 
-  /** This node has the only copy of its own app's volumes, and no other node may get one. */
+  /**
+   * Whether this node has the only copy of the volumes of an app that is tied to it, and no other node may get a copy.
+   */
   get isSoleWriter(): boolean {
     const { parts, service, record, lease } = this;
     const isOwnApp = isNodeSet(service) || isRemote(parts.platform.members.self());
     return isOwnApp && record.holder === this.self && record.standbys.length === 0 && lease.isPinned;
   }
 
-  /** What runs on these volumes here. Another node's set must not reach this node's replica of a global service. */
+  /**
+   * The name of the workload that runs on these volumes here. Another node's set gets a placeholder name, so that it
+   * cannot affect this node's replica of a global service.
+   */
   get workload(): string {
     if (!isNodeSet(this.service)) return this.service;
     const isOwn = this.parts.sets.local.get(this.service)?.value.holder === this.self;
@@ -147,7 +158,10 @@ export class LocalSet {
     return this.entry.value;
   }
 
-  /** What the service would run on here: the holder's subvolume, or a standby's newest snapshot. */
+  /**
+   * The path of the data that the service would run on here: the holder's live subvolume, or a standby's newest
+   * snapshot. Undefined if there is none.
+   */
   get currentPath(): string | undefined {
     const { copy, self, record } = this;
     if (!copy.isLoaded) return undefined;
@@ -156,7 +170,9 @@ export class LocalSet {
     return newest && copy.snapshotPath(newest.id);
   }
 
-  /** Reads those files, or all if none is given, and returns the damaged ones. Do not call on `disk`. */
+  /**
+   * Reads these files, or all if none is given, and returns the damaged files. Do not call this on the `disk` queue.
+   */
   findDamage(files: readonly string[]): Promise<readonly string[]> {
     return this.#checks.run(async () => {
       const isPrepared = await this.disk.run(async () => {
@@ -179,7 +195,7 @@ export class LocalSet {
     if (this.damage.length > 0) await this.findDamage(this.damage);
   }
 
-  /** With a quorum. */
+  /** Reads the record with a quorum, and updates the lease from it. */
   async read(): Promise<Versioned> {
     const askedAt = sinceBoot();
     await this.parts.leases.read(this.service);
@@ -189,7 +205,7 @@ export class LocalSet {
     return entry;
   }
 
-  /** A write for an update of the service, for which a sole writer needs no quorum. */
+  /** Changes the record for an update of the service. A sole writer saves the change locally, and needs no quorum. */
   async edit(change: (record: VolumeSet) => VolumeSet): Promise<void> {
     const isDone = await this.#writes.run(async () => {
       // Another node may replace an empty record, unless it is this node's own set.
@@ -217,7 +233,7 @@ export class LocalSet {
     });
   }
 
-  /** The holder's compare-and-swap. `change` may throw. */
+  /** Changes the record with a compare-and-swap, as its holder. `change` may throw. */
   write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
     return this.#writes.run(async () => {
       await this.publish();
@@ -237,14 +253,17 @@ export class LocalSet {
     });
   }
 
-  /** Returns the new revision. */
+  /** Replaces the record if it is still at `revision`, and returns the new revision. Throws otherwise. */
   async swap(revision: number, value: VolumeSet): Promise<number> {
     const next = await swapRecord(this.parts, this.service, { revision, value });
     if (next === null) throw refused(`the volumes of ${this.service} were changed by another node`, 'Try again.');
     return next;
   }
 
-  /** Lets the fence renew the lease through these standbys, which must be all of the record, or none. */
+  /**
+   * Lets the fence renew the lease through these standbys. `tickets` must cover all standbys of the record, or be
+   * empty.
+   */
   delegate(tickets: ReadonlyMap<string, Ticket | undefined>): void {
     const reachable = [...tickets].flatMap(([node, ticket]) => {
       const [, host] = /^(\d+(?:\.\d+){3}):\d+$/.exec(memberOf(this.parts, node)?.address ?? '') ?? [];
@@ -265,7 +284,7 @@ export class LocalSet {
     this.#isFenceAdopted = true;
   }
 
-  /** Kills the service. */
+  /** Ends the fence, which kills the service. */
   async revoke(): Promise<void> {
     // During a shutdown, `applyLease` would otherwise keep extending the deadline.
     this.#isRevoking = true;
@@ -274,13 +293,19 @@ export class LocalSet {
     });
   }
 
-  /** The holder calls this in every round. A snapshot's own date is from before it was taken, and so bounds no loss. */
+  /**
+   * Notes when the latest snapshot was first seen complete. The holder calls this in every round. A snapshot's own date
+   * is from before it was taken, and so is no bound for a loss.
+   */
   noteSnapshots(): void {
     const id = this.copy.snapshots.at(-1);
     if (id !== this.#lastSnapshot?.id) this.#lastSnapshot = { id, by: this.parts.platform.clock.now().wall };
   }
 
-  /** A snapshot with the contents of a past epoch's subvolume. Undefined if one of the volumes is missing. Call on `disk`, after `revoke`. */
+  /**
+   * Returns a snapshot with the contents of a past epoch's subvolume, or undefined if one of the volumes is missing.
+   * Call this on the `disk` queue, after `revoke`.
+   */
   async snapshotOfPast(epoch: number, volumes: readonly string[]): Promise<string | undefined> {
     await this.copy.flatten(epoch);
     const { wall } = this.parts.platform.clock.now();
@@ -301,7 +326,10 @@ export class LocalSet {
     this.#isPinSaved = isPinned;
   }
 
-  /** Keeps what the subvolumes of past epochs have not passed on. `passedOn` names snapshots that need no second copy. Call on `disk`. */
+  /**
+   * Deletes the live subvolumes of past epochs, keeping their unreplicated changes as snapshots. `passedOn` names
+   * snapshots that need no second copy. Call this on the `disk` queue.
+   */
   async retireLives(passedOn: readonly string[] = [], label: Label = 'unreplicated'): Promise<void> {
     const { platform } = this.parts;
     const { epoch, base, waitMs } = this.record;
@@ -328,7 +356,7 @@ export class LocalSet {
     return [marks?.at(-1)?.snapshot, firstPoint?.snapshot, awaitsLive ? base : null];
   }
 
-  /** The record is gone. */
+  /** Ends the lease and deletes the local state, after the record has been removed. */
   forget(): void {
     if (this.hasSystemd) this.fence.setDeadline(0);
     this.#devices.forget(this.hasSystemd ? this.fence : undefined);
@@ -337,7 +365,10 @@ export class LocalSet {
     this.guard.forget();
   }
 
-  /** The successor had to assume that the service wrote until its lease ended. */
+  /**
+   * Reduces the loss that the record states for a past epoch to what was really lost. The successor had to assume that
+   * the service wrote until its lease ended.
+   */
   async #correctLoss(epoch: number): Promise<void> {
     const { parts, copy, service } = this;
     const stated = lossOfEpoch(this.record, this.self, epoch);
@@ -345,7 +376,7 @@ export class LocalSet {
     const earlier = copy.snapshots;
     const last = await this.snapshotOfPast(epoch, []);
     if (last === undefined) return;
-    // Nothing tells when the changes after the last snapshot ended. `retire` keeps them.
+    // It is unknown when the changes after the last snapshot ended. `retire` keeps them.
     if (!earlier.includes(last)) return copy.drop([last]);
     const endedBy = this.#lastSnapshot?.id === last ? this.#lastSnapshot.by : Infinity;
     const isShorter = endedBy > stated.since && endedBy < stated.since + stated.maxMs;
@@ -359,7 +390,10 @@ export class LocalSet {
     if (written === null) await this.#correctLoss(epoch);
   }
 
-  /** Must succeed before the subvolume of that epoch is retired, which ends the retries. */
+  /**
+   * Records the changes of a past epoch that the successor lacks. Must succeed before that epoch's subvolume is
+   * retired, which ends the retries.
+   */
   async #reportDivergence(epoch: number): Promise<void> {
     const { snapshots } = this.copy;
     const inSnapshots = divergenceOf(this.record, this.self, epoch, snapshots);
@@ -380,7 +414,10 @@ export class LocalSet {
     return this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline;
   }
 
-  /** The service's own log shows only a gap, so the timeline gives the reason. */
+  /**
+   * Sets the fence's deadline, and records an event if the previous deadline has passed. The service's own log shows
+   * only a gap, so the timeline gives the reason.
+   */
   #setDeadline(deadline: number): void {
     const { parts, service } = this;
     const now = sinceBoot();

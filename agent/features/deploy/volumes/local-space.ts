@@ -11,7 +11,7 @@ import type { Sizes } from './sizes.ts';
 import { pruningAdvice } from './space-problems.ts';
 
 export function localSpace({ pool, platform }: Parts, local: LocalVolumes, sizes: Sizes): LocalSpace {
-  /** By service, the file that was last found, with the snapshot and the minute of that look. */
+  /** For each service, a key of the last lookup that found its file: the volume, path, snapshot and minute. */
   const found = new Map<string, string>();
   return {
     measure: () => pool.measure(),

@@ -1,4 +1,7 @@
-/** Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed ones. */
+/**
+ * Runs the holder's or the standby's side of each service's volumes on this node, and deletes the copies of removed
+ * volumes.
+ */
 import { LONG_ROUNDS } from '#agent/platform/health/health.ts';
 import { fact } from '#agent/platform/health/obligation.ts';
 import { join } from 'node:path';
@@ -70,7 +73,10 @@ export class LocalVolumes {
     return holder;
   }
 
-  /** A remote device leaves out what other nodes hold while they are online, which in a fleet is nearly everything. */
+  /**
+   * Returns this node's state for each volume set. A remote device leaves out the sets of other online nodes, which in
+   * a large mesh are nearly all sets.
+   */
   all(): readonly Sides[] {
     const { members } = this.#parts.platform;
     const self = members.self();
@@ -86,7 +92,7 @@ export class LocalVolumes {
     if (this.#parts.platform.signal.aborted) return;
     this.#parts.leases.watchLinks();
     for (const { set, standby, holder } of this.all()) {
-      // A fleet has a set for each device, and every node would otherwise work on all of them in each round.
+      // A global service has a set for each node, and every node would otherwise work on all of them in each round.
       const isForeign = holder === undefined && set.record.standbys.length === 0 && isNodeSet(set.service);
       const hasNoData = !this.#parts.pool.exists || (set.copy.isLoaded && set.copy.lives.length === 0);
       if (isForeign && hasNoData) continue;
@@ -152,7 +158,7 @@ export class LocalVolumes {
     await sets.get(service);
   }
 
-  /** Only an approved record of the removal deletes data. */
+  /** Deletes this node's data of removed volumes. Only an approved record of the removal causes a deletion. */
   async deleteRemoved(): Promise<void> {
     const { platform, pool, sets } = this.#parts;
     for (const { key: id, value } of platform.store.at(KEYS.removed, removal).local.list('').entries) {

@@ -6,12 +6,18 @@ import { isOnline, reportOf } from './parts.ts';
 import type { Rescue } from './public/relocation.ts';
 import { newestOf } from './snapshots.ts';
 
-/** Release 0.4 has only the second, which an unverified holder may not call. */
+/**
+ * The methods that fetch a file from a standby. Release 0.4 has only the second, which an unverified holder may not
+ * call.
+ */
 const SENDERS = ['volumes.send-file', 'volumes.pack'] as const;
 
 type Source = () => AsyncIterable<Uint8Array>;
 
-/** Of the replicated or of the local volumes. Stops the service meanwhile. Returns false if all files can be read. */
+/**
+ * Repairs the damaged files of the replicated or of the local volumes, from a standby or a backup. Stops the service
+ * meanwhile. Returns false if all files can be read.
+ */
 export async function mendFiles(
   set: LocalSet,
   holder: Holder,
@@ -41,7 +47,7 @@ export async function mendFiles(
       const fromBackup: Source = () => rescue.fromBackup(`${service}/${entry}`);
       if (await mendFromAny(set, folder, entry, [...fromStandbys, fromBackup])) continue;
       rescue.signal.throwIfAborted();
-      // First, so that no power cut leaves zeros of which nobody knows.
+      // Record the loss first, so that no power cut leaves zeros that nobody knows of.
       rescue.onLoss({ service, kind: 'file', name: entry });
       await disk.mend(folder, entry, null);
     }
@@ -63,7 +69,10 @@ async function mendFromAny(set: LocalSet, folder: string, entry: string, sources
   return false;
 }
 
-/** A standby without a copy is left out, because the service is stopped. */
+/**
+ * Takes a snapshot of the stopped service and sends it to the standbys. A standby without a copy is left out, because
+ * the service would stay stopped during a full transfer.
+ */
 async function replicateNow({ parts, record }: LocalSet, holder: Holder): Promise<void> {
   const { replicator } = holder;
   await holder.snapshotOfStopped();

@@ -10,7 +10,10 @@ import { serviceOfSet } from './public/node-sets.ts';
 const holdsLive = (set: LocalSet): boolean => set.record.holder === set.self && set.currentPath !== undefined;
 
 export class Nesting {
-  /** The newest snapshot at the last search. Making a subvolume changes the one around it, so an idle set needs none. */
+  /**
+   * Each set's newest snapshot at its last search. Creating a subvolume changes the enclosing subvolume, so a set
+   * without a new snapshot needs no search.
+   */
   readonly #searches = new WeakMap<LocalSet, { readonly snapshot: string | undefined; readonly at: number }>();
 
   async round(sets: readonly LocalSet[]): Promise<void> {

@@ -15,7 +15,10 @@ const CALL_OPTIONS = { timeoutMs: LIMITS.latePromiseMsMax };
 
 const digestOf = (snapshots: readonly string[]): string => hash('sha256', snapshots.join(), 'base64').slice(0, 16);
 
-/** The standby's side. It leaves out the lists of snapshots that the holder has, and those that do not fit a frame. */
+/**
+ * Handles a batch of renewals on a standby. Omits the lists of snapshots that the holder already has, and those that do
+ * not fit a frame.
+ */
 export function renewAll(
   requests: readonly BatchedRequest[],
   renew: (request: RenewalRequest) => Renewal | undefined,
@@ -35,9 +38,9 @@ export function renewAll(
 class Peer {
   readonly #platform: Platform;
   readonly #node: string;
-  /** Release 0.3 does not. */
+  /** Whether the peer accepts `volumes.renew-all`. Release 0.3 does not. */
   #acceptsBatches = false;
-  /** By service, as the peer last listed them. */
+  /** The peer's snapshots of each service, as it last listed them. */
   readonly #snapshots = new Map<string, readonly string[]>();
   readonly #enqueue = batched(async (requests: readonly BatchedRequest[]) => {
     const calls = batchesOf(requests, LIMITS.renewalsPerCall).map((renewals) =>
@@ -73,13 +76,16 @@ class Peer {
   }
 }
 
-/** The peer was downgraded. */
+/** Ignores the error of a peer that lacks the method, as after a downgrade, and rethrows any other error. */
 function ignoreUnsupported(error: unknown): undefined {
   if (!isUnsupportedByPeer(error)) throw error;
 }
 
 export class NodeLeases {
-  /** A read of any key with a quorum brings the whole local copy of the store up to date. */
+  /**
+   * Reads a service's record with a quorum. Calls are batched, because such a read of any key brings the whole local
+   * copy of the store up to date.
+   */
   readonly read: (service: string) => Promise<unknown>;
   readonly #platform: Platform;
   readonly #peers = new Map<string, Peer>();
@@ -92,13 +98,16 @@ export class NodeLeases {
     this.read = batched(async ([service = '']: readonly string[]) => [await sets.get(service)]);
   }
 
-  /** After a switch has restarted, the links return one by one, and later the longer they were down. */
+  /**
+   * Whether this node is cut off, or was so recently that some links may still be down. After a network switch has
+   * restarted, the links return one by one, and later the longer they were down.
+   */
   get isReconnecting(): boolean {
     this.watchLinks();
     return this.#cutOffSince !== undefined || sinceBoot() < this.#reconnectedBy;
   }
 
-  /** Call when the members change. */
+  /** Updates whether this node reaches a majority of the voters. Call this when the members change. */
   watchLinks(): void {
     const now = sinceBoot();
     const voters = this.#platform.members.list().filter(({ voter }) => voter);
@@ -111,7 +120,7 @@ export class NodeLeases {
     }
   }
 
-  /** Throws if the standby does not respond. */
+  /** Requests a standby's promise for a lease. Throws if the standby does not respond. */
   renew(node: string, request: RenewalRequest): Promise<Renewal> {
     const peer = this.#peers.get(node) ?? new Peer(this.#platform, node);
     this.#peers.set(node, peer);

@@ -4,7 +4,10 @@ import { memberOf, nameOf, type Parts } from './parts.ts';
 import { refused } from './public/errors.ts';
 import { isNodeSet, nodeSetName, serviceOfSet } from './public/node-sets.ts';
 
-/** A set keeps its name when its node is renamed. A node that replaces a removed one waits for that one's set. */
+/**
+ * Returns the name of this node's volume set of a global service. A set keeps its name when its node is renamed. A node
+ * that replaces a removed node waits for that node's set.
+ */
 export function ownSetOf(parts: Parts, service: string): string {
   const { aid, name, fingerprint } = parts.platform.members.self();
   const usual = nodeSetName(service, name);
@@ -32,7 +35,10 @@ export function requireOnlySet(parts: Parts, set: string, node: string): void {
     );
 }
 
-/** The online node that has the name in the set's, or the last name of its holder. */
+/**
+ * Returns the online node that has the last name of the set's holder, or else the node name that is part of the set's
+ * name.
+ */
 export function namesakeOf(parts: Parts, set: string): NodeView | undefined {
   const online = parts.platform.members.online();
   const holder = parts.sets.local.get(set)?.value.holder;

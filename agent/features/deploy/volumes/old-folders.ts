@@ -13,9 +13,10 @@ interface Mounts {
   readonly pool?: string | undefined;
 }
 
-/** The one that was created last comes first. */
+/** Returns the unused folders of volumes on this machine's disks, most recently created first. */
 export async function findOldFolders(platform: Platform): Promise<readonly string[]> {
-  // Any other agent looks only at its own data disk, or it would find the live volumes of the installed one.
+  // An agent with another state directory looks only at its own data disk, or it would find the live volumes of the
+  // installed agent.
   const mounts: Mounts = platform.stateDirectory === STATE_DIRECTORY ? await readMounts() : { roots: [] };
   const chosen = platform.dataDisk.status();
   const onDataDisk = 'path' in chosen ? await foldersIn(join(chosen.path, 'robonet')) : [];
@@ -36,7 +37,10 @@ export async function findOldFolders(platform: Platform): Promise<readonly strin
   return found.sort((a, b) => statSync(b).birthtimeMs - statSync(a).birthtimeMs);
 }
 
-/** A folder that this node has written may be newer than the one in use, as when a replaced disk returns. */
+/**
+ * Describes an unused folder of volumes. A folder that this node has written may be newer than the folder in use, as
+ * when a replaced disk returns.
+ */
 export function describeOldFolder({ dataDisk }: Platform, folder: string): string {
   const disk = resolve(folder, '../../../..');
   return folder.startsWith(dirname(dataDisk.folderOn(disk, 'volumes')))
@@ -44,7 +48,10 @@ export function describeOldFolder({ dataDisk }: Platform, folder: string): strin
     : `${folder} has volumes of an earlier installation`;
 }
 
-/** As `Pool.folder` chooses it: the recorded folder, or the data disk's while that one is missing. */
+/**
+ * Returns the folder in use, as `Pool.folder` chooses it: the recorded folder, or the data disk's folder while that is
+ * missing.
+ */
 function folderInUse({ dataDisk, state }: Platform): string | undefined {
   const recorded = state.file({ name: 'location.json', isCache: true }).readJson(String).value;
   if (recorded !== undefined && !dataDisk.hasVolumes && existsSync(recorded)) return recorded;
@@ -52,7 +59,10 @@ function folderInUse({ dataDisk, state }: Platform): string | undefined {
   return chosen === undefined ? undefined : join(chosen, 'data');
 }
 
-/** A data disk is a mount point or a folder in one. */
+/**
+ * Finds the installations' folders on all mounted disks, and the mounted pool. A data disk is a mount point or a folder
+ * in one.
+ */
 async function readMounts(): Promise<Mounts> {
   const table = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
   const mounts = [...table.matchAll(/^\/dev\/\S+ (\/(?!(?:run\/robonet|var|tmp|etc|usr|boot|snap)\b)\S+) /gm)].map(
@@ -66,7 +76,7 @@ async function readMounts(): Promise<Mounts> {
   return { roots, pool };
 }
 
-/** Only root may have made the folder. */
+/** Returns a folder's device and inode numbers. Undefined unless the folder exists and belongs to root. */
 function identityOf(folder: string | undefined): string | undefined {
   if (folder === undefined || !existsSync(folder)) return undefined;
   const { uid, dev, ino } = statSync(folder);

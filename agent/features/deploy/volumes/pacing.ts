@@ -1,4 +1,7 @@
-/** How often a volume that keeps changing is copied. A window is the longest time that a change waits for that. Pure. */
+/**
+ * How often a volume that keeps changing is copied. A window is the longest time that a change waits for its copy.
+ * Pure.
+ */
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 
@@ -12,12 +15,15 @@ export class TokenBucket {
     this.#tokens = capacity;
   }
 
-  /** As of the last `hasToken`. A volume that keeps changing has none to spare. */
+  /** Whether at least two tokens were left at the last `hasToken`. A volume that keeps changing has none to spare. */
   get hasSpare(): boolean {
     return this.#tokens >= 2;
   }
 
-  /** Asked in every round, it has a token at least once in each window. */
+  /**
+   * Refills the bucket, and returns whether it has a token. If called in every round, returns true at least once in
+   * each window.
+   */
   hasToken(now: number, windowMs: number): boolean {
     const refillMs = windowMs - LIMITS.roundMs;
     const gained = refillMs > 0 ? (now - this.#countedAt) / refillMs : Infinity;
@@ -34,11 +40,13 @@ export class TokenBucket {
 const QUIET_MS = 30 * SECOND;
 /** A change in a burst waits for this share of the burst's length so far, until that exceeds the window. */
 const BURST_WAIT_SHARE = 0.25;
-/** Snapshots for the bursts of all volumes of a node. */
+/** The number of snapshots in the reserve that the bursts of all of a node's volumes share. */
 const RESERVE_SNAPSHOTS = 60;
 const RESERVE_REFILL_MS = 10 * MINUTE;
 
-/** When a changed volume gets a snapshot. A burst is the writing that follows a quiet time, such as an upload. */
+/**
+ * Decides when a changed volume gets a snapshot. A burst is the writing that follows a quiet time, such as an upload.
+ */
 export class SnapshotPacer {
   readonly #bucket = new TokenBucket();
   #unchangedSince: number | undefined;
@@ -49,7 +57,7 @@ export class SnapshotPacer {
     this.#unchangedSince ??= now;
   }
 
-  /** Call in each round with a change. Returns what would pay for a snapshot now, or null if none is due. */
+  /** Returns which budget a snapshot would use now, or null if none is due. Call this in each round with a change. */
   onChanged(now: number, windowMs: number): 'token' | 'reserve' | null {
     const hasToken = this.#bucket.hasToken(now, windowMs);
     const wasQuiet = now - (this.#unchangedSince ?? now) >= QUIET_MS;
@@ -65,7 +73,10 @@ export class SnapshotPacer {
   }
 }
 
-/** From the windows that the disks can afford. A standby on a card does not slow down a holder and a standby without one. */
+/**
+ * Returns the window for taking snapshots, from the windows that the nodes' disks can afford. A standby on an SD card
+ * does not slow down a holder and another standby that both have fast disks.
+ */
 export function snapshotWindowMs(holder: number, standbys: readonly number[]): number {
   const hasFastPair = holder === LIMITS.roundMs && standbys.includes(LIMITS.roundMs);
   return hasFastPair ? LIMITS.roundMs : Math.max(holder, ...standbys);
@@ -76,7 +87,10 @@ const WINDOWS_PER_CHECKPOINT = 12;
 export const checkpointWindowMs = (windowMs: number): number =>
   Math.min(LIMITS.checkpointMsMax, Math.max(LIMITS.checkpointMsMin, WINDOWS_PER_CHECKPOINT * windowMs));
 
-/** Bytes that reach the disk beyond the changed data. A checkpoint applies what was logged; `large` cannot be logged. */
+/**
+ * The bytes that each operation writes to the disk beyond the changed data. A checkpoint applies what was logged;
+ * `large` is a stream that cannot be logged.
+ */
 export const OVERHEAD_BYTES = { snapshot: 260_000, logged: 25_000, checkpoint: 500_000, large: 500_000 } as const;
 export type Operation = keyof typeof OVERHEAD_BYTES;
 
@@ -85,21 +99,27 @@ const averageBytesOf = (operation: Operation): number =>
     ? OVERHEAD_BYTES.logged + OVERHEAD_BYTES.checkpoint / WINDOWS_PER_CHECKPOINT
     : OVERHEAD_BYTES[operation];
 
-/** A volume is busy from this many operations within this many windows, until it has been quiet for as long. */
+/**
+ * A volume counts as busy after `BUSY_OPERATIONS` operations within `BUSY_WINDOWS` windows, until it has been quiet for
+ * as long.
+ */
 const BUSY_OPERATIONS = 3;
 const BUSY_WINDOWS = 4;
-/** The period over which the cost of the other volumes is averaged. */
+/** The period over which the cost of the volumes that are not busy is averaged. */
 const AVERAGING_MS = 3 * HOUR;
 const BUSY_SHARE_MIN = 0.1;
 const WINDOW_STEP_MS = 10 * SECOND;
 
-/** Divides a card's daily budget: the volumes that rarely change get what they need, and the busy ones share the rest. */
+/**
+ * Divides an SD card's daily write budget: the volumes that rarely change get what they need, and the busy volumes
+ * share the rest.
+ */
 export class BudgetShares {
   /** By service, the times of its last operations. */
   readonly #recent = new Map<string, readonly number[]>();
-  /** By service, the last operation of a busy one. */
+  /** The last operation of each busy service. */
   readonly #busy = new Map<string, { readonly operation: Operation; readonly at: number }>();
-  /** Spent by volumes that were not busy. It decays over `AVERAGING_MS`. */
+  /** The bytes spent by volumes that were not busy. The sum decays over `AVERAGING_MS`. */
   #rareBytes = 0;
   #decayedAt = 0;
   #windowMs = WINDOW_STEP_MS;
@@ -123,7 +143,7 @@ export class BudgetShares {
     else this.#rareBytes += OVERHEAD_BYTES[operation];
   }
 
-  /** Of a busy volume. With `isAdded`, of a further one that this node would hold. */
+  /** Returns the window of a busy volume. With `isAdded`, returns the window if this node held one more busy volume. */
   windowMs(now: number, isAdded = false): number {
     this.#decay(now);
     for (const [service, { at }] of this.#busy) if (!this.#isRecent(at, now)) this.#busy.delete(service);

@@ -19,11 +19,11 @@ export interface Parts {
   readonly leases: NodeLeases;
   /** This node's devices, read at the time of the call. */
   readonly attachedDevices: () => readonly Device[];
-  /** By service. Empty until the services feature has started. */
+  /** The plan for each service's volumes. Empty until the services feature has started. */
   plans: ReadonlyMap<string, VolumePlan>;
 }
 
-/** Undefined unless a service asks for these volumes. */
+/** Returns the plan for these volumes, or undefined unless a service uses them. */
 export function servicePlanOf({ plans }: Parts, service: string): VolumePlan | undefined {
   const plan = plans.get(service);
   return plan?.use === 'removed' ? undefined : plan;
@@ -44,7 +44,7 @@ export const canReplicate = (parts: Parts, node: string): boolean =>
 
 export const isDiskHung = ({ pool }: Parts): boolean => pool.stalledMs >= LIMITS.diskStallMs;
 
-/** Undefined if the node does not respond. */
+/** Fetches a node's report about a service's volumes. Undefined if the node does not respond. */
 export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {
   if (!isOnline(parts, node)) return undefined;
   return parts.platform.rpc
@@ -55,13 +55,18 @@ export async function reportOf(parts: Parts, node: string, service: string): Pro
     });
 }
 
-/** A member that is only suspected, or not heard of yet, is not absent. */
+/**
+ * Whether a node has left, stopped or failed. A member that is only suspected, or not heard from yet, is not absent.
+ */
 export function isAbsent(parts: Parts, node: string): boolean {
   const member = memberOf(parts, node);
   return member === undefined || member.liveness === 'stopped' || parts.platform.members.hasFailed(node);
 }
 
-/** The holder comes first. A former holder has its unreplicated changes even if it is no standby. */
+/**
+ * Returns each node's snapshots of a service, the holder first. Other nodes than the standbys are included, because a
+ * former holder keeps its unreplicated changes.
+ */
 export function snapshotsByNode(
   parts: Parts,
   service: string,

@@ -23,7 +23,7 @@ export function hasVotersForFailover(
 export function haveDevicesMoved(parts: Parts, service: string, record: VolumeSet): boolean {
   const { candidates = [], awaitingDevice = [], devices = [] } = parts.plans.get(service) ?? {};
   const isElsewhere = candidates.some((node) => node !== record.holder && !awaitingDevice.includes(node));
-  // A definition that names another device says nothing about the one that the holder has.
+  // A definition that names another device is no evidence about the device that the holder has.
   return isElsewhere && (record.devices ?? []).every((name) => devices.includes(name));
 }
 

@@ -14,27 +14,33 @@ import { volumeDisk } from './disk/port.ts';
 import type { VolumeKind } from './records.ts';
 import { WriteBudget } from './write-budget.ts';
 
-/** ext4 allows no file of 16 TiB. */
+/** The largest size of the pool's image file, because ext4 allows no file of 16 TiB. */
 const IMAGE_BYTES_MAX = 15 * 2 ** 40;
 const UNMOUNT_ATTEMPTS = 10;
 
 export interface Space {
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** What the image leaves free on its disk. */
+  /** The space that the pool's image file leaves free on its disk. */
   readonly reserveBytes: number;
   /** Less than twice the reserve is free, and volumes are the cause. */
   readonly isCrowded: boolean;
-  /** What a mounted image takes beyond its contents. Only its changes are exact. */
+  /**
+   * The disk space that a mounted image file takes beyond its contents. Only the differences between two values are
+   * exact.
+   */
   readonly slackBytes: number | undefined;
 }
 
 export class Pool {
-  /** Counts the mounts. What was read from an earlier one may be wrong. */
+  /** A counter that rises whenever the pool is unmounted. What was read from an earlier mount may be wrong. */
   mounts = 0;
-  /** The last changes are being copied to another disk. */
+  /** True while the last changes are being copied to another disk. */
   isMoving = false;
-  /** Of local volumes. After a move, the former folder stays until they end, or a backup would lack files. */
+  /**
+   * The reads of local volumes that are under way. After a move, the former folder stays until they end, or a backup
+   * would lack files.
+   */
   readonly #reads = new Set<Promise<void>>();
   readonly disk: VolumeDisk;
   readonly budget: WriteBudget;
@@ -60,22 +66,28 @@ export class Pool {
     return this.#location.isInUse;
   }
 
-  /** Whether it has a btrfs file system for volumes, mounted or not. */
+  /** Whether this node has a btrfs file system for volumes, mounted or not. */
   get exists(): boolean {
     return this.#opened !== undefined || (this.isUsed && this.disk.hasPool(this.folder()));
   }
 
-  /** btrfs turns read-only when its disk refuses a write. */
+  /** Whether the pool has turned read-only, as btrfs does when its disk refuses a write. */
   get hasFailed(): boolean {
     return this.#opened !== undefined && this.disk.mountState() === 'ro';
   }
 
-  /** Other files have filled the disk. Writes to a volume then fail at random, and btrfs may stay writable. */
+  /**
+   * Whether other files have filled the pool's disk. Writes to a volume then fail at random, and btrfs may stay
+   * writable.
+   */
   get isDiskFull(): boolean {
     return this.#opened !== undefined && this.disk.isFull(this.#opened);
   }
 
-  /** Such an image is converted before its next mount. A btrfs disk is not. */
+  /**
+   * Whether the pool is an image file with sectors over 4 KiB. Such an image is converted before its next mount; a
+   * btrfs disk is not.
+   */
   get hasLargeSectors(): boolean {
     return this.#opened !== undefined && this.disk.hasLargeSectors(this.#opened);
   }
@@ -85,7 +97,7 @@ export class Pool {
     return this.#stall === undefined ? 0 : this.#stall.lastAt - this.#stall.since;
   }
 
-  /** Call in every round. */
+  /** Samples the disk's progress for `stalledMs`. Call this in every round. */
   watchProgress(): void {
     const { isWaiting, completed } = this.disk.progress();
     const now = this.#platform.clock.mono();
@@ -93,7 +105,10 @@ export class Pool {
     this.#stall = isWaiting ? { completed, since, lastAt: now } : undefined;
   }
 
-  /** Up to release 0.3, volumes stayed where they were first put when the node got another data disk. */
+  /**
+   * Returns the node's folder for volumes, and throws if its disk is missing. That may be an earlier folder: up to
+   * release 0.3, volumes stayed in place when the node got another data disk.
+   */
   folder(): string {
     const { dataDisk } = this.#platform;
     const known = this.#recorded();
@@ -116,7 +131,7 @@ export class Pool {
     return dataDisk.folder('volumes') === undefined ? (known ?? describeDisk(dataDisk.choice)) : undefined;
   }
 
-  /** Returns its end. */
+  /** Registers a read of a local volume, and returns the function that ends it. */
   beginRead(): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#reads.add(promise);
@@ -155,7 +170,10 @@ export class Pool {
     return this.#folder;
   }
 
-  /** Call before a service continues on volumes of this kind. A disk that comes back then has older data, and stays unused. */
+  /**
+   * Records the folder in use. Call this before a service continues on volumes of this kind. A disk that comes back
+   * afterwards has older data, and stays unused.
+   */
   keepFolderOf(kind: VolumeKind): void {
     const folder = kind === 'local' ? this.folder() : this.#opened;
     if (folder === undefined || folder === this.#folder) return;
@@ -168,7 +186,7 @@ export class Pool {
     this.#folder = folder;
   }
 
-  /** Throws unless the file system is mounted and writable. */
+  /** Mounts the pool if needed. Throws unless the file system is then writable. */
   async open(): Promise<void> {
     if (this.#opened === undefined)
       await this.#queue.run(async () => this.#opened ?? this.#mountAndGrow(this.folder()));
@@ -229,7 +247,10 @@ export class Pool {
 }
 
 interface Limits extends Pick<Space, 'reserveBytes'> {
-  /** The image is sparse, and grows only to this size, so that a service that fills it gets ENOSPC and not an I/O error. */
+  /**
+   * The size to which the sparse image may grow. Its disk can back that size, so that a service that fills the pool
+   * gets ENOSPC and not an I/O error.
+   */
   readonly backedBytes: number;
 }
 

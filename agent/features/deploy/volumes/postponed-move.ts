@@ -3,7 +3,10 @@ import { interruptionByMove } from '#agent/features/cluster/holds/public/interru
 import type { Postponement } from '#agent/features/cluster/holds/public/schemas.ts';
 import type { LocalSet } from './local-set.ts';
 
-/** An app that does not run here, or that has lost a device, has no work to protect, so its move is a failover. */
+/**
+ * Returns the hold that postpones a move of these volumes, or null. An app that does not run here, or has lost a
+ * device, has no work to protect, so its move is a failover.
+ */
 export async function postponementOfMove({ parts, workload, self }: LocalSet): Promise<Postponement | null> {
   const { platform } = parts;
   const mayBeWorking = await platform.workloads.services.inspect(workload).then(

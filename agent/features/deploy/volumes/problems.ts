@@ -42,7 +42,7 @@ interface ServiceLoss {
   readonly loss: LostWrites;
 }
 
-/** btrfs refuses writes before its free space is zero. */
+/** The free space below which the pool counts as full, because btrfs refuses writes before its free space is zero. */
 const FULL_BYTES = 8 * 1_024 * 1_024;
 const CURRENT_LAG_MS = LIMITS.lagWarningMs / 4;
 
@@ -52,12 +52,18 @@ export class Problems {
   readonly #sizes: Sizes;
   /** Since when each service's holder has been unreachable. */
   readonly #offlineSince = new Map<string, number>();
-  /** By service and standby, from an outage until its copy is current: when it first returned, or null before that. */
+  /**
+   * When each standby first returned after an outage, or null while it is still offline, by service and standby. An
+   * entry lasts until the copy is current.
+   */
   #returnedAt = new Map<string, number | null>();
 
   /** For each service whose holder is in trouble, the name of the standby with the newest usable copy. A service has no entry until its copies were compared. */
   readonly #newest = new Map<string, string | undefined>();
-  /** The ages of those copies. */
+  /**
+   * What could replace the data of each service whose holder is in trouble: the newest copy with its age, a backup, or
+   * nothing.
+   */
   readonly #spares = new Map<string, Spare>();
 
   constructor(parts: Parts, local: LocalVolumes, sizes: Sizes) {
@@ -92,7 +98,10 @@ export class Problems {
     }
   }
 
-  /** The holder confirms that the service can write, and that every standby is up to date. */
+  /**
+   * Returns the obligations that each service can write to its volumes, and that every standby is up to date. The
+   * holder confirms both.
+   */
   obligations(): readonly Obligation[] {
     const diskFailure = this.#diskFailure();
     return this.#local.all().flatMap(({ set: { service, record }, holder }): Obligation[] => {
@@ -121,7 +130,7 @@ export class Problems {
   }
 
   list(): readonly Problem[] {
-    // The household reports the problems of the whole mesh.
+    // The nodes at the main site report the problems of the whole mesh.
     const entries = isRemote(this.#parts.platform.members.self()) ? [] : this.#parts.sets.local.list('').entries;
     // While it waits, the successor may still fetch the changes.
     const losses = entries.flatMap(({ key: service, value }) =>
@@ -145,7 +154,7 @@ export class Problems {
     ];
   }
 
-  /** The losses `ofNode` share a line, and one command dismisses them. */
+  /** Returns the problem for one loss. All losses in `ofNode` share a summary line, and one command dismisses them. */
   #lost(service: string, loss: LostWrites, ofNode: readonly ServiceLoss[]): Problem {
     const parts = this.#parts;
     const node = nameOf(parts, loss.node);
@@ -166,7 +175,7 @@ export class Problems {
     return {
       code: 'VOLUME_CHANGES_LOST',
       severity: loss.isAccepted === true ? 'warning' : 'critical',
-      // The period that a pinned holder reports later is news for alerts.
+      // The subject includes the period, so that a period which a pinned holder reports later raises a new alert.
       subject: [service, loss.since, loss.until].join(' ').trim(),
       service,
       text: `service ${service} failed over and ${describeLoss({ ...loss, node })}`,
@@ -177,7 +186,10 @@ export class Problems {
     };
   }
 
-  /** `first` is the step that keeps the holder's data. Until the copies were compared, no other is known to be the best. */
+  /**
+   * Returns the advice `first`, which keeps the holder's data, followed by the best alternative. No alternative is
+   * offered until the copies have been compared.
+   */
   #withRescue(first: Advice | string, service: string, record: VolumeSet): Advice {
     if (!this.#newest.has(service)) return advise`${first}.`;
     const newest = canMove(record) ? this.#newest.get(service) : undefined;
@@ -278,7 +290,7 @@ export class Problems {
         return [
           {
             ...waitingFor(service, successor),
-            // Whether it runs is for the successor to say.
+            // Only the successor can report whether the service runs.
             isOutage: false,
             plain: {
               headline: `${name} says that it has taken over from ${self}`,
@@ -514,7 +526,10 @@ export function holdingsOn(parts: Parts, node: string): readonly Holding[] {
   return [...volumesOn(parts, node), ...unreplicatedOn(parts, node)];
 }
 
-/** Only a former holder has the changes that a failover lost. They count until the owner dismisses the loss. */
+/**
+ * Returns the changes that a failover lost and that only this former holder still has. They count until the owner
+ * dismisses the loss.
+ */
 function unreplicatedOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
     if (!lossesOf(value).some((loss) => loss.node === node)) return [];
@@ -524,7 +539,10 @@ function unreplicatedOn(parts: Parts, node: string): readonly Holding[] {
   });
 }
 
-/** Volumes that can move block a drain until they have. The others are named as data that stays. */
+/**
+ * Returns the volumes that a drain of the node affects. Volumes that can move block the drain until they have moved.
+ * The others are listed as data that stays.
+ */
 function volumesOn(parts: Parts, node: string): readonly Holding[] {
   return parts.sets.local.list('').entries.flatMap(({ key: name, value }): Holding[] => {
     if (isEmpty(value)) return [];

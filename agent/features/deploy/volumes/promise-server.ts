@@ -1,6 +1,6 @@
 /**
- * A standby's promises to the holder's fence, which asks for them over UDP while its agent waits for the disk. Requests
- * and responses are single-use tokens, derived from a seed that the holder got over the encrypted link.
+ * Serves a standby's promises to the holder's fence, which requests them over UDP while its agent waits for the disk.
+ * Requests and responses are single-use tokens, derived from a seed that the holder got over the encrypted link.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -17,7 +17,10 @@ interface Issued {
   readonly seed: string;
   /** The unused responses, by request. */
   readonly tokens: Map<string, string>;
-  /** Those of the ticket before, because a stalled agent may not have given this one to its fence yet. */
+  /**
+   * The unused tokens of the previous ticket, because a stalled agent may not have given the new ticket to its fence
+   * yet.
+   */
   readonly earlierTokens: Map<string, string> | undefined;
   readonly promise: () => boolean;
 }
@@ -33,14 +36,17 @@ export class PromiseServer {
   readonly #platform: Platform;
   readonly #issued = new Map<string, Issued>();
   #hasSocket = false;
-  /** Undefined until the socket is bound. */
+  /** The UDP port. Undefined until the socket is bound. */
   #port: number | undefined;
 
   constructor(platform: Platform) {
     this.#platform = platform;
   }
 
-  /** `promise` decides each request. The ticket stays the same until it is used or the terms change. */
+  /**
+   * Returns the ticket with which a holder's fence requests promises, or undefined until the socket is bound. `promise`
+   * decides each request. The ticket stays the same until it is used or the terms change.
+   */
   issue(service: string, terms: string, promise: () => boolean): Ticket | undefined {
     if (!this.#hasSocket) this.#listen();
     if (this.#port === undefined) return undefined;

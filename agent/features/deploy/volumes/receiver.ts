@@ -1,4 +1,4 @@
-/** The copy on a node that is not the holder: it receives snapshots, knows their age, and serves them. */
+/** Manages the copy on a node that is not the holder: receives snapshots, tracks their age, and serves them. */
 import { join } from 'node:path';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { handOver } from '#core/node/block-pool.ts';
@@ -30,7 +30,10 @@ export class Receiver {
   #matched:
     | { readonly snapshot: string; readonly epoch: number; readonly at: number; readonly wall: number | undefined }
     | undefined;
-  /** The holder's last renewal. One of release 0.3 states no window, and knows nothing of the log. */
+  /**
+   * The holder's last renewal of its lease. A holder of release 0.3 reports no window, and does not use the log of
+   * streams.
+   */
   #renewal: { readonly at: number; readonly windowMs: number | undefined } | undefined;
   /** When the log must be replayed, unless a checkpoint has replaced it. */
   #replayAt = sinceBoot() + LOG_AGE_MS_MAX;
@@ -56,7 +59,10 @@ export class Receiver {
     return { snapshots: [...snapshots, ...logged.slice(-1)], ageMs: this.ageMs, windowMs: this.#renewal?.windowMs };
   }
 
-  /** What a takeover from the newest snapshot lacks: at most `ageMs` of changes, those after `since` by the holder's clock. */
+  /**
+   * Returns what a takeover from the newest snapshot would lose: at most `ageMs` of changes, those after `since` by the
+   * holder's clock.
+   */
   lagOf(newest: Snapshot): { readonly ageMs: number; readonly since: number } {
     const { wall } = this.#set.parts.platform.clock.now();
     if (this.ageMs === null) return { ageMs: Math.max(0, wall - newest.at), since: newest.at };
@@ -64,7 +70,7 @@ export class Receiver {
     return { ageMs, since: this.#matched?.wall ?? wall - ageMs };
   }
 
-  /** Returns the copy's part of the response. */
+  /** Notes a renewal of the lease, and returns the fields of the response that describe this copy. */
   onRenewal(
     request: Announced & { readonly newest: string | null; readonly windowMs?: number | undefined },
     isFromHolder: boolean,
@@ -75,7 +81,7 @@ export class Receiver {
     this.#renewal = { at: sinceBoot(), windowMs: request.windowMs };
     this.#match(request.newest, request, sinceBoot());
     if (!copy.isLoaded || this.#failure !== null || this.#isReplayDue()) return untold;
-    // A damaged copy offers no parent, and so gets a whole snapshot.
+    // A damaged copy offers no parent, and so gets a full snapshot.
     return damage.length > 0
       ? { ...untold, snapshots: [] }
       : { ...untold, snapshots: copy.snapshots, logged: copy.logged };
@@ -86,7 +92,10 @@ export class Receiver {
     this.#receiving?.abort(new Error(reason));
   }
 
-  /** Call in every round on every node but the holder. It waits for the disk. */
+  /**
+   * Loads the copy, replays its log if that is due, and deletes what is obsolete. Call this in every round on every
+   * node but the holder. Waits for the disk queue.
+   */
   async round(): Promise<void> {
     const { parts, copy, disk, self } = this.#set;
     const { standbys } = this.#set.record;
@@ -104,7 +113,10 @@ export class Receiver {
     });
   }
 
-  /** Any other former standby keeps its copy, so that a later transfer is short. */
+  /**
+   * Whether this remote device has a copy that is no longer needed. Any other former standby keeps its copy, so that a
+   * later transfer is short.
+   */
   #isLeftOnDevice(): boolean {
     const { parts, record, self } = this.#set;
     const { members } = parts.platform;
@@ -153,7 +165,7 @@ export class Receiver {
     if (record.holder !== node) throw refused(`${nameOf(parts, node)} does not hold the volumes of ${service}`);
   }
 
-  /** For a restore on the holder. */
+  /** Streams a snapshot to the holder, for a restore. Throws unless `to` is the holder. */
   send(to: string, snapshot: string, parent: string | undefined): AsyncIterable<Uint8Array> {
     const { copy } = this.#set;
     this.requireHolder(to);
@@ -228,7 +240,10 @@ export class Receiver {
     return logged.at(-1) ?? newestOf(snapshots)?.id;
   }
 
-  /** A copy must not fill the disk that this node's own services write to, nor keep the other copies from their changes. */
+  /**
+   * Passes a stream through, and throws when free space runs low. A copy must not fill the disk that this node's own
+   * services write to, nor keep the other copies from receiving their changes.
+   */
   async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>, received: { bytes: number }): AsyncGenerator<Uint8Array> {
     let checkAt: number = LIMITS.smallTransferBytes;
     for await (const piece of stream) {
@@ -254,7 +269,7 @@ export class Receiver {
   }
 }
 
-/** Throws as soon as `signal` aborts, also while the source is silent. */
+/** Passes a stream through, and throws as soon as `signal` aborts, even while the source sends nothing. */
 async function* until(signal: AbortSignal, source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const iterator = source[Symbol.asyncIterator]();
   for (;;) {

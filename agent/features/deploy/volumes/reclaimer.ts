@@ -10,7 +10,9 @@ import type { Sizes } from './sizes.ts';
 import { heldBytes, rangeToDelete, type SnapshotRange } from './snapshot-space.ts';
 import { historyOf, irreplaceableSnapshots, snapshotsIn } from './snapshots.ts';
 
-/** After a search that frees nothing, the next waits this many times its duration, unless the free space halves. */
+/**
+ * After a search that frees nothing, the next search waits this many times its duration, unless the free space halves.
+ */
 const PAUSE_FACTOR = 50;
 
 export class Reclaimer {
@@ -18,9 +20,15 @@ export class Reclaimer {
   readonly #local: LocalVolumes;
   readonly #sizes: Sizes;
   #pause = { until: -Infinity, freeBytes: 0 };
-  /** The last service whose snapshots were deleted as the cause. They no longer show what it had added. */
+  /**
+   * The last service whose snapshots were deleted because it had filled the disk. Its remaining snapshots no longer
+   * show what it had added.
+   */
   #cause: { readonly set: LocalSet; readonly addedBytes: number; readonly at: number } | undefined;
-  /** The least that the image has taken beyond its contents since the last trim. A new agent always trims. */
+  /**
+   * The least space that the pool's image file has taken beyond its contents since the last trim. It starts at
+   * -Infinity, so that a new agent always trims.
+   */
   #leastSlackBytes = -Infinity;
 
   constructor(parts: Parts, local: LocalVolumes, sizes: Sizes) {
@@ -29,7 +37,7 @@ export class Reclaimer {
     this.#sizes = sizes;
   }
 
-  /** It starts no process unless space in the image was freed. */
+  /** Returns the pool's free space to its disk. Starts no process unless space in the image file was freed. */
   async trim(): Promise<void> {
     const { pool } = this.#parts;
     if (pool.space === undefined || pool.disk.mountState() !== 'rw') return;
@@ -74,12 +82,18 @@ export class Reclaimer {
     await this.#trimNow();
   }
 
-  /** For a deletion that the owner approves, which may include the snapshots from before updates. */
+  /**
+   * Returns the range of snapshots to propose for a deletion that the owner approves. The range may include the
+   * snapshots from before updates.
+   */
   propose(set: LocalSet, before: string | undefined): Promise<SnapshotRange | undefined> {
     return this.#rangeOf(set, { kept: [set.record.trial?.snapshot], wantedBytes: Infinity, before });
   }
 
-  /** The service that has added the most in the last day comes first. Others lose snapshots only once the reserve is in use. */
+  /**
+   * Chooses which snapshots to delete. The service that has added the most in the last day comes first. Other services
+   * lose snapshots only once the reserve is in use.
+   */
   async #choose({ freeBytes, reserveBytes }: Space): Promise<{ set: LocalSet; range: SnapshotRange } | undefined> {
     const now = this.#parts.platform.clock.wall();
     const since = now - DAY;

@@ -1,4 +1,7 @@
-/** Writes of a service's record. A member that may not start work cannot write it, and asks the leader, which checks the change. */
+/**
+ * Writes a service's volume record. A member without the right to start work cannot write it, and sends the change to
+ * the leader, which checks it.
+ */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { isFault } from '#core/errors/fault.ts';
@@ -32,7 +35,10 @@ export function emptySet(holder: string): VolumeSet {
   };
 }
 
-/** Replaces the record that has this revision, or creates one for 0. Returns the new revision, or null if there is another record. */
+/**
+ * Replaces the record that has this revision, or creates a record for revision 0. Returns the new revision, or null if
+ * the stored revision differs.
+ */
 export async function swapRecord(parts: Parts, service: string, replacement: Versioned): Promise<number | null> {
   const { members, rpc } = parts.platform;
   return swapHere(parts, service, replacement).catch((error: unknown) => {
@@ -74,7 +80,10 @@ export async function swapFor(
   return swapHere(parts, service, replacement);
 }
 
-/** A remote device takes nothing over, copies only to nodes that the app may move to, and begins only the volumes of its own apps. */
+/**
+ * Whether a remote device may make this change. It may take nothing over, copy only to nodes that the app may move to,
+ * and create only the volumes of its own apps.
+ */
 async function mayDeviceWrite(
   parts: Parts,
   device: NodeView,
@@ -82,7 +91,7 @@ async function mayDeviceWrite(
   before: VolumeSet | undefined,
   after: VolumeSet,
 ): Promise<boolean> {
-  // A hand-over lists the former holder as a standby, until the new one drops it.
+  // A hand-over lists the former holder as a standby, until the new holder drops it.
   const allowed = [device.aid, ...(before?.standbys ?? []), ...(servicePlanOf(parts, set)?.allowed ?? [])];
   if (!after.standbys.every((node) => allowed.includes(node))) return false;
   if (before?.holder === device.aid) return true;
@@ -93,7 +102,7 @@ async function mayDeviceWrite(
   return isOwnSet && (await ownAppsOf(parts.platform, device)).some(({ name }) => name === service);
 }
 
-/** Undefined for a change that this node may never make. */
+/** Classifies a node's change of a record. Returns undefined for a change that the node may never make. */
 export function changeBy(
   node: string,
   before: VolumeSet | undefined,

@@ -5,28 +5,37 @@ import { DAY } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { parseSnapshot, SNAPSHOT_ID } from './snapshots.ts';
 
-/** These marks stay, however close they are to the one before. */
+/** The number of latest marks that are always kept, however soon they follow the previous mark. */
 const LATEST_MARKS = 3;
 
-/** Only an approved key lets a node delete data. */
+/** The key prefixes of volumes in the store. Only a key under `approved/` lets a node delete data. */
 export const KEYS = {
-  /** Followed by `SERVICE`. */
+  /** The record of each volume set. Followed by `SERVICE`. */
   sets: 'trusted/sets/',
-  /** Followed by the `id` of the volumes. */
+  /** The removed volume sets. Followed by the `id` of the set. */
   removed: 'approved/removed/',
-  /** Followed by `SERVICE.ID`. */
+  /** The retention rules for snapshots. Followed by `SERVICE.ID`. */
   retention: 'approved/retention/',
-  /** Followed by `SERVICE.ID/SNAPSHOT`. */
+  /** The single snapshots to delete. Followed by `SERVICE.ID/SNAPSHOT`. */
   removedSnapshots: 'approved/removed-snapshots/',
-  /** Followed by `SERVICE.ID/VOLUME`. The value is the epoch in which the holder deletes the folder. */
+  /**
+   * The single volumes to delete. Followed by `SERVICE.ID/VOLUME`. The value is the epoch in which the holder deletes
+   * the folder.
+   */
   removedVolumes: 'approved/removed-volumes/',
-  /** Followed by `SERVICE.ID/SNAPSHOT`. The snapshots between the value's and that one are deleted. */
+  /**
+   * The ranges of snapshots to delete. Followed by `SERVICE.ID/SNAPSHOT`. The range lies between the snapshot in the
+   * value and the snapshot in the key.
+   */
   removedRanges: 'approved/removed-ranges/',
-  /** Followed by `SERVICE.ID/VOLUME`. */
+  /** The size limits. Followed by `SERVICE.ID/VOLUME`. */
   limits: 'approved/limits/',
 } as const;
 
-/** These three become parts of paths. */
+/**
+ * The name of a service or volume set. It is restricted, like `volumeName` and `snapshotId`, because it becomes part of
+ * paths.
+ */
 export const serviceName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,39}(?:@[\w-]{1,100})?$/, { error: 'expected the name of a service' });
@@ -37,7 +46,7 @@ export const snapshotId = z
   .regex(SNAPSHOT_ID, { error: 'expected a snapshot as `robonet volume snapshots` lists it' });
 
 export const removedRange = z.object({ after: snapshotId.nullable() });
-/** In bytes; 0 for none. */
+/** The size limit of a volume in bytes, or 0 for none. */
 export const sizeLimit = z.int().min(0);
 
 export const volumeKind = z.enum(['replicated', 'local']);
@@ -68,73 +77,97 @@ export const retention = z.object({ tenMinutely: periods, hourly: periods, daily
 export const mark = z.object({ snapshot: snapshotId, from: z.string().nullable(), to: z.string() });
 export type Mark = z.infer<typeof mark>;
 
-/** `replacedBy` has imported or restored data afterwards. */
+/**
+ * The snapshot from before a node changed a service's data, for `sentinel undo`. `replacedBy` names whoever has
+ * imported or restored data afterwards.
+ */
 const dataPoint = undoPoint.extend({ snapshot: snapshotId.nullable(), replacedBy: z.string().optional() });
 const holderPoint = undoPoint.extend({ holder: z.string() });
 
-/** `epoch` begins with what its holder has staged under `id`. The snapshot `undo` has the earlier contents. */
+/**
+ * An import whose data is not in place yet. The epoch `epoch` begins with what its holder has staged under `id`. The
+ * snapshot `undo` has the earlier contents.
+ */
 const pendingImport = z.object({ id: z.int(), epoch: z.int(), undo: snapshotId.nullable() });
 export type PendingImport = z.infer<typeof pendingImport>;
 
 export const volumeSet = z.object({
   id: z.string().regex(/^[0-9a-f]{12}$/),
-  /** Grows with each new holder, restore and import. */
+  /** A counter that rises with each new holder, restore and import. */
   epoch: z.int().min(1),
   holder: z.string(),
   /** The snapshot from which this epoch starts. */
   base: snapshotId.nullable(),
-  /** Only the holder adds to them, and only they may take over. */
+  /** The nodes that keep a copy. Only the holder adds to this list, and only these nodes may take over. */
   standbys: z.array(z.string()).readonly(),
-  /** How long an earlier holder may still write, from when the new one learns of this record. The holder then sets it to 0. */
+  /**
+   * How long an earlier holder may still write, counted from when the new holder learns of this record. The holder then
+   * sets it to 0.
+   */
   waitMs: z.int().min(0),
-  /** No standby may take over unless the owner declares the holder off, so the holder needs no lease. But see `devices`. */
+  /**
+   * True if no standby may take over unless the owner declares the holder off, so that the holder needs no lease.
+   * `devices` describes an exception.
+   */
   isPinned: z.boolean(),
   /**
-   * The service's devices that exist only once. If the record is pinned, they renew the holder's lease, and a standby
-   * may take over once another node has them. Agents up to release 0.5 see only the pin.
+   * The service's hardware devices that exist only once. If the record is pinned, they renew the holder's lease, and a
+   * standby may take over once another node has them. Agents up to release 0.5 see only the pin.
    */
   devices: z.array(z.string()).readonly().optional(),
   /** The service's device names that two nodes have had at the same time. */
   sharedDevices: z.array(z.string()).readonly().optional(),
   /** Former holders that have not learned of their replacement, and would write again if one of `devices` returned. */
   unawareHolders: z.array(z.string()).readonly().optional(),
-  /** The holder's agent has stopped in order, and has the longer lease. */
+  /** True if the holder's agent has shut down cleanly, and has the longer lease. */
   isPaused: z.boolean(),
-  /** A standby does not respond, so reads with a quorum renew the lease in place of promises. */
+  /** True while a standby does not respond, so that reads with a quorum renew the lease in place of promises. */
   isDegraded: z.boolean(),
-  /** The volumes that exist. One that is listed here is never created again. */
+  /** The kind of each existing volume, by name. A volume that is listed here is never created again. */
   volumes: z.record(volumeName, volumeKind),
-  /** What the service last asked for, which still holds after it is stopped. An empty `on` allows all nodes. */
+  /**
+   * The placement settings that the service last had, which still apply after it is stopped. An empty `on` allows all
+   * nodes.
+   */
   policy: z
     .object({ on: z.array(z.string()).readonly(), copies: z.int().min(1), isManual: z.boolean().optional() })
     .optional(),
-  /** Of the last takeover and of those before it, until they are dismissed. */
+  /**
+   * The changes that the last takeover lost, until they are dismissed. `earlierLosses` has the same for earlier
+   * takeovers.
+   */
   loss: loss.nullable(),
   earlierLosses: z.array(loss).readonly().optional(),
-  /** Oldest first. */
+  /** The epochs that began from an older snapshot and abandoned later changes, oldest first. */
   forks: z
     .array(z.object({ epoch: z.int(), base: snapshotId }))
     .readonly()
     .optional(),
   /** The version of the service that clients last reached. */
   version: z.string().optional(),
-  /** Oldest first. Thinning keeps their snapshots. */
+  /** The snapshots from before updates, oldest first. Thinning keeps them. */
   marks: z.array(mark).readonly().optional(),
-  /** For `sentinel undo`, oldest first. Thinning keeps their snapshots. */
+  /** The snapshots for `sentinel undo`, oldest first. Thinning keeps them. */
   dataPoints: z.array(dataPoint).readonly().optional(),
   holderPoints: z.array(holderPoint).readonly().optional(),
-  /** While it is set, no client has reached the service since its snapshot, and `epoch` replicates nothing newer. */
+  /**
+   * The update that is on trial. While this is set, no client has reached the service since its snapshot, and its
+   * `epoch` replicates nothing newer.
+   */
   trial: mark.extend({ epoch: z.int() }).optional(),
-  /** Until the holder has moved the imported volumes into place. */
+  /** The last import, until the holder has moved the imported volumes into place. */
   pendingImport: pendingImport.optional(),
-  /** The id of the last import, by which a restore that resumes knows that it has switched. */
+  /** The id of the last import, from which a resumed restore learns that its data is already in use. */
   lastImport: z.int().optional(),
 });
 export type VolumeSet = Readonly<z.infer<typeof volumeSet>>;
 
 export const removal = z.object({ service: serviceName, holder: z.string(), volumes: z.array(volumeName) });
 
-/** The first start or import has not succeeded yet, so another node may replace the record. */
+/**
+ * Whether the record lists no volume. The first start or import has then not succeeded yet, so another node may replace
+ * the record.
+ */
 export const isEmpty = ({ volumes }: VolumeSet): boolean => Object.keys(volumes).length === 0;
 
 export function volumesOfKind({ volumes }: VolumeSet, kind: VolumeKind): readonly string[] {
@@ -154,14 +187,20 @@ export function withFork(record: VolumeSet): VolumeSet {
 
 export const withoutTrial = ({ trial: _trial, ...record }: VolumeSet): VolumeSet => record;
 
-/** It replaces the mark of an undone attempt, so that failing updates push out no earlier version's. */
+/**
+ * Returns the record with a new mark. The mark replaces that of an undone attempt, so that failing updates evict no
+ * earlier version's mark.
+ */
 export function withMark(record: VolumeSet, added: Mark): VolumeSet {
   const { marks = [] } = record;
   const earlier = marks.at(-1)?.from === added.from ? marks.slice(0, -1) : marks;
   return { ...record, marks: thinned([...earlier, added]) };
 }
 
-/** Many updates in one day lose their middle, and never the marks of earlier days. */
+/**
+ * Trims the marks to their limit. Many updates in one day lose their middle marks, and never evict the marks of earlier
+ * days.
+ */
 function thinned(marks: readonly Mark[]): Mark[] {
   if (marks.length <= LIMITS.markedSnapshots) return [...marks];
   const times = marks.map(({ snapshot }) => parseSnapshot(snapshot).at);

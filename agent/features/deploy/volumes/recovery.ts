@@ -30,7 +30,7 @@ interface OldVolume {
 export class Recovery {
   readonly #parts: Parts;
   readonly #local: LocalVolumes;
-  /** Lists the folders that are no longer offered. */
+  /** The file that lists the folders which were recovered, and so are no longer offered. */
   readonly #recovered: StateFile;
   readonly #mount = new Semaphore(1);
   #offered: readonly string[] = [];
@@ -58,7 +58,10 @@ export class Recovery {
     }));
   }
 
-  /** A named service's present volumes are replaced, and kept as a snapshot. */
+  /**
+   * Recovers the volumes that the mesh lacks from this node's old folders, or those of the `named` service. A named
+   * service's present volumes are replaced, and kept as a snapshot.
+   */
   async recover(named: string | undefined, dryRun: boolean): Promise<readonly FoundVolumes[]> {
     const { platform, sets } = this.#parts;
     await sets.list('', { limit: 1 });
@@ -108,7 +111,10 @@ export class Recovery {
     return found;
   }
 
-  /** A standby's newest changes are in its log, which the agent's unit may not delete from another disk. */
+  /**
+   * Replays the logs of the old copies, and returns their volumes. A standby's newest changes are in its log, which
+   * stays because the agent's systemd unit may not delete it from another disk.
+   */
   async #withLoggedChanges(folder: string, volumes: readonly OldVolume[]): Promise<readonly OldVolume[]> {
     const { disk } = this.#parts.pool;
     const pool = { disk, mounts: 0, folder: () => folder, open: () => Promise.resolve() };
@@ -117,7 +123,7 @@ export class Recovery {
     return parseVolumes(await disk.listEarlier(folder)).filter(({ id }) => volumes.some((each) => each.id === id));
   }
 
-  /** This node has lost these volumes, as with a replaced disk, and no standby has them. */
+  /** Whether this node has lost these volumes, as with a replaced disk, and no standby has them. */
   async #isOnlyCopy(service: string, volumes: readonly OldVolume[]): Promise<boolean> {
     const sides = this.#local.find(service);
     if (sides?.holder === undefined || sides.set.record.standbys.length > 0) return false;
@@ -161,7 +167,10 @@ export class Recovery {
     });
   }
 
-  /** The changes of the folder's node are back. Their report would go on offering this copy, which is now outdated. */
+  /**
+   * Withdraws the losses of the folder's node, whose changes are now recovered. Their report would keep offering this
+   * copy, which is now outdated.
+   */
   async #withdrawLosses(service: string, folder: string): Promise<void> {
     const { sets } = this.#parts;
     for (;;) {

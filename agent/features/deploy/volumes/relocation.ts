@@ -14,7 +14,7 @@ import { newestOf } from './snapshots.ts';
 
 const LOCK_WAIT_MS = 60 * SECOND;
 
-/** Runs `work` while it holds something. */
+/** Acquires a lock, runs `work`, and releases the lock. */
 type Hold = (work: () => Promise<void>) => Promise<unknown>;
 
 export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): VolumeRelocation {
@@ -79,7 +79,10 @@ export function relocationOf({ platform, pool }: Parts, local: LocalVolumes): Vo
 const copyNameOf = ({ service, id }: LocalSet): string => folderNameOf(service, id);
 const isSoleCopy = ({ record, self }: LocalSet): boolean => record.holder === self && record.standbys.length === 0;
 
-/** Before the final pass. A holder's newest snapshot is then as intact as its subvolume, so no standby seems ahead. */
+/**
+ * Loads each copy, and takes a snapshot on each holder, before the final pass. A holder's newest snapshot is then as
+ * intact as its live subvolume, so no standby seems ahead.
+ */
 async function settleCopies(local: LocalVolumes): Promise<void> {
   for (const { set, holder } of local.all()) {
     // Loading undoes an interrupted transfer.
@@ -98,7 +101,10 @@ async function mendLive(local: LocalVolumes, { copy, name }: PoolDamage, rescue:
   if (!hasMended) throw new Error(`${copy}/${name} cannot be read, and no damaged file is the cause`);
 }
 
-/** A standby gets its copy again, so it loses only older snapshots. Throws if it may have the only usable copy. */
+/**
+ * Converts the damage of a pass to losses. A standby gets its copy again, so it loses only older snapshots. Throws if
+ * the standby may have the only usable copy.
+ */
 async function lossesOf(sets: readonly LocalSet[], damage: readonly PoolDamage[]): Promise<VolumeLoss[]> {
   const losses: VolumeLoss[] = [];
   for (const { kind, copy, name } of damage) {
@@ -116,7 +122,10 @@ async function requireIntactHolder({ parts, service, record }: LocalSet): Promis
   throw new Error(`its copy of ${service} is damaged, and ${nameOf(parts, record.holder)} cannot send a new one now`);
 }
 
-/** Takes all holds at once. Throws without running `work` if one fails, or `overdue` resolves first. */
+/**
+ * Acquires all locks at once, and runs `work`. Throws without running `work` if one lock fails, or `overdue` resolves
+ * first.
+ */
 async function holdAll(holds: readonly Hold[], work: () => Promise<void>, overdue?: Promise<unknown>): Promise<void> {
   const released = Promise.withResolvers<void>();
   const take = (hold: Hold): Promise<void> =>

@@ -91,7 +91,10 @@ export class Removals {
     return { service, retention, request };
   }
 
-  /** Deletes this node's part of the snapshots and single volumes whose removal was approved. A range spares those `inUse`. */
+  /**
+   * Deletes this node's part of the snapshots and single volumes whose removal was approved. The deletion of a range
+   * spares the snapshots that `inUse` returns.
+   */
   async carryOut(
     set: LocalSet,
     inUse: () => readonly (string | undefined)[] = () => [],

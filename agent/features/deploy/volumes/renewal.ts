@@ -14,7 +14,7 @@ import type { Ticket } from './promise-server.ts';
 import type { VolumeSet } from './records.ts';
 import type { Replicator } from './replicator.ts';
 
-/** No record has this revision, so a standby responds without a promise. */
+/** A revision that no record has, so that a standby responds to it without a promise. */
 const NO_REVISION = -1;
 const FETCH_RETRY_MS = 500;
 
@@ -23,7 +23,7 @@ export class LeaseRenewal {
   readonly #epoch: number;
   readonly #replicator: Replicator;
   readonly #wanted: (record: VolumeSet) => VolumeSet;
-  /** From each standby's last response. */
+  /** The ticket for the fence from each standby's last response. */
   readonly #tickets = new Map<string, Ticket | undefined>();
   /** When all standbys last promised, and when that was last overdue. */
   #promisedAt = sinceBoot();
@@ -45,7 +45,10 @@ export class LeaseRenewal {
     return this.#replicator.brokenSince !== undefined || isDiskHung(this.#set.parts);
   }
 
-  /** Returns whether the standby has promised. Throws if it does not respond. */
+  /**
+   * Requests a standby's promise not to take over, and returns whether it was given. Throws if the standby does not
+   * respond.
+   */
   async ask(node: string, revision = this.#set.entry.revision): Promise<boolean> {
     const { parts, service, guard } = this.#set;
     const { fields, onResponse } = this.#replicator.announce(node);
@@ -91,11 +94,11 @@ export class LeaseRenewal {
     return true;
   }
 
-  /** Lets the lease run out, and tells the standbys why. */
+  /** Lets the lease run out, and reports the hung disk to the standbys. */
   async #reportHungDisk(): Promise<false> {
     const { record, parts } = this.#set;
     this.#set.delegate(new Map());
-    // No promise is overdue, because none is asked for.
+    // No promise is overdue, because none is requested.
     this.#promisedAt = sinceBoot();
     const reachable = record.standbys.filter((node) => isOnline(parts, node));
     await Promise.allSettled(reachable.map((node) => this.ask(node, NO_REVISION)));
@@ -154,7 +157,10 @@ export class LeaseRenewal {
     });
   }
 
-  /** A standby that was slow must promise steadily again. One that was offline counts from its first promise. */
+  /**
+   * Whether the lease must be renewed through the quorum, because a standby is offline or late. A standby that was slow
+   * must promise steadily again. A standby that was offline counts from its first promise.
+   */
   isDegraded(record: VolumeSet, standbys: readonly string[]): boolean {
     const now = sinceBoot();
     const isOffline = standbys.some((node) => !isOnline(this.#set.parts, node));

@@ -1,4 +1,7 @@
-/** The holder's snapshots and their transfer. Each standby has its own transfer, so a slow one delays no other. */
+/**
+ * Takes the holder's snapshots and transfers them. Each standby has its own transfer, so a slow standby delays no
+ * other.
+ */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -19,22 +22,22 @@ const CLOCK_TOLERANCE_MS = 5 * SECOND;
 
 interface Peer {
   readonly knownSince: number;
-  /** Null until it has told them. */
+  /** The standby's snapshots. Null until it has reported them. */
   snapshots: readonly string[] | null;
-  /** Later ones, of which it has only the streams. */
+  /** The later snapshots, of which the standby has only logged the streams. */
   logged: readonly string[];
-  /** What its disk can afford. Null for release 0.3, which has no log. */
+  /** The replication window that the standby's disk can afford. Null for release 0.3, which logs no streams. */
   windowMs?: number | null;
   readonly transfers: TokenBucket;
   readonly checkpoints: TokenBucket;
-  /** The last difference was too large for its log. */
+  /** True if the last difference was too large for the standby's log. */
   wasLarge?: boolean;
   matchedAt?: number;
   transfer?: { readonly done: Promise<void>; readonly needs: readonly (string | undefined)[] } | undefined;
   failure?: { readonly text: string; readonly retryAt: number; readonly count: number } | undefined;
-  /** Its wall clock, less this node's time since boot. */
+  /** The standby's wall clock minus this node's time since boot. */
   clockBase?: number | undefined;
-  /** Why it cannot use its copy. */
+  /** Why the standby cannot use its copy, or null. */
   diskFailure?: string | null;
 }
 
@@ -43,10 +46,16 @@ interface Announcement {
   readonly onResponse: (response: Renewal) => void;
 }
 
-/** After this many failures in a row, the standby's parent snapshot may be the cause. */
+/**
+ * The number of failed transfers in a row after which a full snapshot is sent, because the standby's parent snapshot
+ * may be the cause.
+ */
 const INCREMENTAL_FAILURES_MAX = 3;
 
-/** A long transfer that keeps failing, as to a disk that is too small, would wear out the standby's card. */
+/**
+ * Returns the delay before a failed transfer is retried. It grows with the transfer's duration, because a long transfer
+ * that keeps failing, as to a disk that is too small, would wear out the standby's SD card.
+ */
 function retryDelayMs(earlierFailures: number, tookMs: number): number {
   return Math.max(
     Math.min((earlierFailures + 1) * LIMITS.roundMs, LIMITS.retryMs),
@@ -66,7 +75,7 @@ export class Replicator {
   readonly #epoch: number;
   readonly #renew: (node: string) => Promise<unknown>;
   readonly #peers = new Map<string, Peer>();
-  /** The newest snapshot that each node had before this agent took or sent one. */
+  /** The newest snapshot that each node had before this agent took or sent any. */
   readonly #found = new Map<string, string | undefined>();
   readonly #transfers: Transfers;
   readonly #pacer = new SnapshotPacer();
@@ -81,7 +90,10 @@ export class Replicator {
     this.#transfers = new Transfers(set, epoch);
   }
 
-  /** `lagMs` leaves out the delay by the budget of a card, and stands in for an age that is unknown. */
+  /**
+   * Returns the state of a standby's copy. `lagMs` is its age minus the delay from an SD card's write budget, or if the
+   * age is unknown, the time since this holder first tracked the standby.
+   */
   statusOf(node: string): {
     readonly ageMs: number | null;
     readonly lagMs: number;
@@ -95,12 +107,12 @@ export class Replicator {
     return { ageMs, lagMs: Math.max(0, lagMs), windowMs, failure: diskFailure ?? failure?.text };
   }
 
-  /** By standby. */
+  /** Returns the replication window of each standby. */
   windows(): Record<string, number> {
     return Object.fromEntries(this.#set.record.standbys.map((node) => [node, this.#windowOf(node)]));
   }
 
-  /** Call on the disk queue. */
+  /** Takes a snapshot that standbys apply at once, and returns its id. Call this on the disk queue. */
   async snapshot(label?: Label, isChanged = false): Promise<string> {
     this.#requested = await this.#take(label, isChanged);
     return this.#requested;
@@ -127,7 +139,10 @@ export class Replicator {
     return id;
   }
 
-  /** Takes a snapshot and starts the transfers, as far as they are due. Call in every round, on the disk queue. Returns the snapshot that has every change, if one does. */
+  /**
+   * Takes a snapshot and starts the transfers, as far as they are due. Call this in every round, on the disk queue.
+   * Returns the snapshot that has every change, if there is one.
+   */
   async round(): Promise<string | undefined> {
     const startedAt = sinceBoot();
     await this.#refresh();
@@ -157,7 +172,7 @@ export class Replicator {
     parts.pool.budget.charge(service, 'snapshot');
   }
 
-  /** Of a standby's copy, or else of the snapshots. */
+  /** Returns the replication window of a standby's copy, or without a standby the window for taking snapshots. */
   #windowOf(standby?: string): number {
     const { parts, record, service } = this.#set;
     const affordedBy = (node: string): number => this.#peer(node).windowMs ?? LIMITS.roundMs;
@@ -170,7 +185,10 @@ export class Replicator {
     return Math.min(afforded, ...demanded, hasOlder ? LIMITS.olderStandbyWindowMsMax : Infinity);
   }
 
-  /** Call once the copy is loaded. A standby whose copy is newer than this node's shows that this node's disk has lost data. */
+  /**
+   * Returns a standby whose copy is newer than this node's, which shows that this node's disk has lost data. Call this
+   * once the copy is loaded.
+   */
   standbyAhead(): string | undefined {
     this.#note(this.#set.self, this.#set.copy.snapshots);
     const ahead = this.#set.record.standbys.filter((node) => this.#isAhead(node));
@@ -178,7 +196,7 @@ export class Replicator {
     return ahead.find((node) => this.#found.get(node) === newest?.id);
   }
 
-  /** Whether a standby has snapshots of a later epoch, which the record does not know. */
+  /** Whether a standby has snapshots of a later epoch than the record's. */
   get hasUndoneTakeover(): boolean {
     const newest = newestOf(this.#set.record.standbys.flatMap((node) => this.#peer(node).snapshots ?? []));
     return newest !== undefined && newest.epoch > this.#epoch;
@@ -189,12 +207,15 @@ export class Replicator {
     return Number.parseInt(this.#found.get(this.#set.self) ?? '', 10) === this.#epoch;
   }
 
-  /** Whether every standby has told its snapshots. */
+  /** Whether every standby has reported its snapshots. */
   get hasCompared(): boolean {
     return this.#set.record.standbys.every((node) => this.#found.has(node));
   }
 
-  /** What a renewal of the lease tells the standby about the data, and learns about its copy. */
+  /**
+   * Returns the fields about the data for a renewal request to a standby, and the handler that learns about its copy
+   * from the response.
+   */
   announce(node: string): Announcement {
     const newest = this.#newest;
     const peer = this.#peer(node);
@@ -206,7 +227,7 @@ export class Replicator {
       if (snapshots === null) return;
       const all = [...snapshots, ...logged];
       this.#note(node, all);
-      // A transfer that has ended meanwhile knows better.
+      // A transfer that has ended meanwhile has newer information.
       if (peer.snapshots === before.snapshots && peer.logged === before.logged)
         Object.assign(peer, { snapshots, logged });
       if (newest !== undefined && all.includes(newest.id)) peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
@@ -244,7 +265,10 @@ export class Replicator {
       throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
   }
 
-  /** A new standby may not have seen the record yet, and newer snapshots are taken meanwhile. */
+  /**
+   * Like `flush`, but tries up to three times, and accepts a copy that is as new as this call. A new standby may not
+   * have seen the record yet, and newer snapshots are taken meanwhile.
+   */
   async flushPatiently(to: string): Promise<void> {
     const startedAt = sinceBoot();
     for (let attempt = 1; ; attempt += 1) {
@@ -294,7 +318,10 @@ export class Replicator {
     return done;
   }
 
-  /** For a snapshot that the standby has not applied. Takes the tokens. */
+  /**
+   * Returns whether a snapshot that the standby has not applied should now be sent to apply or to log, or undefined if
+   * neither is due. Takes the tokens for that transfer.
+   */
   #dueTransfer(node: string, id: string, parent: string | undefined): 'apply' | 'log' | undefined {
     const peer = this.#peer(node);
     if (parent === undefined || id === this.#requested || peer.failure !== undefined) return 'apply';
@@ -337,7 +364,10 @@ export class Replicator {
     return isAhead(this.#found.get(node), this.#found.get(this.#set.self), this.#epoch);
   }
 
-  /** Until a standby has told what it has, the newest snapshot that this agent found is its likeliest parent. */
+  /**
+   * Returns the snapshots that transfers and exports still need. Until a standby has reported what it has, the newest
+   * snapshot that this agent found is its likeliest parent.
+   */
   needed(): readonly (string | undefined)[] {
     const peers = this.#set.record.standbys.map((node) => this.#peer(node));
     const parents = peers.map((peer) =>

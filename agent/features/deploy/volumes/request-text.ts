@@ -6,7 +6,7 @@ import { describeLimit, describeRange, describeRetention } from './describe.ts';
 import { KEYS, removal, removedRange, retention, sizeLimit, snapshotId, volumeSet } from './records.ts';
 import { parseSnapshot } from './snapshots.ts';
 
-/** Of `SERVICE.ID/ITEM`. */
+/** Returns the service in a key of the form `SERVICE.ID/ITEM`. */
 const serviceOf = (name: string): string => name.split('.')[0] ?? '';
 const itemOf = (name: string): string => name.slice(name.indexOf('/') + 1);
 

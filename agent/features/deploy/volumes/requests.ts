@@ -242,7 +242,10 @@ export class Requests {
     return snapshot.id;
   }
 
-  /** The service can move on from the newest copy without a loss. */
+  /**
+   * Throws if another usable standby has a newer copy than the chosen snapshot. From the newest copy, the service can
+   * move on without a further loss.
+   */
   async #requireNewestCopy(service: string, { standbys }: VolumeSet, chosen: Snapshot): Promise<void> {
     const parts = this.#parts;
     for (const node of standbys.filter((each) => servicePlanOf(parts, service)?.candidates.includes(each) === true)) {

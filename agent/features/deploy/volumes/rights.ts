@@ -1,4 +1,7 @@
-/** What the methods of volumes touch. The node that is asked and the node that has the data both judge it. */
+/**
+ * Declares what each method of the volumes feature touches, for the access policy. Both the node that receives a
+ * request and the node that has the data check it.
+ */
 import { quorumMargin } from '#agent/features/cluster/status/public/quorum-margin.ts';
 import type { PolicyContext, Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
@@ -67,7 +70,10 @@ export function touchesOf(parts: Parts): Touches<'volumes'> {
   };
 }
 
-/** Call it before the import. Otherwise any member could read an admin's data by starting a service of that name. */
+/**
+ * Marks a service as protected if an admin imports its data. Call this before the import, or any member could read that
+ * data by starting a service of that name.
+ */
 export async function protectImport(parts: Parts, reference: string, principal: Principal): Promise<void> {
   if (!parts.platform.authority.isAdmin(principal)) return;
   const service = serviceName.safeParse(serviceOf(parts, reference)).data;

@@ -66,12 +66,12 @@ export async function start(platform: Platform): Promise<Service<'volumes'>> {
   const problems = new Problems(parts, local, sizes);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   let replan: (() => void) | undefined;
-  // No event tells that the target's drain has just ended.
+  // No event reports that the target's drain has just ended.
   const replanForMove = (): void => {
     members.refresh();
     replan?.();
   };
-  // On a remote device, nearly all changes concern other devices, and no failover is waiting.
+  // On a remote device, nearly all changes concern other remote devices, and no failover is waiting.
   const onChange = (): void => {
     if (!isRemote(members.self())) round();
   };

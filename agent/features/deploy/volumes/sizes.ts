@@ -21,9 +21,12 @@ export class Sizes {
   readonly #trends: Trends;
   readonly #queue = new Semaphore(2);
   readonly #validUntil = new Map<string, number>();
-  /** Their sizes are unknown, because the last measurement failed. */
+  /** The volumes and sets whose size is unknown, because their last measurement failed. */
   readonly #failed = new Set<string>();
-  /** By two IDs with a space between them. Snapshots never change. */
+  /**
+   * Caches the differences between each set's snapshots, keyed by two IDs with a space between them. Snapshots never
+   * change.
+   */
   readonly #differences = new WeakMap<LocalSet, Map<string, number>>();
   readonly #held = new WeakMap<LocalSet, number>();
 
@@ -36,7 +39,7 @@ export class Sizes {
     this.#trends.note(`${set.id}/${volume}`, bytes);
   }
 
-  /** As last measured. */
+  /** Returns the space of a set's volumes as last measured. */
   of(set: LocalSet): VolumeSpace[] {
     return Object.entries(set.record.volumes).map(([name, kind]) => {
       const samples = this.#trends.of(`${set.id}/${name}`);
@@ -52,12 +55,15 @@ export class Sizes {
     });
   }
 
-  /** What its snapshots hold beyond the newest, as last measured. */
+  /** Returns the bytes that a set's snapshots hold beyond the newest, as last measured. Null if unknown. */
   heldBy(set: LocalSet): number | null {
     return this.#failed.has(set.id) ? null : (this.#held.get(set) ?? null);
   }
 
-  /** Renews old measurements on the holder. Slow ones continue in the background. */
+  /**
+   * Renews outdated measurements on the holder, and returns the space of the set's volumes. Slow measurements continue
+   * in the background.
+   */
   async measure(set: LocalSet): Promise<VolumeSpace[]> {
     const volumes = Object.entries(set.record.volumes).map(([name, kind]) =>
       this.#renew(`${set.id}/${name}`, async () => {
@@ -77,13 +83,16 @@ export class Sizes {
     });
   }
 
-  /** Call after files or snapshots were deleted. */
+  /** Marks a set's measurements as outdated. Call this after files or snapshots were deleted. */
   expire(set: LocalSet): void {
     this.#held.delete(set);
     for (const key of this.#validUntil.keys()) if (key.startsWith(set.id)) this.#validUntil.delete(key);
   }
 
-  /** Do not call the result on the disk queue. */
+  /**
+   * Returns a caching function that measures the difference between two of the set's snapshots. Do not call that
+   * function on the disk queue.
+   */
   differenceIn(set: LocalSet): Difference {
     const { copy, disk } = set;
     const exists = (pair: string): boolean => pair.split(' ').every((id) => copy.snapshots.includes(id));

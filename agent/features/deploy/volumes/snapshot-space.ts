@@ -3,23 +3,23 @@
 /** The bytes that the snapshot `id` has and `other` lacks. */
 export type Difference = (id: string, other: string) => Promise<number>;
 
-/** The snapshots between two that stay. `after` is null if they begin with the oldest. */
+/** The snapshots between two snapshots that stay. `after` is null if the range begins with the oldest snapshot. */
 export interface SnapshotRange {
   readonly after: string | null;
   readonly before: string;
-  /** What deleting them frees. */
+  /** The bytes that deleting the range frees. */
   readonly bytes: number;
 }
 
 interface Request {
   readonly kept: readonly (string | null | undefined)[];
-  /** The range frees more only if a single deletion of files was larger. */
+  /** The bytes to free. The range frees more only if a single deletion of files was larger. */
   readonly wantedBytes: number;
-  /** It is only about what was deleted just before this snapshot. */
+  /** If set, the range frees only what was deleted just before this snapshot. */
   readonly before?: string | undefined;
 }
 
-/** The last tenth of the space is not worth a longer gap in the history. */
+/** The share of the wanted space that a range must free. The last tenth is not worth a longer gap in the history. */
 const SHARE = 0.9;
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
@@ -30,12 +30,15 @@ async function differencesToNext(ids: readonly string[], difference: Difference)
   return sizes;
 }
 
-/** What the snapshots hold beyond the last of them. */
+/** Returns the bytes that the snapshots hold beyond the last of them. */
 export async function heldBytes(ids: readonly string[], difference: Difference): Promise<number> {
   return sum(await differencesToNext(ids, difference));
 }
 
-/** A short range that frees the space. `history` is oldest first, and its newest always stays. */
+/**
+ * Returns a short range of snapshots that frees the wanted space, if any. `history` is oldest first, and its newest
+ * snapshot always stays.
+ */
 export async function rangeToDelete(
   history: readonly string[],
   difference: Difference,

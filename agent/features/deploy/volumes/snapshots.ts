@@ -2,7 +2,10 @@
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 
-/** `EPOCH-SEQUENCE-SECONDS[-LABEL]`. The time is only shown and searched; it does not order them. */
+/**
+ * Matches a snapshot's ID, `EPOCH-SEQUENCE-SECONDS[-LABEL]`. The time is only shown and searched; epoch and sequence
+ * give the order.
+ */
 export const SNAPSHOT_ID = /^(\d+)-(\d+)-(\d+)(?:-(undo|unreplicated))?$/;
 
 /** `undo`: taken before a restore or an import. `unreplicated`: the last state of a former holder, which is outside the history. */
@@ -29,7 +32,7 @@ export function parseSnapshot(id: string): Snapshot {
 
 export const compareSnapshots = (a: Snapshot, b: Snapshot): number => a.epoch - b.epoch || a.sequence - b.sequence;
 
-/** Oldest first, without unreplicated changes. */
+/** Returns the snapshots oldest first, without those of unreplicated changes. */
 export function historyOf(ids: readonly string[]): readonly Snapshot[] {
   return ids
     .map(parseSnapshot)
@@ -37,7 +40,10 @@ export function historyOf(ids: readonly string[]): readonly Snapshot[] {
     .sort(compareSnapshots);
 }
 
-/** Every round asks several times for each volume, so it neither parses nor sorts all of them. */
+/**
+ * Returns the newest snapshot that is not of unreplicated changes. Avoids parsing and sorting all IDs, because every
+ * round calls it several times for each volume.
+ */
 export function newestOf(ids: readonly string[]): Snapshot | undefined {
   const sequenceOf = (id: string): number => Number.parseInt(id.slice(id.indexOf('-') + 1), 10);
   const isBefore = (a: string, b: string): boolean =>
@@ -47,13 +53,16 @@ export function newestOf(ids: readonly string[]): Snapshot | undefined {
   return parseSnapshot(history.reduce((newest, id) => (isBefore(id, newest) ? newest : id)));
 }
 
-/** Whether a standby's newest snapshot is from this epoch, and one that the holder no longer knows of. */
+/** Whether a standby's newest snapshot is from this epoch, and the holder no longer has it or any later snapshot. */
 export function isAhead(theirs: string | undefined, own: string | undefined, epoch: number): boolean {
   if (theirs === undefined || theirs === own || parseSnapshot(theirs).epoch !== epoch) return false;
   return own === undefined || compareSnapshots(parseSnapshot(theirs), parseSnapshot(own)) >= 0;
 }
 
-/** The one with the latest time that is not after `time`. One that a wrong clock has dated too early does not hide the others. */
+/**
+ * Returns the snapshot with the latest date that is not after `time`. A snapshot that a wrong clock has dated too early
+ * does not hide the others.
+ */
 export function snapshotAsOf(ids: readonly string[], time: number): Snapshot | undefined {
   return historyOf(ids)
     .toSorted((a, b) => a.at - b.at)
@@ -74,15 +83,19 @@ export function isAbandoned(snapshot: Snapshot, forks: readonly Fork[] = []): bo
   );
 }
 
-/** The nearest on any node, unless the holder's newest fits: restoring that rejects a standby that is ahead. */
+/**
+ * Returns the snapshot to restore for `time`: the nearest on any node, unless the holder's newest snapshot fits.
+ * Restoring that snapshot is how the owner rejects a standby that is ahead.
+ */
 export function snapshotToRestore(own: readonly string[], all: readonly string[], time: number): Snapshot | undefined {
   const ofHolder = snapshotAsOf(own, time);
   return ofHolder !== undefined && ofHolder.id === newestOf(own)?.id ? ofHolder : snapshotAsOf(all, time);
 }
 
 /**
- * A snapshot whose date and order disagree with the chosen one's, so that either could be the right one for `time`: an earlier one that is dated
- * after `time`, or a later one that is dated before the chosen one and precedes all that are dated after `time`. Dates after `now` are certainly wrong.
+ * Returns a snapshot whose date and order disagree with those of `chosen`, so that either could be right for `time`.
+ * That is an earlier snapshot dated after `time`, or a later snapshot dated before `chosen` that precedes all snapshots
+ * dated after `time`. Dates after `now` are certainly wrong.
  */
 export function contradictionOf(
   chosen: Snapshot,
@@ -119,19 +132,24 @@ export const DEFAULT_RETENTION: Retention = {
   weekly: 0,
 };
 
-/** The service went on from other data after these, such as a backup, so they may be the newest that is left. */
+/**
+ * Returns the last snapshot before each jump in epochs. The service continued from other data there, such as a backup,
+ * so these may hold the newest data that is left.
+ */
 function lastBeforeSkippedEpochs(history: readonly Snapshot[]): readonly Snapshot[] {
   return history.filter(({ epoch }, index) => (history[index + 1]?.epoch ?? epoch) - epoch >= LIMITS.forcedEpochStep);
 }
 
-/** The newest, and those from which the service did not go on. No lack of space deletes them. */
+/**
+ * Returns the snapshots that no lack of space deletes: the newest, and those from which the service did not continue.
+ */
 export function irreplaceableSnapshots(ids: readonly string[], forks?: readonly Fork[]): readonly string[] {
   const history = historyOf(ids);
   const setAside = ids.map(parseSnapshot).filter((each) => each.label !== null || isAbandoned(each, forks));
   return [...setAside, ...lastBeforeSkippedEpochs(history), ...history.slice(-1)].map(({ id }) => id);
 }
 
-/** Those between the two, except the irreplaceable ones. */
+/** Returns the snapshots between `after` and `before`, except the irreplaceable snapshots. */
 export function snapshotsIn(
   ids: readonly string[],
   { after, before }: { readonly after: string | null; readonly before: string },
@@ -143,7 +161,10 @@ export function snapshotsIn(
   return between.filter((id) => !kept.includes(id));
 }
 
-/** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
+/**
+ * Returns the snapshots that thinning deletes. Counts periods that have a snapshot and never reads the clock, so an
+ * idle volume and a wrong date delete nothing.
+ */
 export function surplusSnapshots(
   ids: readonly string[],
   needed: readonly (string | null | undefined)[],
@@ -170,7 +191,7 @@ export function surplusSnapshots(
     history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
   const last = (count: number, snapshots: readonly Snapshot[]): readonly Snapshot[] =>
     count === 0 ? [] : snapshots.slice(-count);
-  // By the earlier of the last two days with a snapshot, so that one wrong date does not end the period.
+  // Use the earlier of the last two days with a snapshot, so that one wrong date does not end the period.
   const today = Math.min(...last(2, firstOfEach(DAY)).map(({ at }) => at), history.at(-1)?.at ?? 0);
   const recent = (snapshots: readonly Snapshot[], periodMs: number): readonly Snapshot[] =>
     snapshots.filter(({ at }) => at >= today - periodMs);
@@ -186,7 +207,7 @@ export function surplusSnapshots(
     last(Math.min(retention.daily, LIMITS.dailySnapshots), unchangedFor(HOUR)),
     // A series of imports or restores loses its middle, never the data from before it.
     recent(labelled('undo'), LIMITS.recentUndoMs).slice(0, LIMITS.recentUndoSnapshots),
-    // So does a series of failovers.
+    // A series of failovers likewise loses only its middle.
     recent(labelled('unreplicated'), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
     recent(lastBeforeSkippedEpochs(history), LIMITS.recentFailoverMs).slice(0, LIMITS.labelledSnapshots),
     labelled('undo').slice(-LIMITS.labelledSnapshots),

@@ -9,7 +9,10 @@ import type { Sizes } from './sizes.ts';
 
 const NEAR_LIMIT = 0.9;
 
-/** Starts to measure the snapshots if that is due. Empty unless some hold a useful amount of space. */
+/**
+ * Returns advice to prune the snapshots that hold the most space, or empty advice if none hold a useful amount. Also
+ * starts to measure the snapshots if that is due.
+ */
 export function pruningAdvice(sets: readonly LocalSet[], sizes: Sizes): Advice {
   for (const set of sets) void sizes.measureSnapshots(set);
   const held = sets.map((set) => ({ volume: set.service, bytes: sizes.heldBy(set) ?? 0 }));

@@ -13,7 +13,7 @@ import { find, findAll } from './views.ts';
 
 type Method = 'space' | 'set-limit' | 'delete-file' | 'prune';
 
-/** For a node that does not respond, or runs release 0.3. */
+/** Turns a `Fault` into an empty list, for a node that does not respond or runs release 0.3. */
 const noneIfFault = (error: unknown): never[] | Promise<never> => (isFault(error) ? [] : Promise.reject(error));
 
 export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}`> {
@@ -80,7 +80,10 @@ export function spaceMethods(parts: Parts): Pick<ApiHandlers, `volumes.${Method}
   };
 }
 
-/** On the holder. Returns the first snapshot without the file, if the volume has snapshots. */
+/**
+ * Deletes a file of a volume on its holder. Returns the first snapshot without the file, or null if the volume has no
+ * snapshots.
+ */
 export async function deleteFile(
   local: LocalVolumes,
   { service, name, path, dryRun }: { service: string; name: string; path: string; dryRun: boolean },

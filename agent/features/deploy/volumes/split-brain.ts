@@ -9,7 +9,10 @@ import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { type LostWrites, type VolumeSet, withFork } from './records.ts';
 import { historyOf, isAbandoned, parseSnapshot } from './snapshots.ts';
 
-/** The changes that `node` made as the holder of `epoch`, if such a takeover has left them behind. */
+/**
+ * Returns the changes that `node` made as the holder of `epoch`, if a takeover from a pinned holder has left them
+ * behind.
+ */
 export function divergenceOf(
   record: VolumeSet,
   node: string,
@@ -30,14 +33,17 @@ export function divergenceOf(
   return { node, since, until, maxMs: Math.max(0, until - since) };
 }
 
-/** For changes after the last snapshot, which the write budget of a card may have kept waiting. */
+/** Extends a loss to cover changes after the last snapshot, which the write budget of an SD card may have delayed. */
 export function withLastWindow(loss: LostWrites, wall: number): LostWrites {
   const known = loss.since + loss.maxMs;
   const until = Math.max(known, Math.min(wall, known + LIMITS.windowMsMax));
   return { ...loss, until, maxMs: until - loss.since };
 }
 
-/** Replaces the takeover's own estimate. If that was dismissed, the loss is reported again. */
+/**
+ * Returns the record with this loss in place of the takeover's own estimate. If that estimate was dismissed, the loss
+ * is reported again.
+ */
 export function withDivergence(record: VolumeSet, loss: LostWrites): VolumeSet {
   const isReplaced = ({ node, until }: LostWrites): boolean =>
     node === loss.node && (until === null || until === loss.until);
@@ -49,7 +55,7 @@ function withLosses(record: VolumeSet, losses: readonly LostWrites[]): VolumeSet
   return { ...record, loss: losses.at(-1) ?? null, earlierLosses: losses.slice(0, -1) };
 }
 
-/** What was stated when `node` was replaced as the holder of `epoch`, unless that was dismissed. */
+/** Returns the loss that was recorded when `node` was replaced as the holder of `epoch`, unless it was dismissed. */
 export function lossOfEpoch(record: VolumeSet, node: string, epoch: number): LostWrites | undefined {
   return lossesOf(record).find(
     (loss) => loss.node === node && loss.snapshot !== undefined && parseSnapshot(loss.snapshot).epoch === epoch,

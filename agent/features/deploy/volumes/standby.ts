@@ -1,4 +1,7 @@
-/** The standby's side: it makes promises to the holder, and takes over when the holder is lost. */
+/**
+ * The standby's side of a service's volumes: it promises the holder not to take over, and takes over when the holder is
+ * lost.
+ */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
@@ -19,9 +22,9 @@ import { Receiver } from './receiver.ts';
 export class Standby {
   readonly receiver: Receiver;
   readonly #set: LocalSet;
-  /** The epoch whose holder says that its disk has failed. */
+  /** The epoch whose holder reports that its disk has failed. */
   #brokenEpoch: number | undefined;
-  /** When that holder last called without saying so. */
+  /** When the holder last renewed its lease without reporting a failed disk. */
   #soundAt = 0;
   #finalSnapshot: string | undefined;
 
@@ -30,7 +33,7 @@ export class Standby {
     this.receiver = new Receiver(set);
   }
 
-  /** The holder is down, or has not called for a whole lease. */
+  /** Whether the holder is down, or has not renewed for a whole lease. */
   get missesHolder(): boolean {
     const { parts, record, lease } = this.#set;
     if (memberOf(parts, record.holder) === undefined) return true;
@@ -61,7 +64,10 @@ export class Standby {
     };
   }
 
-  /** Call in every round on every node but the holder. */
+  /**
+   * Applies the lease, and interrupts a transfer from a lost holder. Call this in every round on every node but the
+   * holder.
+   */
   watch(): void {
     const { parts, record } = this.#set;
     this.#set.applyLease();
@@ -82,7 +88,9 @@ export class Standby {
     }
   }
 
-  /** At the owner's request. Returns the time after which changes are lost. `isHolderOff` overrides a pin. */
+  /**
+   * Takes over at the owner's request. Returns the time after which changes are lost. `isHolderOff` overrides a pin.
+   */
   takeOver(epoch: number, isHolderOff = false): Promise<number> {
     const { parts, service } = this.#set;
     return this.#withCopy(async (entry) => {

@@ -1,4 +1,7 @@
-/** A standby's file of small btrfs streams that it has not applied, because appending one writes far less. */
+/**
+ * A standby's file of small btrfs streams that it has not applied yet. Appending a stream writes far less than applying
+ * it.
+ */
 import { crc32 } from 'node:zlib';
 import { encodeRecord, RECORD_HEAD_BYTES, recordChecksum } from '#core/journal/record.ts';
 import type { LogCalls } from './disk/calls.ts';
@@ -14,12 +17,15 @@ export interface LoggedStream extends Link {
   readonly stream: Uint8Array;
 }
 
-/** A journal record with the line `PARENT ID`, and then the stream. */
+/** Encodes an entry as a journal record: the line `PARENT ID`, and then the stream. */
 function encode({ parent, id, stream }: LoggedStream): Uint8Array {
   return encodeRecord({ crc32 }, Buffer.concat([Buffer.from(`${parent} ${id}\n`), stream]));
 }
 
-/** Ends before a record that is torn or damaged, or does not continue the one before it. */
+/**
+ * Decodes the log's entries, and returns their length in bytes. Stops before a record that is torn or damaged, or does
+ * not continue the previous record.
+ */
 function decode(file: Buffer): { readonly entries: readonly LoggedStream[]; readonly length: number } {
   const entries: LoggedStream[] = [];
   let length = 0;
@@ -58,7 +64,7 @@ export class StreamLog {
     return following(snapshot, this.#links).map(({ id }) => id);
   }
 
-  /** Call it first. */
+  /** Reads the log's file, and returns the entries that follow `snapshot`. Call this before any other method. */
   async readAfter(snapshot: string | undefined): Promise<readonly LoggedStream[]> {
     const { entries, length } = decode(await this.#disk.readLog(this.#path));
     this.#links = entries.map(({ parent, id }) => ({ parent, id }));
@@ -66,7 +72,7 @@ export class StreamLog {
     return following(snapshot, entries);
   }
 
-  /** Durable when it returns. An entry that does not continue the log replaces it. */
+  /** Appends an entry durably. An entry that does not continue the log replaces it. */
   async append(entry: LoggedStream): Promise<void> {
     const { parent, id } = entry;
     if (parent !== this.#links.at(-1)?.id) await this.clear();
@@ -84,7 +90,7 @@ export class StreamLog {
   }
 }
 
-/** Undefined if the stream is too large to be logged. */
+/** Reads a whole stream into memory. Returns undefined if it is too large to be logged. */
 export async function readIfSmall(stream: AsyncIterable<Uint8Array>): Promise<Uint8Array | undefined> {
   const pieces: Uint8Array[] = [];
   let length = 0;

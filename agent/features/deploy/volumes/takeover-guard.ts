@@ -1,6 +1,7 @@
 /**
- * Keeps a returning holder from writing after its owner has moved the volumes on. The record cannot tell it: a pinned
- * holder starts without a quorum, and after a quorum repair it may have one of its own. So it asks its standbys.
+ * Keeps a returning holder from writing after the owner has moved the volumes to another node. The record cannot reveal
+ * that: a pinned holder starts without a quorum, and after a quorum repair it may have a quorum of its own. The holder
+ * therefore queries its standbys.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +15,7 @@ import type { VolumeSet } from './records.ts';
 
 const saved = z.object({
   epoch: z.int(),
-  /** The standbys that this holder has outlived. */
+  /** The standbys that were already absent while this holder still ran. */
   absent: z.array(z.string()),
   /** The standby that has reported another holder. */
   supersededBy: z.string().nullable(),
@@ -24,7 +25,7 @@ type Saved = z.infer<typeof saved>;
 export class TakeoverGuard {
   readonly #parts: Parts;
   readonly #file: StateFile;
-  /** Exists once this node has known the true holder since it booted. */
+  /** The path of a file that exists once this node has known the true holder since it booted. */
   readonly #marker: string;
   readonly #createdAt = sinceBoot();
   readonly #agreeing = new Set<string>();
@@ -38,18 +39,21 @@ export class TakeoverGuard {
     if (this.#file.isInUse) this.#saved = this.#file.readJson((json) => saved.parse(json)).value;
   }
 
-  /** A standby that is running would have answered by now. */
+  /** Whether enough time has passed that a running standby would have responded. */
   get isOverdue(): boolean {
     return sinceBoot() - this.#createdAt >= LIMITS.rejoinMs;
   }
 
-  /** While this names a standby, the service must not run. */
+  /** Returns the standby that has reported another holder, if any. The service must not run meanwhile. */
   supersededBy(record: VolumeSet): string | undefined {
     const { supersededBy } = this.#stateIn(record);
     return record.standbys.find((node) => node === supersededBy && memberOf(this.#parts, node) !== undefined);
   }
 
-  /** The standbys that must answer before the service starts. `hasQuorum`: this agent has read the record with one. */
+  /**
+   * Returns the standbys that must respond before the service starts. `hasQuorum` is true if this agent has read the
+   * record with a quorum.
+   */
   awaited(record: VolumeSet, hasQuorum: boolean): readonly string[] {
     if (!record.isPinned || existsSync(this.#marker)) return [];
     const { members } = this.#parts.platform;
@@ -58,7 +62,7 @@ export class TakeoverGuard {
     // The devices exclude a second writer, and renew the lease after about this time anyway.
     if (isBoundToDevices(record) && sinceBoot() - this.#createdAt >= LIMITS.leaseMs) return [];
     if (!this.isOverdue) return silent;
-    // Its owner has put running alone before the risk of a second writer.
+    // With a manual failover, the owner has accepted the risk of a second writer so that the service runs alone.
     if (record.policy?.isManual === true) return [];
     const isWitnessed = hasQuorum && members.list().some(({ self, voter }) => voter && !self);
     return isWitnessed ? [] : silent.filter((node) => !this.#stateIn(record).absent.includes(node));
@@ -70,7 +74,10 @@ export class TakeoverGuard {
     if (this.supersededBy(record) === node) this.#save(record, { supersededBy: null });
   }
 
-  /** The holder calls this after each round of renewals. */
+  /**
+   * Confirms the holder once no standby is awaited, and saves which standbys are absent. The holder calls this after
+   * each round of renewals.
+   */
   review(record: VolumeSet, hasQuorum: boolean): void {
     if (!record.isPinned && !hasQuorum) return;
     if (this.awaited(record, hasQuorum).length > 0) return;
@@ -78,7 +85,7 @@ export class TakeoverGuard {
     this.#save(record, { absent: record.standbys.filter((node) => isAbsent(this.#parts, node)) });
   }
 
-  /** Holds until the next boot. */
+  /** Records that this node knows the true holder. The record lasts until the next boot. */
   confirm(): void {
     if (!existsSync(this.#marker)) writeFileSync(this.#marker, '');
   }

@@ -47,7 +47,10 @@ export async function takeOverFrom(
   return result;
 }
 
-/** A pinned service outlives its agent, so a machine that answers at all may still run it. */
+/**
+ * Throws unless the node is absent and nothing responds at its address. A pinned service outlives its agent, so a
+ * machine that responds at all may still run it.
+ */
 export async function requireOff(parts: Parts, { aid, name, address }: NodeView): Promise<void> {
   if (!isAbsent(parts, aid))
     throw refused(

@@ -21,7 +21,10 @@ export class Transfers {
     this.#epoch = epoch;
   }
 
-  /** Returns false, and sends nothing, if the difference is too large for the standby's log. */
+  /**
+   * Sends the difference from `parent` to a standby's log. Returns false, and sends nothing, if it is too large for the
+   * log.
+   */
   async sendToLog(node: string, mark: Mark, parent: string): Promise<boolean> {
     const key = `${parent} ${mark.id}`;
     const reading = this.#reading.get(key) ?? readIfSmall(this.#set.copy.send(mark.id, parent));
@@ -31,7 +34,7 @@ export class Transfers {
     return stream !== undefined;
   }
 
-  /** Returns the size of the stream. */
+  /** Sends a snapshot for a standby to apply, and returns the size of the stream in bytes. */
   sendToApply(node: string, mark: Mark, parent: string | undefined): Promise<number> {
     return this.#upload(node, mark, this.#set.copy.send(mark.id, parent));
   }

@@ -2,7 +2,10 @@
 import { isInSpan, type Span } from '#agent/platform/definitions/undo-points.ts';
 import type { VolumeSet } from './records.ts';
 
-/** Undefined if the node did not touch it. */
+/**
+ * Returns the snapshot from before a node's changes to a service's data, or why the data is kept. Undefined if the node
+ * did not change the data.
+ */
 export function snapshotBefore(
   service: string,
   { dataPoints = [] }: Pick<VolumeSet, 'dataPoints'>,

@@ -16,7 +16,7 @@ import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
 type Request = ParsedInputOf<Rpc['volumes.edit-undo-points']>;
 
-/** See `Volumes.keepUndoPoint`. */
+/** Keeps the data or the holder from before a member's change, for `sentinel undo`; see `Volumes.keepUndoPoint`. */
 export async function keepUndoPoint(
   parts: Parts,
   service: string,
@@ -30,14 +30,20 @@ export async function keepUndoPoint(
   });
 }
 
-/** Local volumes have no snapshot to keep, and the holder's own user must reach an app while the voters are down. */
+/**
+ * Whether a change may proceed without its undo point. Local volumes have no snapshot to keep, and a user on the holder
+ * must be able to reach an app while the voters are down.
+ */
 function mayOmitPoint({ platform, sets }: Parts, service: string, error: unknown): boolean {
   const record = sets.local.get(service)?.value;
   if (record === undefined || volumesOfKind(record, 'replicated').length === 0) return true;
   return isFault(error, STORE_ERRORS.unavailable) && record.holder === platform.members.self().aid;
 }
 
-/** Call after an import or a restore. Undoing another node's earlier changes would discard it. */
+/**
+ * Marks other nodes' undo points as replaced. Call this after an import or a restore, which undoing their earlier
+ * changes would discard.
+ */
 export async function supersedeUndoPoints(parts: Parts, service: string, by: Principal): Promise<void> {
   const except = by.kind === 'node' ? by.node : null;
   const { dataPoints = [] } = parts.sets.local.get(service)?.value ?? {};
@@ -45,7 +51,7 @@ export async function supersedeUndoPoints(parts: Parts, service: string, by: Pri
     await editUndoPoints(parts, { service, edit: { kind: 'supersede', by: by.name, except } });
 }
 
-/** Asks the holder, because its lease depends on its having written the record. */
+/** Has the holder edit the undo points, because its lease depends on its having written the record itself. */
 export async function editUndoPoints({ platform, sets }: Parts, request: Request): Promise<void> {
   if (sets.local.get(request.service) === undefined) return;
   const record = (await sets.get(request.service))?.value;
@@ -78,7 +84,10 @@ export async function editOnHolder(local: LocalVolumes, { service, edit }: Reque
   return null;
 }
 
-/** An import or a restore must be able to replace data that the holder has lost. */
+/**
+ * Turns the error for lost data into null, because an import or a restore must be able to replace data that the holder
+ * has lost.
+ */
 function nullIfLost(error: unknown): null {
   if (!isFault(error, ERROR_CODE.volumeDataUnavailable)) throw error;
   return null;

@@ -12,11 +12,11 @@ import { editUndoPoints } from './undo-points.ts';
 
 type Caller = Pick<ApiContext, 'principal' | 'signal'>;
 
-/** See `Volumes.planUndo`. */
+/** Plans the steps that return all volumes to their state before a node's changes; see `Volumes.planUndo`. */
 export function planUndo(parts: Parts, span: Span, caller: Caller): VolumeUndo {
   const plan: VolumeUndo = { steps: [], skips: [] };
   const { authority, clock } = parts.platform;
-  // It could otherwise erase the points that an admin needs.
+  // A node could otherwise erase the undo points that an admin needs.
   const isSuspect = authority.isLoneMember(caller.principal) && caller.principal.node === span.node;
   for (const { key: name, value: record } of parts.sets.local.list('').entries) {
     const skip = (reason: string): void => void plan.skips.push({ name, reason });

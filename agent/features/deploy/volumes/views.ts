@@ -41,7 +41,10 @@ function allOf({ sets }: Parts): readonly Found[] {
     .map(({ key, value, revision }) => ({ service: key, record: value, revision, names: Object.keys(value.volumes) }));
 }
 
-/** `SERVICE/VOLUME`, a service, or a volume's name that only one service has. */
+/**
+ * Finds volumes by `SERVICE/VOLUME`, by service, or by a volume's name that only one service has. Undefined if nothing
+ * matches.
+ */
 export function lookUp(parts: Parts, reference: string): Found | undefined {
   const all = allOf(parts);
   const whole = all.find(({ service }) => service === reference);
@@ -71,14 +74,17 @@ export function find(parts: Parts, reference: string): Found {
 const nodeSetsOf = (parts: Parts, name: string): readonly Found[] =>
   allOf(parts).filter(({ service }) => service.startsWith(`${name}@`));
 
-/** The name of a global service stands for its volumes on all nodes, and no reference for all volumes. */
+/**
+ * Finds all volume sets that a reference names. A global service's name means its sets on all nodes, and an undefined
+ * reference means all sets.
+ */
 export function findAll(parts: Parts, reference: string | undefined): readonly Found[] {
   if (reference === undefined) return allOf(parts);
   const sets = nodeSetsOf(parts, reference);
   return sets.length > 0 ? sets : [find(parts, reference)];
 }
 
-/** Why no standby can take over, or null. */
+/** Returns why no standby can take over, or null if one can. */
 export function whyPinned(parts: Parts, service: string, record: VolumeSet): string | null {
   const [local] = volumesOfKind(record, 'local');
   const cause = record.policy?.isManual === true ? MANUAL : TOO_FEW_VOTERS;
@@ -109,7 +115,8 @@ export async function whyNoFailover(parts: Parts, service: string): Promise<stri
   if (pinned !== null && pinned !== TOO_FEW_VOTERS && pinned !== MANUAL) return pinned;
   const copy = (await usableCopies(parts, service, record)).find(isRecent);
   if (copy === undefined) return 'no reachable node that can run it has a recent copy';
-  // A suspected voter does not pin the record yet, but must not count towards a promise to the owner.
+  // A suspected voter does not pin the record yet, but must not count when the owner is told that a failover would
+  // work.
   const hasVoters = hasVotersForFailover(parts, record, ({ self, liveness }) => self || liveness === 'up');
   if (pinned === null && hasVoters) return null;
   return `${pinned ?? TOO_FEW_VOTERS}; ${nameOf(parts, copy.node)} has a copy, and takes over on your command`;
@@ -119,7 +126,7 @@ export async function listVolumes(parts: Parts, reference: string | undefined): 
   return (await Promise.all(findAll(parts, reference).map((each) => viewsOf(parts, each)))).flat();
 }
 
-/** See `Volumes.windowOn`. Until the holder is chosen, it assumes the one with the longest window. */
+/** Implements `Volumes.windowOn`. Until the holder is chosen, assumes the node with the longest window. */
 export async function windowOn(parts: Parts, service: string, allowed: readonly string[]): Promise<number | undefined> {
   const ask = (node: string): Promise<number | undefined> =>
     parts.platform.rpc.call(node, 'volumes.window-here', {}, { timeoutMs: LIMITS.responseMsMax }).then(

@@ -19,7 +19,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import type { VolumeView } from './contract.ts';
 import { describeLoss, describeState, lossesOf } from './describe.ts';
 
-/** A service's name stands for all its volumes. */
+/** The names of volumes in sentences. A service's name stands for all its volumes. */
 const VOLUME: NameType = {
   nouns: 'volume, data, service, app, database, storage, persistent volume, data volume',
   list: async (api) => [
@@ -36,7 +36,7 @@ const ABOUT_VOLUMES = `${ABOUT_STATE}, ${COPIES}, copy, replica, safe, stored, s
         copied, ago, how long ago, at risk, lose, if node dies, if its node dies, if node fails, if it failed over, more than one, survive, belong, has, when, last, was, pi, elsewhere, else, photo, file, page, document`;
 const TO_A_SNAPSHOT =
   'restore, rewind, recover, roll back, rollback, revert, put back, take back, reset, go back, return';
-/** A limit without one of these words may be one of memory. */
+/** The words that show a limit to be about disk space. Without one of them, it may be a memory limit. */
 const SPACE = 'volume, disk, disk usage, space, storage, data, size, quota';
 const LIMIT = ['limit, cap, quota, maximum, max', SPACE];
 const SIZE = /^([\d.]+) ?([mgt]i?b?)(?:egabytes?|igabytes?|erabytes?|igs?)?(?: at most| or less)?(?:,? please)?\.?$/i;

@@ -23,7 +23,7 @@ type Exit = Promise<number | undefined>;
 
 function noteOf({ label, isAbandoned = false, updates = [] }: SnapshotView): string {
   if (label === 'undo') return isAbandoned ? 'set aside when an update was undone' : 'before a restore or an import';
-  // It has the date of the former holder's last snapshot.
+  // Such a snapshot has the date of the former holder's last snapshot.
   if (label === 'unreplicated') return 'unreplicated changes of a former holder, also those after this time';
   if (isAbandoned) return 'unreplicated changes of a former holder';
   return updates.length === 0 ? '' : `before the update to ${updates.map(({ to }) => to.slice(0, 7)).join(', ')}`;
@@ -34,7 +34,10 @@ function printTable({ output }: VerbContext, headings: readonly string[], rows: 
   output.table(headings, cells);
 }
 
-/** An agent up to 0.3 lacks the method. */
+/**
+ * Fetches the space of volumes. Returns an empty list on a `Fault`, because an agent up to release 0.3 lacks the
+ * method.
+ */
 function spaceOf(invocation: Invocation, signal: AbortSignal): Output<'volumes.space'> {
   return clientFor(invocation)
     .call('volumes.space', { volume: invocation.argument(0) }, { signal })

@@ -1,4 +1,6 @@
-/** What replication writes to the disk of this node's volumes, and how often it may if that is a card. */
+/**
+ * Counts what replication writes to the disk of this node's volumes, and limits how often it may write to an SD card.
+ */
 import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { disksUnder, isCard } from '#agent/lib/facts/storage.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
@@ -24,7 +26,7 @@ export class WriteBudget {
     this.#folderOf = folderOf;
   }
 
-  /** See `BudgetShares.windowMs`. */
+  /** Returns the replication window that this node's disk can afford; see `BudgetShares.windowMs`. */
   windowMs(isAdded = false): number {
     const { config, clock } = this.#platform;
     const { disk } = config.read(settings);
@@ -32,13 +34,16 @@ export class WriteBudget {
     return isLimited ? this.#shares.windowMs(clock.mono(), isAdded) : LIMITS.roundMs;
   }
 
-  /** `dataBytes` are the app's own, and do not count against the budget. */
+  /** Counts an operation against the budget. `dataBytes` is the app's own data, which counts only in the metric. */
   charge(service: string, operation: Operation, dataBytes = 0): void {
     this.#shares.charge(service, operation, this.#platform.clock.mono());
     this.#writtenBytes.set(service, (this.#writtenBytes.get(service) ?? 0) + OVERHEAD_BYTES[operation] + dataBytes);
   }
 
-  /** See `BudgetShares.takeReserve`. */
+  /**
+   * Takes one snapshot of a burst from the reserve, or returns false if that is used up; see
+   * `BudgetShares.takeReserve`.
+   */
   takeReserve(): boolean {
     return this.#shares.takeReserve(this.#platform.clock.mono());
   }

@@ -12,9 +12,15 @@ import * as scripts from './shell/scripts.ts';
 
 const IMAGE = 'pool.img';
 const SECTOR_BYTES = 4_096;
-/** The state of the file system, not of the mount, which the agent's sandbox may show as read-only. */
+/**
+ * Matches the pool's line in mountinfo. It captures the state of the file system, not of the mount, which the agent's
+ * sandbox may show as read-only.
+ */
 const MOUNT_LINE = new RegExp(`^(?:\\S+ ){4}${POOL} .* - btrfs \\S+ (ro|rw)`, 'm');
-/** The table of mounts is long on a node with many containers, and every volume asks in every round. */
+/**
+ * How long the pool's mount state is cached. The mount table is long on a node with many containers, and every volume
+ * needs the state in every round.
+ */
 const MOUNT_STATE_VALID_MS = SECOND;
 
 type MountState = ReturnType<PoolCalls['mountState']>;
@@ -46,7 +52,7 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
     mountState,
     hasLargeSectors: (folder) => Number(attribute('sectorsize')) > SECTOR_BYTES && existsSync(join(folder, IMAGE)),
     errorCount: () => {
-      // Linux before 5.14 does not tell.
+      // Linux before 5.14 does not report these counts.
       const counts = ofEachDevice('devinfo', 'error_stats')
         .join('')
         .matchAll(/^(?:read|corruption)_errs (\d+)/gm);
@@ -78,7 +84,10 @@ export function linuxPool(helpers: PoolHelpers): PoolCalls {
   };
 }
 
-/** From each device's file `stat`. Without one, a slow call cannot be told from a hung disk, and does not count. */
+/**
+ * Derives the disk's progress from each block device's sysfs file `stat`. Without any such file, a slow call cannot be
+ * distinguished from a hung disk, and does not count as waiting.
+ */
 export function progressOf(stats: readonly string[], isCallWaiting: boolean): ReturnType<PoolCalls['progress']> {
   const devices = stats.map((line) => line.trim().split(/\s+/).map(Number));
   const counts = devices.map(({ 0: reads = 0, 4: writes = 0, 11: discards = 0 }) => reads + writes + discards);

@@ -1,4 +1,4 @@
-/** The port that copies the mounted pool to another disk. */
+/** The interface that copies the mounted pool to another disk. */
 import type { Port } from '#agent/platform/machine/machine.ts';
 import { runWithOwnMounts } from '#agent/platform/workloads/root-script.ts';
 import { DAY, HOUR } from '#core/time/time.ts';
@@ -8,21 +8,27 @@ import { COPY_POOL, END_COPY_POOL } from './shell/scripts.ts';
 
 export interface PoolDamage {
   /**
-   * `unreadable`: a writable subvolume, at which the pass has left its copy; a final pass throws instead.
-   * `salvaged`: a snapshot that lacks its unreadable files. `left-out`: a snapshot that was not copied.
+   * The kind of damage. `unreadable`: a writable subvolume cannot be read, so the pass has stopped copying that
+   * service; a final pass throws instead. `salvaged`: a snapshot was copied without its unreadable files. `left-out`: a
+   * snapshot was not copied.
    */
   readonly kind: 'unreadable' | 'salvaged' | 'left-out';
-  /** `SERVICE.ID`. */
+  /** The name of the service's folder in the pool, `SERVICE.ID`. */
   readonly copy: string;
   readonly name: string;
 }
 
 export interface Pass {
-  /** A new pool gets this size. */
+  /** The size of the destination pool, if it must be created. */
   readonly bytes: number;
-  /** Only a final pass makes the writable subvolumes; nothing may change the mounted pool meanwhile. */
+  /**
+   * True for the final pass, which alone creates the writable subvolumes. Nothing may change the mounted pool
+   * meanwhile.
+   */
   readonly isFinal: boolean;
-  /** The copies whose snapshots no other node has. They are salvaged, like all unreplicated changes. */
+  /**
+   * The copies whose snapshots no other node has. Their damaged snapshots are salvaged, like all unreplicated changes.
+   */
   readonly soleCopies: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Root's long-lived processes for the pool, which spare a unit and several processes for each change. */
+/** Long-lived root processes for the pool, which save starting a systemd unit and several processes for each change. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -14,10 +14,13 @@ import { CHANGE_WATCH, RECEIVER } from './shell/scripts.ts';
 const IDLE_MS = 3 * MINUTE;
 const QUICK_MS = 2 * SECOND;
 const PERL = '/usr/bin/perl';
-/** The number of the system call on x86-64 and on ARM64. */
+/** The number of the system call `fanotify_init` on x86-64 and on ARM64. */
 const FANOTIFY_INIT = process.arch === 'x64' ? 300 : 262;
 
-/** Responds to each request with one line. It ends at a failure, and when it has been idle for a while. */
+/**
+ * A root process that responds to each request with one line. It ends at a failure, and when it has been idle for a
+ * while.
+ */
 class Helper {
   isRunning = true;
   readonly #unit: RootUnit;
@@ -65,7 +68,7 @@ interface Watcher {
 }
 
 interface Reading extends Pick<Watcher, 'saved'> {
-  /** Of the last change to an inode. A snapshot inherits it. */
+  /** The btrfs transaction of the last change to an inode in the subvolume. A snapshot inherits this number. */
   readonly transaction: number;
   readonly writes: number;
 }
@@ -75,7 +78,10 @@ export class PoolHelpers {
   readonly #startTimes = new Map<Promise<unknown>, number>();
   #watcher: Watcher | undefined;
   readonly #watcherQueue = new Semaphore(1);
-  /** Without a reading, the caller compares with btrfs-progs, which report what is wrong. */
+  /**
+   * Reads a subvolume's change counters, in batches. If that fails, the caller compares with btrfs-progs instead, which
+   * report what is wrong.
+   */
   readonly #read = batched((paths: readonly string[]) =>
     this.#watcherQueue.run(() => this.timed(this.#readAll(paths))).catch(() => []),
   );
@@ -97,13 +103,16 @@ export class PoolHelpers {
     return present.transaction !== earlier.transaction || present.writes !== (present.saved.get(live) ?? 0);
   }
 
-  /** Call before a snapshot, and the result once that exists. */
+  /**
+   * Reads a subvolume's count of writes. Call this before a snapshot, and call the returned function once the snapshot
+   * exists.
+   */
   async noteWrites(live: string): Promise<() => void> {
     const reading = this.#watcher?.helper.isRunning === true ? await this.#read(live) : undefined;
     return () => void reading?.saved.set(live, reading.writes);
   }
 
-  /** The receiver has no network, and can write only the copy's pool. */
+  /** Passes btrfs streams to a receiver process, which has no network and can write only to the copy's pool. */
   async receive(copy: string, input: AsyncIterable<Uint8Array>): Promise<void> {
     const pool = dirname(copy);
     this.#idleReceivers = this.#idleReceivers.filter(({ isRunning }) => isRunning);
@@ -114,7 +123,9 @@ export class PoolHelpers {
     else await receiver.stop();
   }
 
-  /** A helper knows only the mount with which it started. */
+  /**
+   * Stops the idle helpers before the pool's mount changes, because a helper sees only the mount with which it started.
+   */
   async stopIdle(): Promise<void> {
     await Promise.all(this.#idleReceivers.splice(0).map((receiver) => receiver.stop()));
     await this.#watcherQueue.run(async () => this.#watcher?.helper.stop());

@@ -10,11 +10,11 @@ import { PoolHelpers } from './pool-helpers.ts';
 import { linuxLogs } from './linux-logs.ts';
 
 const LOOKUP_MS = 2 * MINUTE;
-/** A sync may have to write a gigabyte of cached data to a card. */
+/** The deadline of a call that syncs, which may have to write a gigabyte of cached data to an SD card. */
 const SYNC_MS = 15 * MINUTE;
-/** For work on each of a million files. */
+/** The deadline of a call that visits every file, of which there may be a million. */
 const WALK_MS = 6 * HOUR;
-/** 500 GB at 1 MB/s. */
+/** The deadline of a call that reads or writes all data: enough for 500 GB at 1 MB/s. */
 const BULK_MS = 7 * DAY;
 
 export const volumeDisk: Port<VolumeDisk> = {
@@ -65,7 +65,10 @@ export const volumeDisk: Port<VolumeDisk> = {
   },
 };
 
-/** Runs the calls that conflict one after another, so that none overtakes one whose caller has stopped waiting. */
+/**
+ * Wraps the disk so that conflicting calls run one after another. No call then overtakes an earlier call whose caller
+ * has stopped waiting.
+ */
 export function inOrder(disk: VolumeDisk): VolumeDisk {
   const lock = new KeyedLock();
   const onMounts =

@@ -10,12 +10,12 @@ export async function linesOf(script: string, ...words: readonly string[]): Prom
   return (await outputOf(script, ...words)).split('\n').filter(Boolean);
 }
 
-/** For a script that ends each path with a zero byte. */
+/** Runs a root script that ends each path with a zero byte, and returns the paths. */
 export async function pathsOf(script: string, ...words: readonly string[]): Promise<readonly string[]> {
   return (await outputOf(script, ...words)).split('\0').filter(Boolean);
 }
 
-/** For a script that prints something to say yes. */
+/** Runs a root script, and returns whether it printed anything. */
 export async function ask(script: string, ...words: readonly string[]): Promise<boolean> {
   return (await outputOf(script, ...words)) !== '';
 }

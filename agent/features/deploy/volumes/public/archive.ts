@@ -13,12 +13,18 @@ import { refused } from './errors.ts';
 
 const PROGRESS_MS = 5_000;
 
-/** Throws if something could not be read, or a file changed meanwhile, so that the import is cancelled. */
+/**
+ * Streams a local folder as a tar archive. Throws if something could not be read, or a file changed meanwhile, so that
+ * the import is cancelled.
+ */
 export function archiveOf(folder: string): AsyncGenerator<Uint8Array> {
   return process.platform === 'linux' ? archiveWithOwners(folder) : archiveWithoutOwners(folder);
 }
 
-/** The users of macOS and Windows do not exist in a container, so any of its users may write what all may read. */
+/**
+ * Archives a folder on macOS or Windows. Their users do not exist in a container, so each file that everybody may read
+ * is also made writable for everybody.
+ */
 async function* archiveWithoutOwners(folder: string): AsyncGenerator<Uint8Array> {
   const { packPath } = await import('#core/node/local-archive.ts');
   try {
@@ -61,7 +67,7 @@ export async function* withProgress(
   }
 }
 
-/** Returns where the entry is. */
+/** Unpacks an archive of the file or folder `path` into `folder`, and returns the unpacked entry's path. */
 export async function extractEntry(archive: AsyncIterable<Uint8Array>, folder: string, path: string): Promise<string> {
   const entry = join(folder, path);
   if (process.platform === 'win32') {

@@ -1,7 +1,10 @@
-/** Nodes that keep a volume by default, with its holder. */
+/** The default number of nodes that keep a volume, including its holder. */
 const DEFAULT_COPIES = 3;
 
-/** All replicated volumes of a service are in one snapshot, so the highest count applies. The holder's copy is included. */
+/**
+ * Returns how many nodes should keep a service's volumes, including the holder. All replicated volumes of a service are
+ * in one snapshot, so the highest count applies.
+ */
 export function copiesWanted(
   kinds: Readonly<Record<string, 'local' | 'replicated'>>,
   wanted: Readonly<Record<string, { readonly copies?: number | undefined }>>,

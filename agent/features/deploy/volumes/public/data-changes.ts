@@ -51,7 +51,10 @@ const describeFound = ({ service, volumes, folder }: FoundVolumes): string =>
 const recoverable = (found: readonly FoundVolumes[]): string[] =>
   found.filter(({ skipped }) => skipped === null).map(describeFound);
 
-/** An older copy of volumes that are recovered from another folder is no omission. */
+/**
+ * Returns a message for each service whose volumes were found but are not recovered. An older copy of volumes that are
+ * recovered from another folder does not count.
+ */
 function omissionsOf(found: readonly FoundVolumes[]): string[] {
   const recovered = new Set(found.filter(({ skipped }) => skipped === null).map(({ service }) => service));
   return found.filter(({ service }) => !recovered.has(service)).map(leftOutText);

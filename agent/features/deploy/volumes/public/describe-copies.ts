@@ -14,7 +14,7 @@ export function describeCopies({ copies }: VolumeView): string {
   return copies.map(describe).join(', ') || 'none';
 }
 
-/** The window without a card. */
+/** The replication window when no SD card limits it. */
 const WINDOW_MS_MIN = 2_000;
 
 export function describeWindow(windowMs: number): string {

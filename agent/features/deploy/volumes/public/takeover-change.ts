@@ -1,4 +1,4 @@
-/** Goes on without a dead node. */
+/** The change behind `node take-over`, which continues a dead node's services from their copies. */
 import * as z from 'zod';
 import { defineChange } from '#agent/platform/changes/change.ts';
 import { nodeReference } from '#agent/platform/contract/inputs.ts';

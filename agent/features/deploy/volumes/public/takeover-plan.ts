@@ -1,4 +1,4 @@
-/** Going on without a dead node. */
+/** Plans `node take-over`, including any repair of the quorum. */
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { findNode } from '#agent/cli/find-node.ts';

@@ -1,4 +1,7 @@
-/** Going on without a dead node. The mesh may have no quorum, so the record is on the node that was asked. */
+/**
+ * The operation behind `node take-over`. The mesh may have no quorum, so its record stays on the node that received the
+ * request.
+ */
 import * as z from 'zod';
 import type { OperationKind } from '#agent/platform/contract/operation.ts';
 import { SETTLE_MS } from '#agent/platform/operations/rules.ts';
@@ -18,7 +21,8 @@ export const takeover: OperationKind<TakeoverInput> = {
   isLocal: true,
   settleMs: SETTLE_MS,
   title: ({ name }) => `taking over from ${name}`,
-  // Not the node's lock: an operation that holds that could not be cancelled without a quorum.
+  // The operation does not take the node's own lock, because another operation that holds that lock could not be
+  // cancelled without a quorum.
   locks: ({ node }) => [`takeover ${node}`],
   permits: () => false,
 };

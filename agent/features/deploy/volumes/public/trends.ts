@@ -13,7 +13,7 @@ const sample = z.object({ at: z.number(), bytes: z.number() });
 const saved = z.array(z.tuple([z.string(), z.array(sample)]));
 type Sample = z.infer<typeof sample>;
 
-/** Bytes a day. Null if the samples, oldest first, span less than an hour. */
+/** Returns the growth in bytes a day, or null if the samples, oldest first, span less than an hour. */
 export function growthOf(samples: readonly Sample[]): number | null {
   const [first] = samples;
   const last = samples.at(-1);
@@ -21,7 +21,10 @@ export function growthOf(samples: readonly Sample[]): number | null {
   return Math.round(((last.bytes - first.bytes) * DAY) / (last.at - first.at));
 }
 
-/** The growth that both halves of the last two days, or of all samples, have had. A single import is thus no trend. */
+/**
+ * Returns the growth in bytes a day that both halves of the last two days, or of all samples, have had. A single import
+ * is thus no trend.
+ */
 export function steadyGrowthOf(samples: readonly Sample[]): number {
   const ofBothHalves = (period: readonly Sample[]): number => {
     const middle = Math.floor((period.length - 1) / 2);
@@ -34,7 +37,10 @@ export function steadyGrowthOf(samples: readonly Sample[]): number {
 export class Trends {
   readonly #platform: Platform;
   readonly #file: StateFile;
-  /** Oldest first. The last of each is the latest measurement, and the others are at least `SAMPLE_MS` apart. */
+  /**
+   * The samples by key, oldest first. The last of each list is the latest measurement, and the others are at least
+   * `SAMPLE_MS` apart.
+   */
   #samples = new Map<string, readonly Sample[]>();
   #savedAt: number;
 
@@ -61,7 +67,7 @@ export class Trends {
     this.#withFile(() => this.#file.writeJson([...this.#samples].filter(([each]) => this.of(each).length > 0)));
   }
 
-  /** Measuring must go on while the state disk is full. */
+  /** Runs a file operation, and only logs its failure, because measuring must continue while the state disk is full. */
   #withFile(use: () => void): void {
     try {
       use();

@@ -1,4 +1,4 @@
-/** Why an app cannot take its next step yet. A wait is no failure, and says nothing about the app's version. */
+/** Why an app cannot take its next step yet. A wait is no failure, and does not count against the app's version. */
 import { MINUTE } from '#core/time/time.ts';
 
 /** By reason, the time after which a wait is overdue. */
@@ -7,7 +7,7 @@ export const WAIT_LIMITS_MS = {
   quorum: MINUTE,
   /** A former holder's lease must end, or this node's must return. */
   lease: 2 * MINUTE,
-  /** A standby must tell what it knows. */
+  /** A standby must report what it knows. */
   standby: MINUTE,
   /** The volumes are being moved, restored or imported. */
   busy: 30 * MINUTE,
@@ -16,7 +16,7 @@ export const WAIT_LIMITS_MS = {
   /** A program keeps a hold, or the weekly window is closed. The leader then takes the update back. */
   hold: 5 * MINUTE,
   shutdown: 5 * MINUTE,
-  /** Its containers are stopping. */
+  /** The app's containers are stopping. */
   stopping: 11 * MINUTE,
   /** An update has failed, and the earlier data and version must return. */
   rollback: 5 * MINUTE,
@@ -26,7 +26,7 @@ export type WaitReason = keyof typeof WAIT_LIMITS_MS;
 
 export class Wait {
   readonly reason: WaitReason;
-  /** For people. No decision reads it. */
+  /** The description for people. No decision depends on it. */
   readonly detail: string;
 
   constructor(reason: WaitReason, detail: string) {
