@@ -1,11 +1,11 @@
-/** The root work for floating addresses, and for naming the program on a port. */
+/** The commands that run as root: for floating addresses, and to name the program on a port. */
 import { randomBytes } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 
-/** Duplicate address detection as in RFC 5227. $1 is the address and $2 the interface. */
+/** The script for duplicate address detection as in RFC 5227. $1 is the address and $2 the interface. */
 const CHECK = `arping -V 2>&1 | grep -q iputils || { echo "arping is missing; run: sudo apt install iputils-arping" >&2; exit 1; }
 reply=$(arping -D -c 1 -w 1 -I "$2" "$1") || {
   device=$(echo "$reply" | grep -o '\\[[0-9A-Fa-f:]*\\]' | tr -d '[]' | head -n 1)
@@ -15,8 +15,9 @@ reply=$(arping -D -c 1 -w 1 -I "$2" "$1") || {
 const TAKEN = 3;
 
 /**
- * Each line of input is the expiry, in hundredths of a second since boot, so a line that is read late extends nothing. The address is
- * marked deprecated, or avahi would announce it under the node's own host name.
+ * The script that keeps a floating address on an interface. Each line of input is the expiry, in hundredths of a second
+ * since boot, so a line that is read late extends nothing. The address is marked deprecated, or avahi would announce it
+ * under the node's own host name.
  */
 const HOLD = `${CHECK}
 trap 'ip address del "$1/32" dev "$2" 2>/dev/null' EXIT
@@ -54,7 +55,10 @@ export function holdAddress(platform: Platform, address: string, device: string)
   return asRoot(platform, `floating address ${address}`, ['/bin/sh', '-c', HOLD, 'sh', address, device], 3_650 * DAY);
 }
 
-/** Who has the address, or null. Rejects if that cannot be checked. */
+/**
+ * Returns a message that names the machine which has the address, or null if it is free. Rejects if that cannot be
+ * checked.
+ */
 export async function checkAddress(platform: Platform, address: string, device: string): Promise<string | null> {
   const check = await asRoot(
     platform,

@@ -6,7 +6,10 @@ export function isBehind(repairs: readonly RepairAdvice[], peer: string): boolea
   return repairs.some(({ kind, nodes }) => kind === 'unfollowed' && nodes.includes(peer));
 }
 
-/** Any member can claim a repair, so this node gives up only a name that it cannot serve. */
+/**
+ * Whether this node leaves a name to the nodes of a quorum repair that it has not followed. Any member can claim a
+ * repair, so the node gives up only a name that it cannot serve.
+ */
 export function leavesToRepaired(repairs: readonly RepairAdvice[], { backends }: Publication): boolean {
   const isOutdated = repairs.some(({ kind }) => kind === 'offered' || kind === 'behind');
   return isOutdated && backends.every(({ state }) => state !== 'healthy');

@@ -7,38 +7,44 @@ import type { Target } from './pool.ts';
 import { ResponseParser, type ResponsePart } from './response-parser.ts';
 
 const IDLE_MS = 30 * SECOND;
-/** For each backend. */
+/** The most idle connections that are kept to each backend. */
 const IDLE_MAX = 256;
-/** Every read is parsed before the next one, so all connections share this. */
+/** The read buffer of all connections. Sharing it is safe, because every read is parsed before the next. */
 const readBuffer = Buffer.allocUnsafe(65_536);
 
-/** Gets parts up to the last one, or up to an error. */
+/** Receives the parts of a response, up to the last part or an error. */
 export interface Receiver {
-  /** False pauses the connection until `resume`. */
+  /** Handles one part. Returning false pauses the connection until `resume`. */
   onPart(part: ResponsePart): boolean;
-  /** `wasIdle`: the backend may have closed the connection before the request, which says nothing about its health. */
+  /**
+   * Handles a failure. If `wasIdle` is true, the backend may have closed the connection before the request, which is no
+   * sign of bad health.
+   */
   onError(error: Error, wasIdle: boolean): void;
 }
 
-/** Its methods do nothing once the response has ended or failed. */
+/** Controls one request in progress. The methods do nothing once the response has ended or failed. */
 export interface Exchange {
   readonly resume: () => void;
   readonly abort: () => void;
 }
 
 export class BackendConnections {
-  /** By target. The most recently used is last. */
+  /** The idle connections by target, the most recently used last. */
   readonly #idle = new Map<string, Connection[]>();
   readonly #sockets = new Set<Socket>();
 
-  /** For a request that can be repeated: `head` is all of it, and an idle connection may carry it. */
+  /** Sends a request that can be repeated, on an idle connection if there is one. `head` is the whole request. */
   send(target: Target, method: string, head: string, receiver: Receiver): Exchange {
     const key = `${target.host} ${String(target.http)} ${target.serverName ?? ''}`;
     const idle = this.#idle.get(key)?.pop();
     return (idle ?? this.#open(key, target)).send(method, head, receiver, idle !== undefined);
   }
 
-  /** Uses a new connection, which shows that the backend is alive. Nothing has been sent before `onConnect`. */
+  /**
+   * Sends a request that cannot be repeated. Uses a new connection, which shows that the backend is alive. Nothing has
+   * been sent before `onConnect`.
+   */
   sendOnce(
     target: Target,
     method: string,
@@ -104,7 +110,7 @@ class Connection {
     };
   }
 
-  /** Returns whether to go on reading. */
+  /** Parses bytes from the backend, or its end for null. Returns whether to continue reading. */
   #read(bytes: Buffer | null): boolean {
     const receiver = this.#receiver;
     if (receiver === undefined || this.socket.destroyed) {

@@ -19,7 +19,10 @@ export function secureUrlOf(request: Request): string {
   return `https://${hostOf(url, fieldsOf(request)) ?? ''}${url}`;
 }
 
-/** A redirect that sets a cookie is no loop: the next request differs. */
+/**
+ * Whether the response redirects an HTTPS request to its own URL. A redirect that sets a cookie is no loop, because the
+ * next request differs.
+ */
 export function isRedirectLoop(request: Request, { head }: ResponsePart): boolean {
   if (head === undefined || !REDIRECTS.has(head.statusCode) || !isSecure(request)) return false;
   const { rawHeaders } = head;
@@ -29,7 +32,10 @@ export function isRedirectLoop(request: Request, { head }: ResponsePart): boolea
   return asked !== null && URL.parse(field('location') ?? '')?.href === asked.href && field('set-cookie') === undefined;
 }
 
-/** An app's certificate is usually self-signed. It is not verified, as the plain connection that it replaces is not. */
+/**
+ * Connects to a backend, with TLS if the target has a `serverName`. The app's certificate, usually self-signed, is not
+ * verified, just as the plain connection that it replaces is not.
+ */
 export function connectBackend(
   { host, http: port = 80, serverName }: Target,
   options: Pick<TcpNetConnectOpts, 'onread' | 'timeout'> = {},

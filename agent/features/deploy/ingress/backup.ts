@@ -6,7 +6,10 @@ import { domainSettings, localSettings } from './https-records.ts';
 const savedName = z.object({ port: z.int(), on: z.array(z.string()), allow: publishSpec.shape.allow });
 const savedHttps = z.object({ local: localSettings.optional(), domain: domainSettings.optional() });
 
-/** The name of a service is part of its definition, and the keys of certificates are secrets. */
+/**
+ * The names from `name add` in a backup. A service's name is backed up with its definition, and the keys of
+ * certificates with the secrets.
+ */
 const names: StateKind<z.infer<typeof savedName>> = {
   kind: 'name',
   schema: savedName,

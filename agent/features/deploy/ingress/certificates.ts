@@ -12,7 +12,7 @@ import type { KeyKind } from './https-records.ts';
 import type { MeshKeys } from './mesh-keys.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-/** A certificate from a private authority is valid from this long ago, in case this node's clock is ahead. */
+/** How far a certificate from a private authority is backdated, in case this node's clock is ahead. */
 const BACKDATE_MS = 365 * DAY;
 
 const issueTime = (authority: X509Certificate, now: number): number =>
@@ -20,11 +20,11 @@ const issueTime = (authority: X509Certificate, now: number): number =>
 
 interface Loaded {
   readonly kind: KeyKind | 'own';
-  /** It is loaded again when this changes. */
+  /** The inputs of the certificate, as text. The certificate is loaded again when they change. */
   readonly source: string;
   readonly pair: { readonly cert: string; readonly key: string };
   readonly context: SecureContext;
-  /** The hosts of the name that it is valid for. */
+  /** The name's hosts for which the certificate is valid. */
   readonly hosts: readonly string[];
   readonly expiresAt: number;
   readonly uncovered: readonly string[];
@@ -35,7 +35,10 @@ interface Choice extends Pick<Loaded, 'kind' | 'pair' | 'context'> {
   readonly isValid: boolean;
 }
 
-/** Public authorities sign no `.local` name, so a name with domains needs only those. */
+/**
+ * Returns the hosts of a name that the certificate should cover, but does not. Public authorities sign no `.local`
+ * name, so a name with domains needs only those covered.
+ */
 export function uncoveredHosts(
   certificate: X509Certificate,
   publication: Pick<Publication, 'name' | 'domains'>,
@@ -46,15 +49,18 @@ export function uncoveredHosts(
 }
 
 export class Certificates {
-  /** For a device that needs the page by IP address, if the local authority's own certificate excludes addresses. */
+  /**
+   * The local authority's certificate with IP addresses added to its scope, for a client that opens the page by address
+   * while the original certificate excludes addresses.
+   */
   authorityForAddresses: string | undefined;
-  /** Of this node's own hosts. They are issued again when `source` changes. */
+  /** The certificates of this node's own hosts. They are issued again when `source` changes. */
   #own: { readonly source: string; readonly byHost: ReadonlyMap<string, Choice> } | undefined;
   readonly #platform: Platform;
   readonly #secrets: Secrets;
   readonly #directory: Directory;
   readonly #keys: MeshKeys;
-  /** By name, in the order of preference. */
+  /** The certificates of each published name, in order of preference. */
   #loaded = new Map<string, readonly Loaded[]>();
   #failures = new Map<string, string>();
   #byHost = new Map<string, Choice>();
@@ -101,12 +107,12 @@ export class Certificates {
     return this.#loadedOf(name, 'own')?.uncovered ?? [];
   }
 
-  /** What a client must trust. */
+  /** Returns the certificate that a client must trust for a name's own certificate, as PEM. */
   async authorityOf(name: string): Promise<string> {
     return `${(await this.#read(name)).match(CERTIFICATE)?.at(-1) ?? ''}\n`;
   }
 
-  /** Replaces all at once, so that no handshake finds a host without its certificate. */
+  /** Reloads all certificates and replaces them at once, so that no handshake finds a host without its certificate. */
   async refresh(publications: readonly Publication[]): Promise<void> {
     const loaded = new Map<string, readonly Loaded[]>();
     const failures = new Map<string, string>();
@@ -164,7 +170,7 @@ export class Certificates {
     return this.#secrets.read(certificateSecret(name), `name ${name}`, { allowStale: true });
   }
 
-  /** An authority signs a new certificate each day. */
+  /** Loads a name's certificate from PEM. If the PEM is an authority, it signs a new certificate each day. */
   async #load(publication: Publication, kind: Loaded['kind'], pem: string): Promise<Loaded> {
     const { name } = publication;
     const domains = publication.domains.filter((host) => kind !== 'local' || host.endsWith(DNS_SUFFIX));

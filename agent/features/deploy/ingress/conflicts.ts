@@ -12,7 +12,10 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { holderOf, hostsOf, HTTP_PORT, isWebPort, overlapOf, type Publication } from './public/publication.ts';
 
 const PROBED_NODES_MAX = 16;
-/** A probe starts up to three units, which is slow on a busy board. A command waits 15 s for its answer. */
+/**
+ * The timeout of a probe. A probe starts up to three systemd units, which is slow on a busy node, and a command waits
+ * 15 s for its response.
+ */
 const PROBE_MS_MAX = 13_000;
 
 const refused = (text: string): Fault => new Fault(errors['RN-INGRESS-001'], text);
@@ -64,7 +67,7 @@ export async function checkPublication(
     );
   const answers = await Promise.all(
     asked.slice(0, PROBED_NODES_MAX).map(async ({ aid, name }) => {
-      // A node that cannot answer reports its conflicts later, as problems.
+      // A node that cannot respond reports its conflicts later, as problems.
       const answer = await rpc
         .call(aid, 'ingress.probe', input, { timeoutMs: PROBE_MS_MAX })
         .catch((error: unknown) => (isFault(error) ? null : Promise.reject(error)));

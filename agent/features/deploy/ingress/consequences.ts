@@ -26,7 +26,10 @@ export function nameConsequences(directory: Directory, node: NodeView, change: N
   return [{ kind: 'name', name: node.name, impact: 'stops', text, facts, ...(endsAddedName && { next }) }];
 }
 
-/** For this node, if it is a DNS server. Clients know such a server by its IP address. */
+/**
+ * Returns the consequence of taking out this node while it is a DNS server. Clients know such a server by its IP
+ * address.
+ */
 export function dnsConsequence({ name }: NodeView, change: NodeChange): Consequence {
   const text = `devices that use ${name} as their DNS server ${change === 'readdress' ? 'need its new address' : 'need another one'}`;
   return { kind: 'dns', name, impact: 'stops', text, next: "Check the DNS servers in the router's DHCP settings." };

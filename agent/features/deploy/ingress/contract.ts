@@ -170,32 +170,32 @@ export const contract = {
 
 export interface Page {
   readonly name: string;
-  /** Gets HTTPS requests from local networks. Without it the name is only reserved. */
+  /** Handles HTTPS requests from local networks. Without this handler, the name is only reserved. */
   readonly handle?: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
-  /** While the mesh waits for its first admin, this gets the plain HTTP requests for `/`. */
+  /** Handles the plain HTTP requests for `/` while the mesh waits for its first admin. */
   readonly handleSetup?: Page['handle'];
 }
 
 export interface PageNode {
   readonly node: string;
-  /** Each leads to the page on this node only. */
+  /** The host names and addresses that lead to the page on that node only. */
   readonly hosts: readonly string[];
 }
 
-/** For a machine that has no mesh yet, and so no proxy. */
+/** Loads the mDNS responder alone, for a machine that has no mesh yet, and so no proxy. */
 export const loadMulticastNames = (): Promise<{ MulticastNames: typeof MulticastNames }> =>
   import('./multicast-names.ts');
 
 export interface Ingress {
-  /** Serves the web page under a name, which wins over those of services. */
+  /** Serves the web page under a name, which takes precedence over the names of services. */
   setPage(page: Page | undefined): void;
   /** The hosts of the page's name. */
   pageHosts(): readonly string[];
   /** The other nodes that serve the page, the online ones first. */
   pageNodes(): readonly PageNode[];
-  /** The ids of the meshes that this one was restored from. Their nodes lose every name that both have. */
+  /** Sets the ids of the meshes that this mesh was restored from. Their nodes lose every name that both meshes have. */
   setFormerMeshes(ids: readonly string[]): void;
-  /** An agent that stops remains one only if it leaves an interim proxy. */
+  /** Whether a node is a proxy. A node whose agent stops remains a proxy only if the agent leaves an interim proxy. */
   isProxy(node: string): boolean;
   linksOf(publication: Publication): string[];
   /** Where a container of this node reaches each published host. An undefined address is this node. */
@@ -206,7 +206,7 @@ export interface Ingress {
     occupied: readonly OccupiedPort[],
     addressSettingsOf: (service: string) => string[],
   ): void;
-  /** Throws if something that it newly asks for is taken. */
+  /** Throws if a name, port or address that the publication newly requests is taken. */
   check(wanted: Publication): Promise<void>;
   /** Resolves when no proxy has a connection to this node's replica, or after the time limit. */
   drain(service: string): Promise<void>;

@@ -38,9 +38,9 @@ export type Obstacles = Readonly<Record<string, string>>;
 
 const proxyRecord = z.object({
   obstacles: z.record(z.string(), z.string()),
-  /** Its IPv4 addresses on LANs. */
+  /** The proxy's IPv4 addresses on LANs. */
   addresses: z.array(z.ipv4()).readonly(),
-  /** The mesh-wide certificates that it serves. */
+  /** The mesh-wide certificates that the proxy serves. */
   keys: z.array(keyKind).readonly().default([]),
 });
 type ProxyRecord = z.infer<typeof proxyRecord>;
@@ -49,24 +49,24 @@ export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName
   `name ${name} ${[port, ...on, ...allow].join(' ')}`;
 
 export interface OwnHosts {
-  /** These two serve the page itself. */
+  /** The host name of the page on this node alone. This name and `addresses` serve the page itself. */
   readonly direct: string;
   readonly addresses: readonly string[];
-  /** The names of the node and of its machine, in `.local`. They only lead to the page. */
+  /** The names of the node and of its machine, in `.local`. They only redirect to the page. */
   readonly machine: readonly string[];
 }
 
 export class Directory {
   readonly added: FeatureStore<AddedName>;
-  /** Under `NODE/proxy`, for each node that is a proxy. */
+  /** The record of each node that is a proxy, under the key `NODE/proxy`. */
   readonly proxies: FeatureStore<ProxyRecord>;
   services: readonly Publication[] = [];
   occupied: readonly OccupiedPort[] = [];
   addressSettingsOf: (service: string) => string[] = () => [];
-  /** This node's own, which the store may not have yet. Undefined if it is no proxy. */
+  /** This node's proxy record, which the store may not have yet. Undefined if this node is not a proxy. */
   own: ProxyRecord | undefined;
   page: Page | undefined;
-  /** Undefined unless this node serves the page. */
+  /** The hosts under which this node serves the web page. Undefined if it does not serve the page. */
   ownHosts: OwnHosts | undefined;
   readonly #local: FeatureStore<X509Certificate>;
   readonly #domain: FeatureStore<DomainSettings>;
@@ -94,7 +94,10 @@ export class Directory {
     return this.authority !== undefined || this.domain !== undefined;
   }
 
-  /** Adds NAME.DOMAIN. That leads to any proxy, so a name that only some nodes serve gets none. */
+  /**
+   * Adds the host NAME.DOMAIN to a publication. That host leads to any proxy, so a name that only some nodes serve does
+   * not get it.
+   */
   withMeshHost(publication: Publication): Publication {
     const domain = this.domain?.value.domain;
     const isEverywhere = publication.service !== null || publication.isPage === true;
@@ -103,12 +106,12 @@ export class Directory {
       : publication;
   }
 
-  /** An app under a host of the web page could use the keys of paired devices. */
+  /** The hosts of the web page. No app may have one of them, because it could then use the keys of paired browsers. */
   get reserved(): readonly string[] {
     return this.page === undefined ? [] : hostsOf(this.withMeshHost(pageNamed(this.page.name)));
   }
 
-  /** Call it after `own` or `page` has changed. */
+  /** Recomputes `ownHosts`. Call this after `own` or `page` has changed. */
   refreshOwnHosts(): void {
     const { aid, name } = this.#platform.members.self();
     const labels = new Set([name, hostname()].map((each) => each.toLowerCase().replace(/\..*/, '')));
@@ -158,7 +161,8 @@ export class Directory {
       });
       return [{ ...publicationOf(name, { allow: value.allow }, true, backends), service: null }];
     });
-    // Two commands at the same moment can take one name. The same one wins on every node: a protected one first.
+    // Two commands at the same moment can take one name. The same publication wins on every node, a protected service
+    // first.
     const rank = ({ service }: Publication): number => Number(service !== null && isProtected(this.#platform, service));
     const others = [...this.services.toSorted((a, b) => rank(b) - rank(a)), ...added].filter(
       ({ name }, index, all) => name !== this.page?.name && all.findIndex((other) => other.name === name) === index,
@@ -173,7 +177,7 @@ export class Directory {
     }));
   }
 
-  /** A name from `name add` whose nodes have all been removed. */
+  /** Whether this is a name from `name add` whose nodes have all been removed. */
   isOrphaned({ service, isPage, backends }: Publication): boolean {
     return (
       service === null &&
@@ -186,13 +190,16 @@ export class Directory {
     return this.proxies.local.list(`${node}/proxy`).entries[0]?.value;
   }
 
-  /** For a short while, the replicas of a node whose agent restarts stay healthy. */
+  /**
+   * Whether a node is online or still serves. For a short while, the replicas of a node whose agent restarts stay
+   * healthy.
+   */
   isServing({ aid, self, liveness }: NodeView): boolean {
     const isHealthyThere = ({ node, state }: Backend): boolean => node === aid && state === 'healthy';
     return self || liveness === 'up' || this.services.some(({ backends }) => backends.some(isHealthyThere));
   }
 
-  /** The online proxies, with the interim ones. */
+  /** Returns the online proxies, including interim proxies. */
   online(): readonly (Candidate & ProxyRecord)[] {
     return this.#platform.members.list().flatMap((member) => {
       const record = member.self ? this.own : this.recordOf(member.aid);
@@ -202,7 +209,10 @@ export class Directory {
     });
   }
 
-  /** The nodes that can answer for a name, and with `address` also hold that. Those with HTTPS displace the others. */
+  /**
+   * Returns the nodes that can serve a name, and if `address` is given, can also hold that floating address. Nodes with
+   * HTTPS displace the others.
+   */
   candidates(publication: Publication, address?: string, online = this.online()): readonly Candidate[] {
     const { name, hasHttp } = publication;
     const isFree = (obstacles: Obstacles): boolean =>

@@ -35,7 +35,7 @@ const TOKENS = {
 
 const usage = (text: string): Fault => new Fault('RN-CLI-001', printable(text));
 
-/** The token is read and sealed on this computer. */
+/** Runs `https domain`. The DNS token is read and encrypted on this computer. */
 export async function setDomain(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -71,7 +71,7 @@ export async function setDomain(invocation: Invocation, context: VerbContext): P
   return runLocalChange({ method: 'secrets.set', plan, run }, invocation, context);
 }
 
-/** Unlike the button, the command waits until the new certificate is in use. */
+/** Runs `https renew`. Unlike the web page's button, the command waits until the new certificate is in use. */
 export function renew(invocation: Invocation, context: VerbContext): Promise<number> {
   const run: typeof renewCertificate.run = async (settings, runner) => {
     await renewCertificate.run(settings, runner);
@@ -119,7 +119,10 @@ async function awaitCertificate(
   };
 }
 
-/** Options that are left out keep their values. Those of the DNS provider do so only for the same domain and provider. */
+/**
+ * Returns the domain's settings from the options. Options that are left out keep their values, but the DNS provider's
+ * options do so only for the same domain and provider.
+ */
 function settingsOf(invocation: Invocation, before: DomainSettings | undefined): DomainSettings {
   const typed = invocation.argument(0) ?? '';
   const domain = domainToASCII(typed.trim().replace(/^(?:https?:\/\/)?(?:\*\.)?|[./]+$/gi, ''));

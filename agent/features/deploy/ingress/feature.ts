@@ -13,7 +13,7 @@ export const ingress: Feature = {
   requestText: () => import('./request-text.ts'),
   undoable: [{ prefix: 'trusted/names/', what: 'names' }],
   service: () => import('./service.ts'),
-  // The services feature starts it once a service is published.
+  // The services feature starts this feature once a service is published.
   background: ({ store, config }, wake) => {
     const check = (): void => {
       if (store.local.list('', { limit: 1 }).entries.length > 0 || config.raw('dns') === true) wake();

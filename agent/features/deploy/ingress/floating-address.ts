@@ -10,14 +10,17 @@ import { holdAddress } from './address-scripts.ts';
 import { Claim, LEASE_MS, RENEW_MS } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
-/** The clock that the root script reads too. */
+/** Returns the milliseconds since boot, from the clock that the root script reads too. */
 const now = (): number => uptime() * 1_000;
-/** A candidate without a majority returns its promises after this many rounds, so that two cannot block each other. */
+/**
+ * The number of rounds after which a candidate without a majority releases its promises, so that two candidates cannot
+ * block each other.
+ */
 const ROUNDS_MAX = 4;
 
 export class FloatingAddress {
   isHeld = false;
-  /** Why this node does not try for now. */
+  /** Why the last attempt to hold the address failed. This node does not try again while it is set. */
   failure: string | undefined;
   readonly #platform: Platform;
   readonly #address: string;
@@ -32,12 +35,15 @@ export class FloatingAddress {
     this.#onChange = onChange;
   }
 
-  /** Too few voters have answered for a while. */
+  /** Whether too few voters have responded for a while. */
   get lacksQuorum(): boolean {
     return this.#device !== undefined && now() - (this.#refusedSince ?? Infinity) > 3 * LEASE_MS;
   }
 
-  /** The interface to hold it on, or undefined to give it up. Resolves once it is given up. */
+  /**
+   * Sets the network interface on which to hold the address, or gives the address up for undefined. Resolves once it is
+   * given up.
+   */
   want(device: string | undefined): Promise<void> {
     this.#device = device;
     if (device !== undefined)
@@ -70,7 +76,7 @@ export class FloatingAddress {
     const claim = new Claim(randomUUID());
     const voters = (): string[] => members.list().flatMap(({ aid, voter }) => (voter ? [aid] : []));
     const ask = (voter: string, release: boolean): Promise<boolean | undefined> =>
-      // A voter that does not answer has promised nothing.
+      // A voter that does not respond has promised nothing.
       rpc
         .call(voter, 'ingress.lease', { address: this.#address, claim: claim.id, release }, { timeoutMs: LEASE_MS / 2 })
         .catch(() => undefined);

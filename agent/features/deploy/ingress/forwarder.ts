@@ -1,4 +1,4 @@
-/** Carries the traffic of published names. It knows nothing of the mesh, so the interim proxy runs it too. */
+/** Forwards the traffic of published names. It does not depend on the mesh, so the interim proxy runs it too. */
 import type { ListenerCalls } from '#agent/platform/workloads/ports.ts';
 import { serveDnsTcp, serveDnsUdp, type Zone } from './dns.ts';
 import { type Handlers, type Listener, Listeners } from './listeners.ts';
@@ -10,13 +10,13 @@ import { type WebParts, WebServer } from './web-server.ts';
 
 interface Parts extends Omit<WebParts, 'listeners'> {
   readonly networks: Networks;
-  /** For a DNS query that has arrived at the address `asked`. */
+  /** Resolves a host for a DNS query that has arrived at this node's address `asked`. */
   resolve(host: string, asked: string): ReturnType<Zone['resolve']>;
 }
 
 export class Forwarder {
   readonly listeners: Listeners;
-  /** By name. That of a removed name stays until its connections have ended. */
+  /** The backend pool of each name. The pool of a removed name stays until its connections have ended. */
   readonly pools = new Map<string, Pool>();
   readonly #parts: Parts;
   readonly #web: WebServer;

@@ -49,7 +49,7 @@ export class Gateway {
   readonly listeners: Listeners;
   readonly pools: ReadonlyMap<string, Pool>;
   readonly addresses = new Map<string, FloatingAddress>();
-  /** What this node serves. */
+  /** The publications that this node serves. */
   served: readonly Publication[] = [];
   readonly #platform: Platform;
   readonly #directory: Directory;
@@ -57,7 +57,7 @@ export class Gateway {
   readonly #interim: InterimProxy;
   readonly #startedAt = systemClock.mono();
   #wanted: readonly Listener[] = [];
-  /** The interim proxy of the earlier agent still serves alone, and that agent's record stands. */
+  /** True while the interim proxy of the earlier agent still serves alone, and that agent's record stays valid. */
   #isDeferring = true;
   #isClosed = false;
 
@@ -83,7 +83,10 @@ export class Gateway {
     return this.#platform.config.read(contract.settings).dns && this.isProxy();
   }
 
-  /** A laptop that sleeps opens no port unless it runs a replica or has a name. A node that the mesh refuses has outdated routes. */
+  /**
+   * Whether this node acts as a proxy. A laptop that sleeps does not, unless it runs a replica or has a name. A node
+   * that the mesh refuses does not, because its routes are outdated.
+   */
   isProxy(all = this.#directory.publications()): boolean {
     const { members, config } = this.#platform;
     if (members.isRefused()) return false;
@@ -140,7 +143,7 @@ export class Gateway {
     this.#placeAddresses(self);
   }
 
-  /** Tells the other nodes what this one can serve. */
+  /** Writes this node's proxy record to the store, so that the other nodes learn what it can serve. */
   async report(): Promise<void> {
     const { own: record, proxies } = this.#directory;
     const key = `${this.#platform.members.self().aid}/proxy`;
@@ -155,7 +158,7 @@ export class Gateway {
     return systemClock.mono() - this.#startedAt >= neededMs;
   }
 
-  /** Opens the ports beside the interim proxy, if one runs, and then ends that. */
+  /** Opens the ports beside the interim proxy, if one runs, and then stops the interim proxy. */
   async takeOver(): Promise<void> {
     if (this.#isClosed || !this.#interim.isRunning()) return;
     this.#isDeferring = false;
@@ -172,7 +175,8 @@ export class Gateway {
       return false;
     });
     if (!isRelieved) this.#directory.own = undefined;
-    // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
+    // The other nodes then take over this node's names and addresses at once. Without a quorum, they do so when they
+    // find it offline.
     const withdrawn = Promise.race([
       this.report().catch(() => undefined),
       systemClock.sleep(LIMITS.withdrawMs, { ref: false }),
@@ -185,7 +189,10 @@ export class Gateway {
     this.#forwarder.close();
   }
 
-  /** Where a container of this node reaches a name: the node of a replica has its ports too. Undefined: this node. */
+  /**
+   * Returns the address at which this node's containers reach a name, or undefined for this node. That is the node of a
+   * replica, which also has the replica's other ports.
+   */
   addressOf({ backends }: Publication): string | undefined {
     const self = this.#platform.members.self().aid;
     const healthy = backends.filter(({ state }) => state === 'healthy');
@@ -232,7 +239,7 @@ export class Gateway {
       members: members.list().map((each) => ({ ...each, lanAddresses: directory.recordOf(each.aid)?.addresses ?? [] })),
       served: this.served,
       listeners: this.#wanted,
-      // The interim proxy would give this node's own hosts, and so the keys of paired devices, to an app.
+      // The interim proxy would give this node's own hosts, and so the keys of paired browsers, to an app.
       certificates: this.certificates.list().filter(({ host }) => hosts.includes(host) && !isIP(host)),
       reserved: directory.reserved,
       announced: this.names.chosen(),
@@ -271,7 +278,10 @@ export class Gateway {
       .flatMap((each) => this.#hostsFor(each).map((host): Listener => ({ ...each, purpose: 'forward', host })));
   }
 
-  /** A UDP reply must leave from the address that was asked. Resolvers have port 53 on loopback and on container bridges. */
+  /**
+   * Returns the addresses on which to listen for a port; undefined means all. A UDP reply must leave from the address
+   * that received the request, and resolvers already have port 53 on loopback and on container bridges.
+   */
   #hostsFor({ port, protocol }: Port): readonly (string | undefined)[] {
     if (protocol === 'tcp' && port !== DNS_PORT) return [undefined];
     const fixed = this.networks.addresses
@@ -290,7 +300,10 @@ export class Gateway {
     return ports.flatMap((each) => this.#hostsFor(each).map((host): Listener => ({ ...each, purpose: 'dns', host })));
   }
 
-  /** A client on a VPN may reach no other address than the one that it asked. */
+  /**
+   * Returns the address for a DNS query that arrived at `asked`. Prefers the same network, because a client on a VPN
+   * may reach no other address than `asked`.
+   */
   #resolve(host: string, asked: string): string | null | undefined {
     const publication = this.#directory.publications().find((each) => hostsOf(each).includes(host));
     if (publication === undefined) return undefined;
@@ -328,7 +341,10 @@ export class Gateway {
     return isReserved(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
   }
 
-  /** Moving an address ends its connections, so the holder keeps it unless it drains or another node has the only healthy replica. */
+  /**
+   * Decides which floating addresses this node holds. Moving an address ends its connections, so a node keeps it unless
+   * the node drains or another node has the only healthy replica.
+   */
   #placeAddresses(self: string): void {
     for (const [address, floating] of this.addresses)
       if (!this.served.some((each) => each.address === address) && this.addresses.delete(address))

@@ -7,7 +7,7 @@ import type { ResponseHead } from './response-parser.ts';
 
 export type Request = IncomingMessage | Http2ServerRequest;
 export type Response = ServerResponse | Http2ServerResponse;
-/** Names and values in turn. */
+/** HTTP header fields as a flat list of alternating names and values. */
 type Fields = readonly string[];
 
 const HOP_BY_HOP = new Set([
@@ -20,7 +20,10 @@ const HOP_BY_HOP = new Set([
   'upgrade',
   'http2-settings',
 ]);
-/** A client must not choose what the backend takes for its address. Some servers read `_` as `-`. */
+/**
+ * Matches the forwarding fields that the proxy removes, so that a client cannot choose what the backend takes for its
+ * address. Some servers read `_` as `-`.
+ */
 const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
 const FRAMING = /^(?:host|content-length|transfer-encoding)$/;
 const TRAILER = /^trailer$/;
@@ -54,7 +57,10 @@ export function fieldsOf(request: Request): Fields {
   return fields;
 }
 
-/** The servers' parsers have refused line breaks and other control characters in all of its parts. */
+/**
+ * Builds the HTTP/1.1 head of a forwarded request. It needs no escaping, because the servers' parsers have refused line
+ * breaks and other control characters in all of its parts.
+ */
 export function requestHead(request: Request, sendsForwardedFor: boolean, connection: Fields): string {
   const { method = '', url = '', headers } = request;
   const client = clientOf(request.socket);
@@ -96,7 +102,10 @@ export function sendInterim(head: ResponseHead, response: Response): void {
   else response.stream.additionalHeaders({ ...grouped(fields), ':status': head.statusCode });
 }
 
-/** Throws if the client's protocol cannot express it. `isAlone`: no body bytes follow for now. */
+/**
+ * Sends a response head to the client. Throws if the client's protocol cannot express it. `isAlone` is true if no body
+ * bytes follow for now.
+ */
 export function sendHead(head: ResponseHead, response: Response, isAlone: boolean): void {
   if (head.statusCode < 200) throw new Error('the client asked for no upgrade');
   const mayHaveTrailers = head.isChunked && response.req.httpVersion !== '1.0';
@@ -113,7 +122,7 @@ export function sendTrailers(trailers: Fields, response: Response): void {
   else response.addTrailers(grouped(fields));
 }
 
-/** A response of the proxy itself. */
+/** Sends a text response from the proxy itself. */
 export function sendText(response: Response, status: number, text: string, fields: Fields = []): void {
   const type = fields.includes('Content-Type') ? [] : ['Content-Type', 'text/plain; charset=utf-8'];
   const rawHeaders = [...type, 'X-Content-Type-Options', 'nosniff', 'Cache-Control', 'no-store', ...fields];
@@ -152,7 +161,10 @@ function pairsOf(fields: Fields): [name: string, value: string][] {
   return fields.flatMap((name, at): [string, string][] => (at % 2 === 0 ? [[name, fields[at + 1] ?? '']] : []));
 }
 
-/** `node:http2` refuses a repetition of many fields, so repeated ones become lists where browsers read them so. */
+/**
+ * Groups fields by name for `node:http2`, which refuses to repeat many fields. Repeated fields are joined into a list
+ * where browsers accept that.
+ */
 function grouped(fields: Fields): OutgoingHttpHeaders {
   const byName = Map.groupBy(pairsOf(fields), ([name]) => name.toLowerCase());
   return Object.fromEntries(

@@ -33,23 +33,26 @@ import { hostOf } from './request-host.ts';
 import type { ResponsePart } from './response-parser.ts';
 
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
-/** A client that has closed its side may still be reading, as `nc` does, or be gone. */
+/**
+ * The idle timeout after a client has closed its side of the connection. It may still be reading, as `nc` does, or be
+ * gone.
+ */
 const HALF_CLOSED_IDLE_MS = 10_000;
 const IDLE_MS = 95_000;
-/** HTTP/2's default of 64 KiB would limit an upload over Wi-Fi. */
+/** The HTTP/2 flow control window. The default of 64 KiB would limit an upload over Wi-Fi. */
 const WINDOW_BYTES = 512 * 1024;
 
 type Refuse = (status: number, text: string) => void;
 
 export interface Site {
   readonly pool: Pool;
-  /** Replaces the HTTP port of the backends. */
+  /** The port to connect to instead of the backends' HTTP port. */
   readonly port?: number;
 }
 
 export interface Router {
   find(host: string): Site | undefined;
-  /** Returns true if it has answered the request in place of a backend. */
+  /** Returns true if the router has responded to the request itself, in place of a backend. */
   intercept?(host: string, request: Request, response: Response): boolean;
 }
 
@@ -58,7 +61,10 @@ export class HttpProxy {
   readonly #http1: Server;
   readonly #http2: Http2Server;
   readonly #backends = new BackendConnections();
-  /** Their HTTP port has redirected an HTTPS request to itself, so such requests go to their port 443 until that fails. */
+  /**
+   * The pools whose HTTP port has redirected an HTTPS request to itself. Such requests go to their port 443 until that
+   * fails.
+   */
   readonly #needingTls = new WeakSet<Pool>();
 
   constructor(router: Router) {
@@ -220,13 +226,18 @@ export class HttpProxy {
   }
 }
 
-/** After an upgrade to h2c, a client could send requests that the proxy does not check. */
+/**
+ * Whether the proxy forwards this upgrade request. h2c is refused, because a client could then send requests that the
+ * proxy does not check.
+ */
 function mayUpgrade(request: IncomingMessage): boolean {
   const { upgrade = '', 'content-length': length = 0 } = request.headers;
   return !/\bh2c\b/i.test(upgrade) && !isChunked(request) && Number(length) <= LIMITS.headerBytesMax;
 }
 
-/** Returns false if the client must first read what it has been sent. */
+/**
+ * Sends part of a backend's response to the client. Returns false if the client must first read what it has been sent.
+ */
 function relay({ interim, head, body, trailers, isLast }: ResponsePart, response: Response): boolean {
   const output: Writable = response;
   for (const each of interim) sendInterim(each, response);

@@ -19,7 +19,7 @@ import { type HttpsView, keyKind } from './https-records.ts';
 import { checkResolution, type Resolution } from './resolution.ts';
 import { turnOffHttps } from './public/changes.ts';
 
-/** Returns the last view if the time runs out. */
+/** Polls the state of HTTPS until `isReady` accepts it. Returns the last state if the time runs out. */
 export async function awaitView(
   client: AgentClient,
   signal: AbortSignal,
@@ -43,7 +43,7 @@ export async function resolutionOf(client: AgentClient, { domain }: HttpsView): 
 export const notServed = ({ problems }: HttpsView): Fault =>
   new Fault(errors['RN-INGRESS-003'], printable(['no node serves the certificate yet', ...problems].join('; ')));
 
-/** The authority's key is made and sealed on this computer. */
+/** Runs `https local`. The authority's key is created and encrypted on this computer. */
 export async function setLocal(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const before = await client.call('ingress.https', {}, { signal: context.signal });

@@ -43,19 +43,22 @@ export const domainSettings = z.object({
 });
 export type DomainSettings = z.infer<typeof domainSettings>;
 
-/** The secret `https.dns`. `audience` keeps the token from being sent to another provider than it was given for. */
+/**
+ * The content of the secret `https.dns`. `audience` keeps the token from being sent to another provider than it was
+ * given for.
+ */
 export const dnsSecret = z.object({ audience: z.string(), token: z.string(), accountKey: z.string() });
 export const audienceOf = ({ provider, endpoint = '' }: DomainSettings): string => `${provider} ${endpoint}`;
 
-/** What a renewing node tells the others. */
+/** The state of the certificate's renewal, as a renewing node reports it to the other nodes. */
 export const renewalRecord = z.object({
-  /** Of the settings that `step`, `failure` and `recordFailure` refer to. */
+  /** The revision of the settings that `step`, `failure` and `recordFailure` refer to. */
   revision: z.int(),
   step: z.string().optional(),
   failure: z.object({ text: z.string(), count: z.int(), at: z.number(), retryAt: z.number() }).optional(),
-  /** The certificate that it can hand out. A higher `generation` is newer, whatever the clocks say. */
+  /** The certificate that the node can share. A higher `generation` is newer, regardless of the clocks. */
   issued: z.object({ fingerprint: z.string(), generation: z.int() }).optional(),
-  /** The addresses that it last wrote to the record. */
+  /** The addresses that the node last wrote to the DNS record. */
   addresses: z.array(z.string()).readonly().optional(),
   recordFailure: z.string().optional(),
 });

@@ -151,7 +151,7 @@ function domainProblems(directory: Directory, gateway: Gateway, now: number): Pr
 const describeExpiry = (at: number, now: number): string =>
   `${at < now ? 'expired' : 'expires'} ${formatRelative(at, now)}`;
 
-/** Of the online renewing nodes, for the present settings. */
+/** Returns the renewal records of the online renewing nodes that refer to the present settings. */
 function currentRecords(directory: Directory, { keys }: Gateway): RenewalRecord[] {
   return keys
     .renewers()

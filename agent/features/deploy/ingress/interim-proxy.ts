@@ -1,4 +1,7 @@
-/** Serves this node's names while its agent restarts: the stopping agent's executable, in a unit of its own, with fixed routes. */
+/**
+ * The interim proxy serves this node's names while its agent restarts. It is the stopping agent's executable, in its
+ * own systemd unit, with fixed routes.
+ */
 import { once } from 'node:events';
 import { createSecureContext } from 'node:tls';
 import type { Port } from '#agent/platform/machine/machine.ts';
@@ -20,17 +23,20 @@ import type { Publication } from './public/publication.ts';
 const AGENT_UNIT = 'robonet.service';
 const UNIT = 'robonet-interim-proxy.service';
 
-/** Of the same build on both sides. It holds private keys, so it is never written to a file. */
+/**
+ * What a stopping agent passes to its interim proxy, which is the same build. It holds private keys, so it is never
+ * written to a file.
+ */
 export interface Routes {
   readonly mesh: string;
   readonly members: readonly (NodeView & { readonly lanAddresses: readonly string[] })[];
   readonly served: readonly Publication[];
   readonly listeners: readonly Listener[];
   readonly certificates: ReturnType<Certificates['list']>;
-  /** The hosts of the web page, and those for which this node answers by multicast. */
+  /** The hosts of the web page. `announced` has the hosts for which this node answers by multicast DNS. */
   readonly reserved: readonly string[];
   readonly announced: readonly string[];
-  /** By the address that is asked, a space and the host. */
+  /** The DNS answers, keyed by the address that receives the query, a space, and the host. */
   readonly dns: Readonly<Record<string, string | null | undefined>>;
 }
 
@@ -38,7 +44,7 @@ export interface InterimProxy {
   isRunning(): boolean;
   /** Whether systemd will start this stopping agent again. */
   isNeeded(): Promise<boolean>;
-  /** Calls `closePorts` once the proxy is ready to open them. */
+  /** Starts the interim proxy. Calls `closePorts` once the proxy is ready to open the ports. */
   start(routes: Routes, closePorts: () => void): Promise<void>;
   stop(): Promise<void>;
 }
@@ -64,7 +70,7 @@ export const INTERIM_PROXY: Port<InterimProxy> = {
   }),
 };
 
-/** The program's entry in that unit. */
+/** The entry point of the interim proxy's process. */
 export async function serveInterim(): Promise<void> {
   const [{ mesh, members, served, listeners, certificates, reserved, announced, dns }] = (await once(
     process,

@@ -5,10 +5,13 @@
 
 export const LEASE_MS = 5_500;
 export const RENEW_MS = 750;
-/** The kernel removes an expired address up to a second late. The rest covers clock drift and the start of `ip`. */
+/**
+ * How much earlier than the promises an address expires. The kernel removes an expired address up to a second late, and
+ * the rest covers clock drift and the start of `ip`.
+ */
 const MARGIN_MS = 1_250;
 
-/** A voter's side. */
+/** A voter's side of the lease: the claim to which it has promised each address. */
 export class Promises {
   readonly #promises = new Map<string, { readonly claim: string; readonly until: number }>();
   readonly #startedAt: number;
@@ -17,7 +20,10 @@ export class Promises {
     this.#startedAt = now;
   }
 
-  /** After a restart it promises nothing until every forgotten promise has ended. */
+  /**
+   * Promises an address to a claim, and returns whether it did. After a restart it promises nothing until every
+   * forgotten promise has ended.
+   */
   grant(address: string, claim: string, now: number): boolean {
     for (const [each, { until }] of this.#promises) if (until <= now) this.#promises.delete(each);
     if (now < this.#startedAt + LEASE_MS || (this.#promises.get(address)?.claim ?? claim) !== claim) return false;
@@ -25,16 +31,16 @@ export class Promises {
     return true;
   }
 
-  /** A released claim is never used again, so a late release is harmless. */
+  /** Ends the promise of an address to a claim. A released claim is never used again, so a late release is harmless. */
   release(address: string, claim: string): void {
     if (this.#promises.get(address)?.claim === claim) this.#promises.delete(address);
   }
 }
 
-/** A candidate's side. */
+/** A candidate's side of the lease: the promises that it has collected for one address. */
 export class Claim {
   readonly id: string;
-  /** By voter: when the latest request that it granted was sent. */
+  /** The time at which the latest request that each voter granted was sent. */
   readonly #granted = new Map<string, number>();
 
   constructor(id: string) {

@@ -7,7 +7,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
 export interface Listener extends Binding {
-  /** Listeners with the same purpose, address and port are interchangeable. */
+  /** What the listener serves. Listeners with the same purpose, address and port are interchangeable. */
   readonly purpose: 'http' | 'https' | 'dns' | 'forward';
 }
 
@@ -20,7 +20,7 @@ interface Entry {
   readonly listener: Listener;
   bound?: Bound;
   failure?: string | undefined;
-  /** Infinity while it is open or being opened. */
+  /** The monotonic time of the next attempt to open the port. Infinity while it is open or being opened. */
   retryAt: number;
 }
 
@@ -40,7 +40,10 @@ export class Listeners {
     this.#onChange = onChange;
   }
 
-  /** Closes the others before it returns, because a replica may be about to use their ports. Their connections stay. */
+  /**
+   * Opens the wanted listeners. Closes all other listeners before it returns, because a replica may be about to use
+   * their ports. Their open connections stay.
+   */
   set(wanted: readonly Listener[]): void {
     const byKey = new Map(wanted.map((listener) => [keyOf(listener), listener]));
     for (const [key, { bound }] of this.#entries) if (!byKey.has(key) && this.#entries.delete(key)) bound?.close();

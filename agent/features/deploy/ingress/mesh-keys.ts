@@ -29,9 +29,9 @@ export interface HeldKey extends KeyBundle {
 export class MeshKeys {
   /** Why this node lacks the newest key of a kind. */
   readonly failures = new Map<KeyKind, string>();
-  /** Under `NODE/renewal`. */
+  /** The renewal state of each renewing node, under the key `NODE/renewal`. */
   readonly renewals: FeatureStore<RenewalRecord>;
-  /** Under `GIVER/shared/KIND/RECEIVER`: the fingerprint. */
+  /** The fingerprint of each key that a node has shared, under the key `GIVER/shared/KIND/RECEIVER`. */
   readonly #shared: FeatureStore<string>;
   readonly #platform: Platform;
   readonly #directory: Directory;
@@ -51,7 +51,7 @@ export class MeshKeys {
     }
   }
 
-  /** Undefined unless it fits the present settings. */
+  /** Returns this node's key of a kind, or undefined unless it fits the present settings. */
   get(kind: KeyKind): HeldKey | undefined {
     const held = this.#held.get(kind);
     const { authority, domain } = this.#directory;
@@ -61,13 +61,19 @@ export class MeshKeys {
       : undefined;
   }
 
-  /** The key is in use even if the disk refuses it, so a full disk causes no further orders. */
+  /**
+   * Uses a new key, and marks it for saving. The key is in use even if the disk refuses it, so a full disk causes no
+   * further orders.
+   */
   set(kind: KeyKind, bundle: KeyBundle): void {
     this.#held.set(kind, opened(bundle));
     this.#unsaved.add(kind);
   }
 
-  /** The members that can read the DNS token. Only their records count, so no other member can offer a certificate. */
+  /**
+   * Returns the members that can read the DNS token, with their renewal records. Only their records count, so no other
+   * member can offer a certificate.
+   */
   renewers(): readonly { readonly node: string; readonly record: RenewalRecord | undefined }[] {
     return this.#secrets
       .readers(DNS_SECRET)
@@ -80,13 +86,16 @@ export class MeshKeys {
     return all.sort((a, b) => b.generation - a.generation)[0];
   }
 
-  /** What any renewing node, also a former one, has written to the address record. */
+  /** Returns the addresses that any present or former renewing node has written to the DNS record. */
   recordedAddresses(): readonly string[] {
     const keys = this.#platform.store.local.list('nodes/').entries.filter(({ key }) => key.endsWith('/renewal'));
     return keys.flatMap(({ value }) => renewalRecord.safeParse(value).data?.addresses ?? []);
   }
 
-  /** Records the receiver first, so that its ban can be reported. */
+  /**
+   * Returns a key for another node, or null if this node lacks that key. Records the receiver first, so that a later
+   * ban of it can be reported.
+   */
   async share(kind: KeyKind, fingerprint: string, receiver: string): Promise<KeyBundle | null> {
     const held = this.get(kind);
     if (held?.certificate.fingerprint256 !== fingerprint) return null;
@@ -105,7 +114,9 @@ export class MeshKeys {
       .flatMap(({ key }) => [key.split('/')[0] ?? '', key.split('/')[3] ?? '']);
   }
 
-  /** What a node that has the present key has become since, if that exposes the key. */
+  /**
+   * Returns how the present key is exposed, if a node that has it has since been banned or marked as a remote device.
+   */
   exposureOf(kind: KeyKind): 'a banned node' | 'a remote device' | undefined {
     const { members, node } = this.#platform;
     const holders = this.holdersOf(kind);
@@ -142,7 +153,7 @@ export class MeshKeys {
     const proxies = this.#directory.online().flatMap(({ node, keys }) => (keys.includes(kind) ? [node] : []));
     const sources = members.online().filter(({ aid }) => readers.includes(aid) || proxies.includes(aid));
     let failure = 'no online node has its key';
-    // Asking without the right would count against this node.
+    // A request without the right would count against this node.
     const mayAsk = members.self().access?.rights.work === true;
     if (!mayAsk) failure = NOT_VERIFIED;
     for (const { aid, self } of sources.sort((a, b) => Number(b.self) - Number(a.self))) {
@@ -152,7 +163,7 @@ export class MeshKeys {
           ? { pem: await this.#secrets.read(AUTHORITY_SECRET, 'name https', { allowStale: true }), order: '' }
           : await rpc.call(aid, 'ingress.key', { kind, fingerprint }, { timeoutMs: FETCH_MS_MAX });
         if (bundle === null || new X509Certificate(bundle.pem).fingerprint256 !== fingerprint) continue;
-        // This node may have got a newer one in the meantime.
+        // This node may have got a newer key in the meantime.
         if (generation >= (this.get(kind)?.generation ?? 0)) this.set(kind, { ...bundle, generation });
         this.failures.delete(kind);
         return;

@@ -1,4 +1,4 @@
-/** Runs a responder on each LAN interface. */
+/** Runs an mDNS responder on each LAN interface. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { encode } from 'dns-packet';
@@ -9,7 +9,10 @@ import { MDNS_PORT, Responder, TICK_MS } from './responder.ts';
 
 const GROUP = '224.0.0.251';
 const PROBE_MS_MAX = 4_000;
-/** A deployment checks its name for the plan, at its start and at its commit. The responder probes again before it answers. */
+/**
+ * How long a name that was found free is not probed again, because a deployment checks it for the plan, at its start
+ * and at its commit. The responder probes again before it answers.
+ */
 const FREE_MS = 5_000;
 
 /** The host names, and whether this node answers for each on that LAN. */
@@ -19,7 +22,7 @@ const tagOf = (meshId: string): string => `robonet=${meshId.slice(0, 16)}`;
 
 export class MulticastNames {
   formerMeshes: readonly string[] = [];
-  /** This name is answered only while no other device wants it. */
+  /** A name that this node answers only while no other machine wants it. */
   fallbackName: string | undefined;
   readonly #meshId: () => string;
   readonly #links = new Map<string, { readonly lan: Lan; readonly socket: Socket; readonly responder: Responder }>();
@@ -32,7 +35,7 @@ export class MulticastNames {
     this.#meshId = meshId;
   }
 
-  /** Rejects if a socket cannot be opened. */
+  /** Sets the LANs and the names to answer on each. Rejects if a socket cannot be opened. */
   async set(lans: readonly Lan[], choice: Choice): Promise<void> {
     this.#choice = choice;
     const isUsed = this.#probed.size > 0 || lans.some((lan) => choice(lan).size > 0);
@@ -59,12 +62,12 @@ export class MulticastNames {
       .flatMap(([name, isChosen]) => (isChosen && this.holderOf(name) === undefined ? name : []));
   }
 
-  /** The address of another device that answers for the name. */
+  /** Returns the address of another machine that answers for the name, if any. */
   holderOf(name: string): string | undefined {
     return [...this.#links.values()].map(({ responder }) => responder.holderOf(name)).find((holder) => holder != null);
   }
 
-  /** Whether a mesh that was restored from this one has the name. */
+  /** Whether a mesh that was restored from this mesh has the name. */
   isReplaced(name: string): boolean {
     return [...this.#links.values()].some(({ responder }) => responder.isReplaced(name));
   }
@@ -103,13 +106,16 @@ export class MulticastNames {
       responder.set(new Map([...probed, ...this.#choice(lan)]), systemClock.mono());
   }
 
-  /** Binding to the group leaves unicast packets to avahi. Such a socket hears every interface, so senders are filtered. */
+  /**
+   * Opens the responder of one LAN. Binding to the multicast group leaves unicast packets to avahi. Such a socket
+   * receives from every interface, so senders are filtered.
+   */
   async #open(lan: Lan): Promise<void> {
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
     const drop = (): void => {
       if (this.#links.get(lan.address)?.socket === socket && this.#links.delete(lan.address)) socket.close();
     };
-    // A new name is not taken from them: the restore may be a trial beside a mesh that is in use.
+    // A new name is not taken from the former meshes: the restore may be a trial beside a mesh that is in use.
     const formerTags = (name: string): string[] =>
       this.formerMeshes.length > 0 && name !== this.fallbackName && this.#choice(lan).has(name)
         ? this.formerMeshes.map(tagOf)

@@ -38,7 +38,10 @@ export function removeName(invocation: Invocation, context: VerbContext): Promis
   return runChange(changes.removeName, { name: nameOf(invocation) }, invocation, context, { document: 'name-remove' });
 }
 
-/** The key of a new certificate is made and sealed on this computer. */
+/**
+ * Prints a name's certificate, creating it if needed. The key of a new certificate is created and encrypted on this
+ * computer.
+ */
 export async function showCertificate(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);

@@ -17,7 +17,7 @@ export function isReserved(address: string, cidr: string): boolean {
 
 export class Networks implements Network {
   lans: readonly Lan[] = [];
-  /** IPv4 addresses, without loopback and floating ones. */
+  /** This node's IPv4 addresses, without loopback and floating addresses. */
   addresses: readonly { readonly address: string; readonly isContainer: boolean }[] = [];
   /** Whether a client is a container of this node, or uses loopback. */
   isInternal: (client: string) => boolean = () => false;
@@ -57,7 +57,10 @@ export class Networks implements Network {
     return this.#members.list().find(({ aid }) => aid === node)?.name ?? node.slice(0, 15);
   }
 
-  /** A container on another node, or on the host's network, connects from its node's address. */
+  /**
+   * Whether a client may be a container of the mesh. A container on another node, or on the host's network, connects
+   * from its node's address.
+   */
   mayBeContainer(client: string): boolean {
     return this.#members
       .list()
@@ -69,7 +72,7 @@ export class Networks implements Network {
     return this.isInternal(client) || this.addresses.some(({ address }) => address === client);
   }
 
-  /** A program of this node, or one of its containers with `network_mode: host`. */
+  /** Whether a client is a program of this node, or one of its containers with `network_mode: host`. */
   isInHostNetwork(client: string): boolean {
     return isLoopback(client) || this.addresses.some(({ address }) => address === client);
   }
@@ -87,7 +90,7 @@ export class Networks implements Network {
     this.lans = lansOf(interfaces);
     const bridges = all.flatMap(({ device, cidr }) => (isContainerInterface(device) ? (cidr ?? []) : []));
     this.isInternal = inNetworks(['127.0.0.0/8', '::1', ...bridges]);
-    // Devices on a LAN with IPv6 use public addresses.
+    // Machines on a LAN with IPv6 use public addresses.
     this.#isNeighbour = inNetworks(all.flatMap(({ cidr }) => (cidr?.endsWith('/64') === true ? [cidr] : [])));
   }
 }

@@ -1,4 +1,4 @@
-/** The backends of one name: chooses among the healthy ones, and knows their open connections. */
+/** The backends of one name: chooses among the healthy backends, and tracks their open connections. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
@@ -20,16 +20,19 @@ export interface Network {
 
 export interface Target extends Backend {
   readonly host: string;
-  /** Set if the port `http` expects TLS. */
+  /** The TLS server name. Set only if the port `http` expects TLS. */
   readonly serverName?: string | undefined;
 }
 
-/** Null ends the attempts. An error lets another backend be tried, and `again` also the same one. */
+/**
+ * The result of one attempt on a backend. Null ends the attempts. An error lets another backend be tried, and `again`
+ * also allows the same backend.
+ */
 export type Outcome = Error | 'again' | null;
 
 export class Pool {
   publication: Publication;
-  /** Attempts that failed so far. */
+  /** The number of attempts that have failed so far. */
   failureCount = 0;
   readonly #network: Network;
   readonly #open = new Map<string, Set<() => void>>();
@@ -75,7 +78,7 @@ export class Pool {
     return backend && { ...backend, host: this.#network.hostOf(backend.node, backend.avoidsLoopback) ?? '' };
   }
 
-  /** Tries backends until one attempt ends it. Resolves with null, or with why none could serve. */
+  /** Tries backends until an attempt returns null. Resolves with null, or with why no backend could serve. */
   async serve(
     client: string,
     attempt: (target: Target) => Promise<Outcome>,
@@ -125,7 +128,7 @@ export class Pool {
     return () => void open.delete(abort);
   }
 
-  /** A node that lost power closes no connection. */
+  /** Aborts the connections to nodes that are gone, because a node that lost power closes no connection. */
   abortWhere(isGone: (node: string) => boolean): void {
     for (const [node, open] of this.#open) if (isGone(node)) for (const abort of open) abort();
   }

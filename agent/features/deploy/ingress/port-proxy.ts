@@ -15,7 +15,10 @@ export function limitConnect(socket: Socket, ms: number): void {
   socket.once('connect', () => clearTimeout(timer)).once('close', () => clearTimeout(timer));
 }
 
-/** Each direction ends by itself. An error on one side ends both. */
+/**
+ * Pipes a client's and a backend's connections into each other. Each direction ends by itself, and an error on one side
+ * ends both.
+ */
 export function splice(pool: Pool, node: string, client: Socket, backend: Socket): void {
   const abort = (): void => {
     client.destroy();
@@ -53,7 +56,10 @@ interface Flow {
   close(): void;
 }
 
-/** A client stays with one backend while that is healthy. `route` gives the current pool and target port. */
+/**
+ * Forwards a listener's datagrams. A client stays with one backend while that is healthy. `route` returns the current
+ * pool and target port.
+ */
 export function forwardUdp(listener: UdpSocket, route: () => readonly [Pool, number] | undefined): void {
   const flows = new Map<string, Flow>();
   const open = (key: string, from: RemoteInfo, pool: Pool, port: number): Flow | undefined => {

@@ -8,7 +8,7 @@ interface Result {
   /** What was probed. A success stands until that changes or a client's request fails. */
   readonly subject: string;
   readonly failure: string | undefined;
-  /** It failed twice in a row. */
+  /** True if the probe has failed twice in a row. */
   readonly isConfirmed: boolean;
 }
 

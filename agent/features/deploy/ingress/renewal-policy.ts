@@ -3,7 +3,10 @@ import { backoffMs } from '#core/time/backoff.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import type { RenewalRecord } from './https-records.ts';
 
-/** Shares of a certificate's lifetime. One that was not renewed is reported while more than a third is left. */
+/**
+ * Shares of a certificate's lifetime after which renewal starts, is overdue, and is urgent. An overdue certificate is
+ * thus reported while more than a third of its lifetime is left.
+ */
 const RENEWAL_SHARE = 0.6;
 export const OVERDUE_SHARE = 0.65;
 export const URGENT_SHARE = 0.9;
@@ -20,13 +23,17 @@ export const lifetimeOf = ({ validFromDate, validToDate }: Validity): number =>
 export const elapsedShare = (certificate: Validity, now: number): number =>
   (now - certificate.validFromDate.getTime()) / lifetimeOf(certificate);
 
-/** `suggestedAt` is from the authority's renewal information, and can only bring the renewal forward. */
+/**
+ * True if the certificate should be renewed now. `suggestedAt` comes from the certificate authority's renewal
+ * information, and can only make the renewal earlier.
+ */
 export const isDue = (certificate: Validity, now: number, suggestedAt = Infinity): boolean =>
   now >= suggestedAt || elapsedShare(certificate, now) >= RENEWAL_SHARE;
 
 /**
- * `count` is the number of failures on all nodes. Let's Encrypt allows five failed validations an hour. A short-lived
- * certificate is tried more often, but never before the authority's `retryAfterMs`.
+ * Returns the delay before the next renewal attempt. `count` is the number of failures on all nodes; Let's Encrypt
+ * allows five failed validations an hour. A short-lived certificate is retried more often, but never before the
+ * certificate authority's `retryAfterMs`.
  */
 export function retryDelayMs(count: number, lifetimeMs: number, retryAfterMs: number): number {
   const maxMs = Math.min(6 * HOUR, Math.max(SECOND, lifetimeMs / 50));
@@ -34,10 +41,16 @@ export function retryDelayMs(count: number, lifetimeMs: number, retryAfterMs: nu
   return Math.max(own, Math.min(retryAfterMs, 7 * DAY));
 }
 
-/** A failure that is dated in the future comes from a wrong clock, and delays nothing. */
+/**
+ * True if the retry delay after a failure has not passed yet. A failure dated over an hour in the future comes from a
+ * wrong clock, and causes no delay.
+ */
 export const isBackingOff = ({ at, retryAt }: Failure, now: number): boolean => now > at - HOUR && now < retryAt;
 
-/** Among the online renewing nodes. They take turns after failures, because the cause may be one node's network. */
+/**
+ * Returns the node with the fewest failures among the online nodes that can renew. Nodes thus take turns after
+ * failures, because the cause may be one node's network.
+ */
 export function chooseRenewer(
   nodes: readonly { readonly node: string; readonly failure: Failure | undefined }[],
 ): string | undefined {

@@ -1,4 +1,7 @@
-/** Runs on the nodes that can read the DNS token. One of them renews the certificate and keeps the address record. */
+/**
+ * Renews the domain's certificate and maintains its DNS address record. Runs on every node that can read the DNS token,
+ * but only one chosen node acts.
+ */
 import { X509Certificate } from 'node:crypto';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { DNS_SECRET } from './public/https.ts';
@@ -17,12 +20,15 @@ import type { HeldKey, MeshKeys } from './mesh-keys.ts';
 import { retryDelayMs, chooseRenewer, isBackingOff, isDue, lifetimeOf } from './renewal-policy.ts';
 
 const PROVIDERS = { cloudflare, porkbun, duckdns, rfc2136, script } as const;
-/** How often the authority is asked for its time and its renewal information, unless it says otherwise. */
+/** The default interval between requests for the certificate authority's time and renewal information. */
 const CHECK_MS = 6 * HOUR;
-/** The least time between two updates of the address record, and after a failed one. */
+/** The minimum time between two updates of the DNS address record. `RECORD_RETRY_MS` applies after a failed update. */
 const RECORD_PAUSE_MS = 5 * SECOND;
 const RECORD_RETRY_MS = 2 * MINUTE;
-/** A hosted provider has many servers behind each address, and the authority asks from several places. */
+/**
+ * Extra time for a DNS change to spread: a hosted provider has many servers behind each address, and the certificate
+ * authority queries from several places.
+ */
 const ANYCAST_LAG_MS = 30 * SECOND;
 
 export class Renewal {
@@ -33,15 +39,30 @@ export class Renewal {
   #record: RenewalRecord;
   /** Aborted when the settings change. */
   #current = new AbortController();
-  /** The authority's time minus the monotonic time. Once it is known, this node's wall clock does not matter. */
+  /**
+   * The certificate authority's time minus this node's monotonic time. Once the offset is known, this node's wall clock
+   * is not used.
+   */
   #clockOffset: number | undefined;
-  /** `nextAt` is monotonic. */
+  /**
+   * The latest renewal information for the certificate with this fingerprint. `nextAt` is the monotonic time of the
+   * next request.
+   */
   #check: { readonly fingerprint: string; nextAt: number; suggestedAt?: number | undefined } | undefined;
-  /** What this node has written since it was chosen. `nextAt` is monotonic. */
+  /**
+   * The addresses that this node has written to the DNS record since it was chosen, and the earliest monotonic time of
+   * the next write.
+   */
   #written: { readonly addresses?: string; readonly nextAt: number } = { nextAt: 0 };
-  /** New settings are tried at once, so that a wrong token does not show only at the next renewal. */
+  /**
+   * False until the DNS token of new settings has been tested. The test runs at once, so that a wrong token is noticed
+   * before the next renewal.
+   */
   #isTokenTried = true;
-  /** The certificate that was in use when that trial failed. It is renewed, which reports the cause and retries. */
+  /**
+   * The certificate that was in use when the test of the DNS token failed. It is treated as due, because a renewal
+   * reports the cause and retries.
+   */
   #heldAtRefusal: HeldKey | undefined;
 
   constructor(platform: Platform, directory: Directory, keys: MeshKeys, secrets: Secrets) {
@@ -52,7 +73,10 @@ export class Renewal {
     this.#record = { revision: 0, ...keys.renewals.local.get(this.#key)?.value, step: undefined };
   }
 
-  /** Tells the other nodes. It runs beside `advance`, which needs no quorum and can take minutes. */
+  /**
+   * Publishes this node's renewal state to the other nodes. Runs concurrently with `advance`, which needs no quorum and
+   * can take minutes.
+   */
   async report(): Promise<void> {
     if (this.#directory.domain?.revision !== this.#record.revision) this.#current.abort();
     const held = this.#keys.get('domain');
@@ -125,12 +149,13 @@ export class Renewal {
   }
 
   async #needsCertificate(settings: DomainSettings): Promise<boolean> {
-    // Another node may have renewed it.
+    // Another node may have renewed the certificate.
     await this.#keys.fetch();
     const held = this.#keys.get('domain');
     if (held?.order !== orderOf(settings) || held === this.#heldAtRefusal) return true;
     const suggestedAt = await this.#suggestionFor(held.certificate, settings);
-    // With such a clock the expiry is unknown. The attempt fails as the check did, and reports it.
+    // If the clock is far behind, the expiry cannot be judged. The renewal then fails as the check did, and reports the
+    // cause.
     const isClockBehind =
       this.#clockOffset === undefined && this.#now() < held.certificate.validFromDate.getTime() - DAY;
     return isClockBehind || isDue(held.certificate, this.#now(), suggestedAt);
@@ -161,10 +186,10 @@ export class Renewal {
       const client = await this.#client(settings);
       const pem = await client.issue(host, this.#solver(settings), held?.certificate);
       const certificate = new X509Certificate(pem);
-      // Accepting one of these would order the next at once, without end.
+      // Accepting such a certificate would trigger the next order at once, in an endless loop.
       if (certificate.checkHost(`any.${settings.domain}`) === undefined || isDue(certificate, this.#now()))
         throw new Error('the certificate authority sent a certificate for other names, or one that is nearly expired');
-      // The store's revision keeps it growing after the domain was off.
+      // Including the store's revision keeps the generation increasing after the domain was turned off and on.
       const generation =
         Math.max(held?.generation ?? 0, this.#keys.newestIssued()?.generation ?? 0, this.#record.revision) + 1;
       this.#keys.set('domain', { pem, order: orderOf(settings), generation });
@@ -224,7 +249,7 @@ export class Renewal {
         throw new Error(
           `it leads to ${foreign.join(', ')}, outside the mesh; repeat \`robonet https domain\` with --record replace or --record manual`,
         );
-      // An update that fails halfway leaves some of both.
+      // An update that fails halfway leaves a mix of old and new addresses.
       this.#record.addresses = [...new Set([...present, ...addresses])];
       await provider.setAddresses?.(`*.${settings.domain}`, addresses);
       this.#record.recordFailure = undefined;
@@ -261,7 +286,7 @@ export class Renewal {
     return secret;
   }
 
-  /** Every member can read the result. */
+  /** Returns the error's message, shortened and with secrets masked, because every node can read it. */
   #describe(error: unknown): string {
     return this.#platform.redactor.mask(messageOf(error)).slice(0, 400);
   }

@@ -1,12 +1,16 @@
-/** The host that a request is for (RFC 9112, 3.2). The proxy and the backend must not read different ones. Pure. */
+/**
+ * Determines the host that a request is for (RFC 9112, 3.2), so that the proxy and the backend cannot read different
+ * hosts. Pure.
+ */
 
 /** A name or an IP address, and an optional port. */
 const AUTHORITY = /^(\[[\da-f:.]+\]|[\w.~-]*)(?::\d*)?$/;
 const ABSOLUTE_TARGET = /^[a-z][a-z\d+.-]*:\/\/([^/?]*)/i;
 
 /**
- * In lower case, without port and final dot. Empty if the request names none, as HTTP/1.0 allows.
- * Undefined if it has several Host fields, an invalid one, or a target with another host.
+ * Returns the request's host in lower case, without port and final dot. Returns an empty string if the request names no
+ * host, as HTTP/1.0 allows, and undefined if it has several Host fields, an invalid Host field, or a target with
+ * another host.
  */
 export function hostOf(target: string, rawHeaders: readonly string[]): string | undefined {
   const fields = rawHeaders.filter((_, at) => at % 2 === 1 && rawHeaders[at - 1]?.toLowerCase() === 'host');

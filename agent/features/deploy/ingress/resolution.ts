@@ -9,14 +9,17 @@ export interface Resolution {
   readonly lines: readonly string[];
 }
 
-/** `floating` are further addresses of the mesh. */
+/**
+ * Checks whether a name under the domain resolves to the mesh on this computer, and returns advice if not. `floating`
+ * lists the mesh's floating addresses, which are also accepted.
+ */
 export async function checkResolution(
   settings: DomainSettings,
   addresses: readonly string[],
   floating: readonly string[],
 ): Promise<Resolution> {
   const { domain, resolver, provider, endpoint } = settings;
-  // No cache has an answer for a new name.
+  // A random name cannot be in any DNS cache.
   const host = `check-${randomBytes(4).toString('hex')}.${domain}`;
   const isMesh = (targets: readonly string[]): boolean =>
     targets.length > 0 && targets.every((each) => addresses.includes(each) || floating.includes(each));

@@ -1,4 +1,4 @@
-/** Answers for names by multicast DNS on one interface, after probing for them (RFC 6762). Pure. */
+/** A multicast DNS responder for one network interface, which probes for each name before using it (RFC 6762). Pure. */
 import { type Answer, AUTHORITATIVE_ANSWER, type Packet, type RecordType } from 'dns-packet';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
@@ -7,11 +7,17 @@ export const TICK_MS = 250;
 const PROBES = 3;
 const ANNOUNCEMENTS = 2;
 const REPEAT_MS = 1_000;
-/** Nodes learn of a change at different times, so the former one answers a little longer. */
+/**
+ * How long a node keeps responding for a name after another node was chosen, because nodes learn of the change at
+ * different times.
+ */
 const OVERLAP_MS = 3_000;
-/** Precedes the tag of a mesh that the sender's was restored from. */
+/** The prefix of a TXT record that holds the tag of a mesh from which the sender's mesh was restored. */
 const REPLACES = 'replaces ';
-/** Marks a name that the sender leaves to any device without this mark. */
+/**
+ * The TXT value that marks a name as a fallback: the sender yields the name to any device that claims it without this
+ * mark.
+ */
 const FALLBACK = 'fallback';
 
 export interface Sender {
@@ -23,9 +29,12 @@ interface Entry {
   /** Probes still to send, plus one for the wait after the last. The name may be used at 0. */
   steps: number;
   dueAt: number;
-  /** The address of the device that has the name. */
+  /** The address of another device that uses the name, if there is a conflict. */
   holder: string | undefined;
-  /** Until then the name is not used even if it is free, because a mesh that was restored from this one had it. */
+  /**
+   * The time until which the name stays unused even if it is free, because a mesh that was restored from this mesh
+   * claimed it.
+   */
   replacedUntil?: number | undefined;
   isChosen: boolean;
   answersUntil: number;
@@ -39,11 +48,14 @@ export class Responder {
   readonly #send: (packet: Packet, to?: Sender) => void;
   readonly #formerTags: (name: string) => readonly string[];
   readonly #isFallback: (name: string) => boolean;
-  /** By address, when each was last heard. */
+  /** When each node of a mesh that this mesh replaced was last heard, by address. */
   readonly #formerNodes = new Map<string, number>();
   readonly #names = new Map<string, Entry>();
 
-  /** Every packet carries `tag` in a TXT record, so that the nodes of one mesh do not take each other for a conflict. */
+  /**
+   * Every packet carries `tag` in a TXT record, so that the nodes of one mesh do not treat each other's records as a
+   * conflict.
+   */
   constructor(
     address: string,
     tag: string,
@@ -58,7 +70,10 @@ export class Responder {
     this.#send = send;
   }
 
-  /** All host names, and whether this node is chosen for each. The others are probed too, so that it can take over at once. */
+  /**
+   * Sets all host names, each with whether this node is chosen to respond for it. Names for which it is not chosen are
+   * probed too, so that it can take over at once.
+   */
   set(names: ReadonlyMap<string, boolean>, now: number): void {
     for (const name of this.#names.keys()) if (!names.has(name)) this.#names.delete(name);
     for (const [name, isChosen] of names) {
@@ -77,7 +92,10 @@ export class Responder {
     }
   }
 
-  /** The address of another device that has the name; null if it is free, and undefined while that is unknown. */
+  /**
+   * Returns the address of another device that uses the name, null if the name is free, or undefined while that is
+   * unknown.
+   */
   holderOf(name: string): string | null | undefined {
     const entry = this.#names.get(name);
     return entry?.holder ?? (entry?.steps === 0 ? null : undefined);
@@ -153,7 +171,10 @@ export class Responder {
     }
   }
 
-  /** The announcement makes the former mesh's node probe again, and lose. */
+  /**
+   * Schedules an announcement of the names that this node responds for, which makes the replaced mesh's node probe
+   * again and lose.
+   */
   #defend(records: readonly Answer[]): void {
     for (const { name } of records) {
       const entry = this.#names.get(name.toLowerCase());
@@ -164,12 +185,15 @@ export class Responder {
   #giveUp(name: string, holder: string, now: number): void {
     const entry = this.#names.get(name);
     if (entry === undefined) return;
-    // It goes on probing, so that the other mesh can report this node.
+    // This node keeps probing, so that the other mesh can report it.
     if (entry.replacedUntil === undefined) Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs });
     Object.assign(entry, { holder, replacedUntil: now + LIMITS.replacedMs });
   }
 
-  /** A conflict during probing decides. A later one starts the probing again (section 9). */
+  /**
+   * Handles another device's response. A conflict during probing loses the name; a later conflict restarts the probing
+   * (section 9).
+   */
   #onResponse(records: readonly Answer[], now: number): void {
     for (const record of records) {
       const entry = this.#names.get(record.name.toLowerCase());
@@ -181,7 +205,10 @@ export class Responder {
     }
   }
 
-  /** Of simultaneous probes, the one whose first record sorts later wins (section 8.2). Type A sorts first. */
+  /**
+   * True if this node loses against a simultaneous probe. The probe whose first record sorts later wins (section 8.2),
+   * and type A sorts first.
+   */
   #losesTo(proposed: readonly Answer[]): boolean {
     const valueOf = (address: string): number => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
     return (
@@ -190,7 +217,10 @@ export class Responder {
     );
   }
 
-  /** NSEC says that there is no AAAA record, for which clients would otherwise wait. */
+  /**
+   * Multicasts the name's records, with an NSEC record stating that there is no AAAA record, for which clients would
+   * otherwise wait.
+   */
   #multicast(name: string, entry: Entry, now: number): void {
     entry.sentAt = now;
     const absent: Answer = {

@@ -6,17 +6,17 @@
 export interface ResponseHead {
   readonly statusCode: number;
   readonly statusMessage: string;
-  /** Names and values in turn, one character for each byte. At most one is a Content-Length. */
+  /** Header names and values, alternating, with one character for each byte. Contains at most one Content-Length. */
   readonly rawHeaders: readonly string[];
   readonly isChunked: boolean;
 }
 
-/** What one read added to a response. */
+/** The parts of a response that one call of `read` has parsed. */
 export interface ResponsePart {
   /** Responses with a status from 100 to 199, except 101. */
   readonly interim: ResponseHead[];
   head: ResponseHead | undefined;
-  /** After status 101: the first bytes of the new protocol. */
+  /** The body bytes of this read. After status 101, the first bytes of the new protocol. */
   body: Buffer | undefined;
   trailers: readonly string[] | undefined;
   isLast: boolean;
@@ -49,14 +49,17 @@ export class ResponseParser {
     this.#headerBytesMax = headerBytesMax;
   }
 
-  /** Call before each request. */
+  /** Prepares the parser for the response to a request with this method. Call it before each request. */
   expect(method: string): void {
     this.#isHeadRequest = method === 'HEAD';
     this.#state = 'status';
     this.#lineBytes = 0;
   }
 
-  /** Null is the end of the connection. The result holds copies, so `bytes` may be overwritten afterwards. */
+  /**
+   * Parses the next bytes; null means that the connection has ended. The result holds copies, so `bytes` may be
+   * overwritten afterwards.
+   */
   read(bytes: Buffer | null): ResponsePart | Error {
     const part: ResponsePart = { interim: [], head: undefined, body: undefined, trailers: undefined, isLast: true };
     if (bytes === null) {
@@ -158,14 +161,17 @@ export class ResponseParser {
 }
 
 interface Framing {
-  /** Without Transfer-Encoding, and without a Content-Length that it overrides. */
+  /** The header fields, without Transfer-Encoding and without a Content-Length that it overrides. */
   readonly rawHeaders: readonly string[];
   readonly length: string | undefined;
   readonly isChunked: boolean;
   readonly connection: string;
 }
 
-/** Undefined for lengths that are invalid or differ, and for transfer codings that a client would not get decoded. */
+/**
+ * Returns how the response's body is delimited. Returns undefined for invalid or conflicting lengths, and for transfer
+ * codings that would reach the client undecoded.
+ */
 function framingOf(fields: readonly string[]): Framing | undefined {
   const rawHeaders: string[] = [];
   let length: string | undefined;
@@ -185,14 +191,14 @@ function framingOf(fields: readonly string[]): Framing | undefined {
     else if (value.toLowerCase() === 'chunked') isChunked = true;
     else if (value.toLowerCase() !== 'identity') return undefined;
   }
-  // It comes last, because `node:http` decodes a Content-Disposition that follows it as UTF-8.
+  // Content-Length comes last, because `node:http` decodes a Content-Disposition that follows it as UTF-8.
   if (length !== undefined && !isChunked) rawHeaders.push('Content-Length', length);
   return { rawHeaders, length, isChunked, connection };
 }
 
 const isBlank = (character: string | undefined): boolean => character === ' ' || character === '\t';
 
-/** `String.trim` would also remove the byte 0xA0, which ends "à" in UTF-8. */
+/** Removes spaces and tabs at both ends. `String.trim` would also remove the byte 0xA0, which ends "à" in UTF-8. */
 function trim(text: string): string {
   let start = 0;
   let end = text.length;

@@ -1,4 +1,4 @@
-/** Which changes of names need an admin. */
+/** Decides which changes of published names need an admin. */
 import type { Provided } from '#agent/platform/contract/contract.ts';
 import type { Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';

@@ -1,12 +1,15 @@
-/** Reads the server name of a TLS connection without ending TLS (RFC 8446, 4.1.2; RFC 6066, 3). */
+/** Reads the server name of a TLS connection without terminating TLS (RFC 8446, 4.1.2; RFC 6066, 3). */
 import type { Socket } from 'node:net';
 
 const RECORD_HEADER_BYTES = 5;
-/** After the headers of the record and the handshake, the version and the random bytes. */
+/**
+ * The offset of the session ID in a ClientHello: after the record and handshake headers, the version and the random
+ * bytes.
+ */
 const SESSION_ID_AT = 43;
 const HELLO_MS_MAX = 30_000;
 
-/** Empty if the first record names none. */
+/** Returns the server name (SNI) in a connection's first TLS record, or an empty string if it has none. */
 export function serverNameOf(record: Buffer): string {
   const uint16 = (at: number): number => (record[at] ?? 0) * 256 + (record[at + 1] ?? 0);
   const ciphersAt = SESSION_ID_AT + 1 + (record[SESSION_ID_AT] ?? 0);
@@ -17,7 +20,7 @@ export function serverNameOf(record: Buffer): string {
   return '';
 }
 
-/** Leaves the bytes in the socket. */
+/** Reads the first TLS record and calls `onName` with its server name. The bytes are put back into the socket. */
 export function peekServerName(socket: Socket, onName: (name: string) => void): void {
   let bytes = Buffer.alloc(0);
   const close = (): void => void socket.destroy();

@@ -30,7 +30,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const gateway = new Gateway(platform, directory, secrets);
   const promises = new Promises(systemClock.mono());
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
-  // A remote device would otherwise go through its whole fleet for each device that comes or goes.
+  // A remote device would otherwise iterate over all nodes each time another remote device connects or disconnects.
   const onMembersChange = (): void => {
     if (!isRemote(members.self())) sync();
   };
@@ -87,13 +87,13 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       hosts: () =>
         directory.publications().flatMap((each) => {
           const address = gateway.addressOf(each);
-          // A further domain is left out: it could be any host on the internet.
+          // Additional domains are left out, because they could be any host on the internet.
           return hostsOf({ ...each, domains: [] }).map((host) => ({ host, service: each.service, address }));
         }),
       check: (wanted) => checkPublication(platform, directory, wanted),
       drain: async (service) => {
         await gateway.takeOver();
-        // A proxy that does not answer must not keep the replica from stopping.
+        // A proxy that does not respond must not keep the replica from stopping.
         await Promise.allSettled(
           directory
             .online()

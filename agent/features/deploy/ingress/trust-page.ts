@@ -1,6 +1,6 @@
 /**
- * The page from which a device installs the local authority, and goes on to the web page once HTTPS works. It is served
- * over HTTP, so it shows no fingerprint.
+ * The page from which a phone or computer installs the local certificate authority, and continues to the web page once
+ * HTTPS works. It is served over HTTP, so it shows no fingerprint.
  */
 import { TRUST_PATH } from './public/https.ts';
 import { SETUP_HOST } from './public/page-hosts.ts';
@@ -9,12 +9,12 @@ export const CERTIFICATE_PATH = `${TRUST_PATH}/robonet.crt`;
 export const ADDRESS_CERTIFICATE_PATH = `${TRUST_PATH}/robonet-addresses.crt`;
 export const ENTRY_PATH = `${TRUST_PATH}/page.json`;
 
-/** Where the web page is. */
+/** The host name and IP addresses at which the mesh's web page can be reached. */
 export interface PageEntry {
-  /** Undefined while it is off. */
+  /** The web page's host name, or undefined while the web page is off. */
   readonly name: string | undefined;
   readonly addresses: readonly string[];
-  /** The addresses need the certificate at `ADDRESS_CERTIFICATE_PATH`. */
+  /** True if HTTPS to the IP addresses needs the certificate at `ADDRESS_CERTIFICATE_PATH`. */
   readonly hasAddressCertificate: boolean;
 }
 
@@ -28,7 +28,10 @@ small { display: block; margin-top: 1rem; opacity: 0.8 }
 #status { font-weight: 600 }
 .button { display: block; padding: 0.7rem; border-radius: 8px; background: #4f46e5; color: #fff; font-weight: 500; text-align: center; text-decoration: none }`;
 
-/** A failed fetch shows no warning, as a link would. The name is preferred, because it outlasts a node and its address. */
+/**
+ * The page's script. It tests HTTPS with `fetch`, which fails without the warning that a link would show. It prefers
+ * the host name, which outlasts a node and its address.
+ */
 const SCRIPT = `const byId = (id) => document.getElementById(id);
 const ask = (origin) => fetch(origin + '${ENTRY_PATH}', { mode: 'no-cors', signal: AbortSignal.timeout(4000) });
 const answers = (origin) => ask(origin).then(() => true, () => false);

@@ -1,4 +1,4 @@
-/** The list of names, and their problems. */
+/** Builds the list of published names and their problems. */
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { type Advice, advise, type Remedy, remedy } from '#agent/platform/health/remedy.ts';
 import { fact, met, type Obligation, pending } from '#agent/platform/health/obligation.ts';
@@ -36,7 +36,10 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
   });
 }
 
-/** Each proxy judges the names that it serves. A stopped service has no backend. */
+/**
+ * Returns the obligations (reachable, valid certificate) of the names that this node's proxy serves. Names without a
+ * backend, as for a stopped service, have none.
+ */
 export function listObligations({ clock }: Platform, gateway: Gateway): Obligation[] {
   return gateway.served.flatMap(({ name, service, backends }): Obligation[] => {
     const [first] = backends;

@@ -1,4 +1,4 @@
-/** Sentences about published names. */
+/** The plain-language questions about published names, and their answers. */
 import { listing, listOf, momentWords } from '#agent/platform/contract/answers.ts';
 import {
   ABOUT_STATE,

@@ -32,12 +32,21 @@ export class WebServer {
   readonly #parts: WebParts;
   readonly #proxy: HttpProxy;
   readonly #tls: Server;
-  /** By certificate. A client that asks for an IP address names no server, so `#tls` could not choose one. */
+  /**
+   * The TLS servers for connections to an IP address, by certificate. Such a client sends no server name, so `#tls`
+   * could not choose a certificate.
+   */
   readonly #addressServers = new WeakMap<object, Server>();
-  /** Browsers keep a device's key under the address, so no app gets these connections, even after the page is off. */
+  /**
+   * The TLS connections made to an IP address. They never reach an app, even when the web page is off, because a paired
+   * browser stores its key under that origin.
+   */
   readonly #addressSockets = new WeakSet<object>();
   #sites = new Map<string, Site>();
-  /** By port: the service that publishes port 80 or 443 itself. It gets the hosts that no name has. */
+  /**
+   * The service that publishes port 80 or 443 itself, by port. It receives the requests for hosts that match no
+   * published name.
+   */
   #defaults = new Map<number, Required<Site> | undefined>();
 
   constructor(parts: WebParts) {
@@ -66,7 +75,7 @@ export class WebServer {
 
   set(pools: readonly Pool[], self: string): void {
     this.#sites = new Map();
-    // Of two names with one host, the earlier wins.
+    // If two names have the same host, the earlier name wins.
     for (const pool of pools.toReversed())
       for (const host of [...hostsOf(pool.publication), pool.publication.address ?? []].flat())
         this.#sites.set(host, { pool });
@@ -81,7 +90,10 @@ export class WebServer {
     this.#proxy.accept(socket);
   }
 
-  /** A service that publishes port 443 ends TLS itself, for the hosts that the mesh has no certificate for. */
+  /**
+   * Accepts a connection on port 443. A service that publishes port 443 terminates TLS itself, for the hosts that the
+   * mesh has no certificate for.
+   */
   acceptHttps(socket: Socket): void {
     if (this.#defaults.get(HTTPS_PORT) === undefined) return this.#endTls(socket);
     peekServerName(socket, (host) => {
@@ -110,7 +122,10 @@ export class WebServer {
     peekServerName(socket, (host) => (host === '' ? server : this.#tls).emit('connection', socket));
   }
 
-  /** The machine's own names stay with an app that has port 443. */
+  /**
+   * True if the mesh serves this host and has a certificate for it. The machine's own host names do not count, so they
+   * stay with an app that publishes port 443.
+   */
   #hasCertificate(host: string): boolean {
     return (this.#sites.has(host) || this.#isDirect(host)) && this.#parts.certificates.find(host) !== undefined;
   }
@@ -120,7 +135,10 @@ export class WebServer {
     return ownHosts !== undefined && (host === ownHosts.direct || ownHosts.addresses.includes(host));
   }
 
-  /** Whether a person may have typed this host to reach the page. A router adds its own domain to a machine's name. */
+  /**
+   * True if a person may have typed this host to reach the web page. The domain after a machine's name is ignored,
+   * because routers add their own.
+   */
   #leadsToPage(host: string): boolean {
     const { directory, certificates } = this.#parts;
     const site = this.#sites.get(host);
@@ -167,7 +185,10 @@ export class WebServer {
     else sendText(response, 421, 'open a new connection for this host');
   }
 
-  /** A redirect to HTTPS would give a new device a certificate warning. */
+  /**
+   * Serves the setup page or the trust page for `/`, and returns whether it did. A redirect to HTTPS would show a new
+   * browser a certificate warning.
+   */
   #serveEntry(host: string, request: Request, response: Response): boolean {
     const { directory, networks } = this.#parts;
     if (isSecure(request)) return !this.#sites.has(host) && this.#serveAuthority(TRUST_PATH, request, response);
@@ -183,14 +204,15 @@ export class WebServer {
     const { authority } = directory;
     if (authority === undefined || !networks.isLocal(clientOf(request.socket))) return false;
     if (request.method !== 'GET' && request.method !== 'HEAD') return false;
-    // Safari installs this type. Android hands it to an installer that refuses authorities, instead of saving it.
+    // Safari installs the x509 content type. Android passes that type to an installer that refuses certificate
+    // authorities, instead of saving the file.
     const isAndroid = request.headers['user-agent']?.includes('Android') === true;
     const type = isAndroid ? 'application/octet-stream' : 'application/x-x509-ca-cert';
     const pem = new Map([
       [CERTIFICATE_PATH, authority.toString()],
       [ADDRESS_CERTIFICATE_PATH, certificates.authorityForAddresses],
     ]).get(path);
-    // A new card may take the host over.
+    // A node with a newly written SD card may take over the host name.
     if (response instanceof ServerResponse) response.shouldKeepAlive = false;
     if (pem !== undefined) sendText(response, 200, pem.trimEnd(), ['Content-Type', type]);
     else if (path === TRUST_PATH) sendText(response, 200, TRUST_PAGE, HTML_FIELDS);
@@ -218,7 +240,7 @@ export class WebServer {
     // Containers do not trust a private authority.
     if (networks.isInternal(clientOf(socket))) return false;
     if (headers.accept?.includes('text/html') === true) return true;
-    // Programs that use HTTP beside a name's own certificate keep working.
+    // Programs that use plain HTTP for a name with its own certificate keep working.
     return found.kind === 'local' && !networks.mayBeContainer(clientOf(socket));
   }
 }

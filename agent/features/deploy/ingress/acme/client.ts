@@ -39,7 +39,7 @@ const authorization = z.object({
 const renewalInfo = z.object({ suggestedWindow: z.object({ start: z.coerce.date(), end: z.coerce.date() }) });
 
 export class AcmeError extends Error {
-  /** Such as `rateLimited`. */
+  /** The last part of the ACME error type, such as `rateLimited`. */
   readonly kind: string;
   readonly retryAfterMs: number;
 
@@ -55,10 +55,10 @@ export interface Account {
   readonly directory: string;
   readonly directoryCa?: string | undefined;
   readonly email?: string | undefined;
-  /** P-256, as PEM. */
+  /** The account's P-256 private key, as PEM. */
   readonly accountKey: string;
   readonly signal: AbortSignal;
-  /** Gets the server's time with each response. */
+  /** Called with the server's time for each response. */
   readonly onDate: (time: number) => void;
 }
 
@@ -67,7 +67,7 @@ export type Solver = (value: string, validate: () => Promise<void>) => Promise<v
 
 export class AcmeClient {
   readonly #account: Account;
-  /** Its members are in the order of a thumbprint (RFC 7638). */
+  /** The account's public key as a JWK, with its members in the order that a thumbprint needs (RFC 7638). */
   readonly #jwk: object;
   #urls: z.infer<typeof directory> | undefined;
   #accountUrl: string | undefined;
@@ -79,19 +79,22 @@ export class AcmeClient {
     this.#jwk = { crv, kty, x, y };
   }
 
-  /** When the authority wants the certificate renewed, and when to ask again. Undefined if it has no such service. */
+  /**
+   * Returns when the certificate authority wants the certificate renewed, and when to query it again. Undefined if it
+   * offers no renewal information.
+   */
   async suggestion(certificate: X509Certificate): Promise<{ at: number; retryAfterMs: number } | undefined> {
     const urls = await this.#directory();
     if (urls.renewalInfo === undefined) return undefined;
     const response = await this.#send(`${urls.renewalInfo.replace(/\/$/, '')}/${renewalIdOf(certificate)}`);
     const { start, end } = read(renewalInfo, response).suggestedWindow;
     if (end <= start) return undefined;
-    // Uniform over certificates, and the same on every node.
+    // This position in the window is uniform over certificates, and the same on every node.
     const share = createHash('sha256').update(certificate.raw).digest().readUInt16BE() / 65_536;
     return { at: start.getTime() + share * (end.getTime() - start.getTime()), retryAfterMs: retryAfterOf(response) };
   }
 
-  /** Returns the chain and its new key as one PEM text. */
+  /** Orders a certificate for a host. Returns the chain and its new key as one PEM text. */
   async issue(host: string, solve: Solver, replaced?: X509Certificate): Promise<string> {
     const { email } = this.#account;
     const { newAccount } = await this.#directory();
@@ -110,7 +113,10 @@ export class AcmeClient {
     return `${(await this.#post(certificate)).text.trimEnd()}\n${key}`;
   }
 
-  /** Naming the replaced certificate can lift rate limits. It is refused after an interrupted order or for a new account. */
+  /**
+   * Creates an order. Names the replaced certificate, which can lift rate limits, and tries again without it if that is
+   * refused, as after an interrupted order or for a new account.
+   */
   async #order(host: string, replaced: X509Certificate | undefined): Promise<WebResponse> {
     const urls = await this.#directory();
     const identifiers = [{ type: 'dns', value: host }];
@@ -154,7 +160,7 @@ export class AcmeClient {
     }
   }
 
-  /** Without a payload it is a POST-as-GET. */
+  /** Sends a signed request. Without `content`, it is a POST-as-GET. */
   async #post(url: string, content?: object): Promise<WebResponse> {
     const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
     const signer = this.#accountUrl === undefined ? { jwk: this.#jwk } : { kid: this.#accountUrl };

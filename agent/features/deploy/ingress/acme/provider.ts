@@ -1,7 +1,7 @@
-/** What the renewal needs from a DNS provider. Names are complete, without a final dot. */
+/** What the renewal needs from a DNS provider. Names are fully qualified, without a final dot. */
 
 export interface DnsProvider {
-  /** Other TXT values of the name stay, because another client may be using them. */
+  /** Adds a TXT value to a name. Its other TXT values stay, because another client may be using them. */
   addText(name: string, value: string): Promise<void>;
   removeText(name: string, value: string): Promise<void>;
   /** Replaces the name's addresses and aliases. */

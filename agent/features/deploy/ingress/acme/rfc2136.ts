@@ -8,7 +8,10 @@ import { type DnsProvider, type ProviderOptions, RECORD_TTL_SECONDS } from './pr
 import { type TsigKey, tsigKeyOf } from './tokens.ts';
 
 const TYPE = { A: 1, CNAME: 5, SOA: 6, TXT: 16, TSIG: 250 } as const;
-/** In an update, IN adds a record, NONE deletes one, and ANY deletes all of a type. */
+/**
+ * The DNS record classes. In an update, IN adds a record, NONE deletes one record, and ANY deletes all records of a
+ * type.
+ */
 const CLASS = { IN: 1, NONE: 254, ANY: 255 } as const;
 const UPDATE_FLAGS = 5 << 11;
 const FUDGE_SECONDS = 300;
@@ -64,7 +67,10 @@ function signedUpdate(zone: string, records: readonly Buffer[], key: TsigKey, no
   return Buffer.concat([header(1), body, record(key.name, TYPE.TSIG, CLASS.ANY, signature)]);
 }
 
-/** Returns the response code. Its signature is not verified: a forged success only makes the validation fail. */
+/**
+ * Sends an update to the server, and returns the response code. The response's signature is not verified: a forged
+ * success only makes the validation fail.
+ */
 async function exchange(server: string, message: Buffer, signal: AbortSignal): Promise<number> {
   const socket = connect({ host: server, port: 53, ...parseAddress(server, 53), signal });
   socket.setTimeout(UPDATE_MS_MAX, () => socket.destroy(new Error('it did not answer in time')));

@@ -19,7 +19,7 @@ export function script(
       environment: {},
       timeoutMs: 5 * MINUTE,
       memoryBytes: null,
-      // The user of tasks would let any member's task read the token.
+      // Under the user that runs tasks, any member's task could read the token.
       grant: { user: 'root' },
       hasInput: true,
     });

@@ -3,7 +3,7 @@ import { Fault } from '#core/errors/fault.ts';
 
 export interface TsigKey {
   readonly name: string;
-  /** Such as `sha256`. */
+  /** The hash algorithm of the HMAC, such as `sha256`. */
   readonly hash: string;
   readonly secret: Buffer;
 }
@@ -11,7 +11,10 @@ export interface TsigKey {
 const invalid = (next: string): Fault =>
   new Fault('RN-CLI-001', 'the token does not have the form that this provider needs', { next });
 
-/** `[ALGORITHM:]NAME:SECRET` as for `nsupdate -y` and in the output of `keymgr -t`, or the output of `tsig-keygen`. */
+/**
+ * Parses a TSIG key: `[ALGORITHM:]NAME:SECRET` as for `nsupdate -y` and in the output of `keymgr -t`, or the output of
+ * `tsig-keygen`.
+ */
 export function tsigKeyOf(token: string): TsigKey {
   const short = /^[# \t]*(?:(?<algorithm>[\w.-]+):)?(?<name>[\w.-]+):(?<secret>[\w+/]+=*)\s*$/m;
   const statement =
@@ -31,7 +34,7 @@ export function porkbunKeysOf(token: string): { readonly apikey: string; readonl
   return { apikey, secretapikey };
 }
 
-/** Also from a line such as `CF_API_TOKEN="..."`. */
+/** Returns a plain API token, given alone or in a line such as `CF_API_TOKEN="..."`. */
 export function plainTokenOf(token: string): string {
   const value = /^(?:(?:export )?\w+ *= *|Bearer )?["']?([\w.-]+)["']?$/.exec(token.replace(/^#.*$/gm, '').trim())?.[1];
   if (value === undefined) throw invalid('Give only the token, on one line.');

@@ -15,7 +15,10 @@ const cloudflareReply = z.object({
 });
 const porkbunReply = z.object({ status: z.string(), message: z.string().optional(), records: records.default([]) });
 
-/** Porkbun allows about one request a second. Beyond that it responds with 503, or its firewall with 202. */
+/**
+ * The HTTP status codes that mean a rate limit. Porkbun allows about one request a second, and beyond that responds
+ * with 503, or its firewall with 202.
+ */
 const RATE_LIMITED = [202, 429, 503];
 const RETRY_PAUSE_MS_MAX = 5 * MINUTE;
 
@@ -29,7 +32,7 @@ async function requestWithRetries(url: string, request: WebRequest): Promise<Web
 }
 
 interface RecordApi {
-  /** May return those of other names too. */
+  /** Lists the DNS records of a name. May return the records of other names too. */
   list(name: string): Promise<z.infer<typeof records>>;
   create(name: string, type: 'A' | 'TXT', content: string): Promise<unknown>;
   delete(id: string): Promise<unknown>;
@@ -48,7 +51,7 @@ function providerOf(api: RecordApi): DnsProvider {
     removeText: async (name, value) => {
       for (const { id } of await findText(name, value)) await api.delete(id);
     },
-    // Old addresses go last, so that no resolver caches an empty answer.
+    // Old addresses are deleted last, so that no resolver caches an empty answer.
     setAddresses: async (name, addresses) => {
       const before = await find(name, 'A', 'CNAME', 'ALIAS');
       for (const { id, type } of before) if (type !== 'A') await api.delete(id);
@@ -112,13 +115,15 @@ export function porkbun({
   };
   return providerOf({
     list: async () => (await call(`retrieve/${zone}`)).records,
-    // The default TTL is the lowest that it allows.
+    // The default TTL is the lowest that Porkbun allows.
     create: (name, type, content) => call(`create/${zone}`, { name: name.slice(0, -zone.length - 1), type, content }),
     delete: (id) => call(`delete/${zone}/${id}`),
   });
 }
 
-/** NAME.duckdns.org and all names below it share one address and one TXT value. */
+/**
+ * Returns the provider for Duck DNS, where NAME.duckdns.org and all names below it share one address and one TXT value.
+ */
 export function duckdns({ token, signal, endpoint = 'https://www.duckdns.org' }: ProviderOptions): DnsProvider {
   const update = async (name: string, fields: Readonly<Record<string, string>>): Promise<void> => {
     const query = new URLSearchParams({ domains: name.split('.').at(-3) ?? '', token: plainTokenOf(token), ...fields });

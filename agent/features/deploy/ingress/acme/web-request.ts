@@ -20,11 +20,11 @@ export interface WebResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
-  /** Undefined if the body is not JSON. */
+  /** The parsed body, or undefined if the body is not JSON. */
   readonly json: unknown;
 }
 
-/** Its errors name only the host, because a URL may hold a token. */
+/** Sends one HTTP request. Errors name only the host, because a URL may hold a token. */
 export async function webRequest(
   url: string,
   { method = 'GET', headers, json, ca, signal }: WebRequest,
@@ -57,7 +57,10 @@ export async function webRequest(
   }
 }
 
-/** A date is measured against the server's own clock. */
+/**
+ * Returns the delay that `Retry-After` requests, in milliseconds, or 0. A date is measured against the server's own
+ * clock.
+ */
 export function retryAfterOf({ headers: { 'retry-after': value = '', date = '' } }: WebResponse): number {
   return /^\d+$/.test(value) ? Number(value) * SECOND : Math.max(0, Date.parse(value) - Date.parse(date) || 0);
 }

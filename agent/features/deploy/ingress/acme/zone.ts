@@ -11,7 +11,7 @@ import { parseAddress } from '#mesh/membership/address-policy.ts';
 
 const PROPAGATION_MS_MAX = 30 * MINUTE;
 const QUERY_MS = 2 * SECOND;
-/** A new domain at Porkbun has a wildcard alias to its parking page. */
+/** Matches Porkbun's parking page, to which a new domain there has a wildcard alias. */
 const PARKING = /^[pu]ixie\.porkbun\.com$/;
 
 export interface Zone {
@@ -19,7 +19,10 @@ export interface Zone {
   readonly servers: readonly Resolver[];
 }
 
-/** `resolver` is the only server that is asked. `primary` is asked instead of this machine's resolver. */
+/**
+ * Finds the DNS zone of a domain. If `resolver` is given, only that server is queried. `primary` is queried instead of
+ * this machine's resolver.
+ */
 export async function findZone(domain: string, resolver?: string, primary?: string): Promise<Zone> {
   const first = await resolverAt(resolver ?? primary);
   for (let name = domain; name !== ''; name = name.replace(/^[^.]*\.?/, '')) {
@@ -36,7 +39,10 @@ export async function findZone(domain: string, resolver?: string, primary?: stri
   );
 }
 
-/** A router that forwards the domain to the mesh hides its name servers, but the parent zone still names them. */
+/**
+ * Follows delegations from a parent zone down to the domain's zone. A router that forwards the domain to the mesh hides
+ * its name servers, but the parent zone still names them.
+ */
 async function followDelegations(parent: Zone, domain: string): Promise<Zone> {
   if (parent.name === domain) return parent;
   const records = await Promise.any(parent.servers.map((server) => referralOf(server, domain))).catch(() => []);
@@ -45,7 +51,10 @@ async function followDelegations(parent: Zone, domain: string): Promise<Zone> {
   return followDelegations({ name: below[0].name, servers: await resolversAt(below.map(({ data }) => data)) }, domain);
 }
 
-/** `Resolver` does not return the authority section of a response. */
+/**
+ * Queries a server for a name's NS records with a raw packet, because `Resolver` does not return the authority section
+ * of a response.
+ */
 async function referralOf(server: Resolver, name: string): Promise<StringAnswer[]> {
   const [address = ''] = server.getServers();
   const { host = address, port = 53 } = parseAddress(address, 53) ?? {};
@@ -62,7 +71,7 @@ async function referralOf(server: Resolver, name: string): Promise<StringAnswer[
   }
 }
 
-/** Resolves once every server that answers has the value. */
+/** Resolves once every name server that responds has the TXT value. Throws if that takes too long. */
 export async function awaitText(zone: Zone, name: string, value: string, signal: AbortSignal): Promise<void> {
   const deadline = systemClock.mono() + PROPAGATION_MS_MAX;
   for (let pauseMs = SECOND / 2; systemClock.mono() < deadline; pauseMs = nextBackoffMs(pauseMs, 10 * SECOND)) {
@@ -75,7 +84,7 @@ export async function awaitText(zone: Zone, name: string, value: string, signal:
   );
 }
 
-/** The addresses and aliases that a name has now. A parked name has none. */
+/** Returns the addresses and aliases that a name has now. A parked name has none. */
 export async function targetsOf(zone: Zone, name: string): Promise<string[]> {
   const addresses = await askAll(zone, (server) => server.resolve4(name));
   if (addresses.length === 0) throw new Error(`no name server of ${zone.name} answers`);
@@ -89,7 +98,7 @@ async function askAll<Value>({ servers }: Zone, ask: (server: Resolver) => Promi
   return answers.filter((answer) => answer !== undefined);
 }
 
-/** Empty if there is no such record; undefined if the server fails. */
+/** Awaits a DNS query. Returns an empty list if there is no such record, and undefined if the server fails. */
 function answerOf<Value>(query: Promise<Value[]>): Promise<Value[] | undefined> {
   return query.catch(({ code }: NodeJS.ErrnoException) =>
     code === 'ENODATA' || code === 'ENOTFOUND' ? [] : undefined,

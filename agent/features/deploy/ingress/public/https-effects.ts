@@ -2,7 +2,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-/** Says which apps and clients a first certificate for this domain, or for `local`, affects. */
+/** Prints which apps and clients a first certificate for this domain, or for `local`, affects. */
 export async function noteHttpsEffects(client: AgentClient, { output }: VerbContext, domain: string): Promise<void> {
   const view = await client.call('ingress.https', {});
   if (domain === 'local' ? view.local !== null : view.domain?.settings.domain === domain) return;

@@ -3,7 +3,10 @@ import { seal } from '#agent/lib/secrets/envelope.ts';
 import type { ApiCaller } from '#agent/platform/contract/contract.ts';
 import { AUTHORITY_SECRET as name, LOCAL_SCOPE } from './https.ts';
 
-/** Returns its certificate as PEM. With `replace`, every device must install the new one. */
+/**
+ * Creates the local authority unless it exists, and returns its certificate as PEM. `replace` creates a new authority,
+ * which every client must then install.
+ */
 export async function ensureLocalAuthority(
   api: ApiCaller,
   callApproved: ApiCaller['call'],

@@ -4,10 +4,16 @@ import { isIPv4 } from 'node:net';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { PRIVATE_NETWORKS } from './https.ts';
 
-/** One unclaimed card at a time answers for it. While there is none, a mesh does. */
+/**
+ * The host name for setting up a new machine. One unclaimed machine at a time answers for it, and while there is none,
+ * a mesh does.
+ */
 export const SETUP_HOST = 'robonet.local';
 
-/** The page on one particular node. It is longer than a published name may be, so no app can get it. */
+/**
+ * Returns the host name of the web page on one particular node. It is longer than a published name may be, so no app
+ * can get it.
+ */
 export const directHostOf = (node: string): string => `page-${hash('sha256', node).slice(0, 48)}.local`;
 
 export const isPrivateAddress = (host: string): boolean => isIPv4(host) && inNetworks(PRIVATE_NETWORKS)(host);

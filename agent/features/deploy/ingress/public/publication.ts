@@ -5,21 +5,26 @@ import type { PublishSpec } from './publish-spec.ts';
 export interface Route {
   readonly http: number | undefined;
   readonly isTls?: boolean;
-  /** As Home Assistant does, until it is told to trust a proxy. */
+  /**
+   * True if the app refuses requests with `X-Forwarded-For`, as Home Assistant does until it is set to trust a proxy.
+   */
   readonly rejectsForwardedFor?: boolean;
-  /** Other nodes reach the port only through the proxy of its own. */
+  /** True if the port listens only on loopback, so that other nodes reach it only through its own node's proxy. */
   readonly isLoopbackOnly?: boolean;
-  /** A program in the host's network may let requests from 127.0.0.1 in without a login. */
+  /**
+   * True if the proxy must not connect from 127.0.0.1, because a program in the host's network may accept such requests
+   * without a login.
+   */
   readonly avoidsLoopback?: boolean;
 }
 
 export interface Backend extends Route {
-  /** It is pending because of an update, for which clients wait longer. */
+  /** True if the backend is pending because of an update, for which clients wait longer. */
   readonly isUpdating?: boolean;
   readonly node: string;
-  /** `pending` may soon be healthy. */
+  /** The backend's health. A `pending` backend may soon be healthy. */
   readonly state: 'healthy' | 'pending' | 'failing' | 'offline';
-  /** Why it is not healthy. */
+  /** Why the backend is not healthy. */
   readonly detail: string;
 }
 
@@ -30,7 +35,10 @@ export interface Port {
 
 export interface Publication {
   readonly name: string;
-  /** Null for a name that leads to a port of its backends' nodes. Only those nodes answer for it. */
+  /**
+   * The published service. Null for a name that leads to a port of its backends' nodes; only those nodes answer for
+   * such a name.
+   */
   readonly service: string | null;
   readonly hasHttp: boolean;
   readonly ports: readonly (Port & { readonly target: number })[];
@@ -42,11 +50,16 @@ export interface Publication {
   readonly forwardedFor?: boolean | undefined;
   /** NAME.DOMAIN, if the mesh has a domain. */
   readonly meshHost?: string | undefined;
-  /** The web page has no service and no backends: every proxy serves it in its own process. */
+  /** True for the web page, which has no service and no backends: every proxy serves it in its own process. */
   readonly isPage?: boolean;
-  /** The service is global, so this node's own programs and containers reach only the replica on this node. */
+  /**
+   * True if the service is global, so that this node's own programs and containers reach only the replica on this node.
+   */
   readonly staysOnNode?: boolean;
-  /** The same, but only for the clients in this node's own network namespace. This node has no replica. */
+  /**
+   * True if this node lacks a replica of a global service, so that clients in its own network namespace are refused
+   * rather than sent to another node.
+   */
   readonly refusesHostNetwork?: boolean;
 }
 
@@ -64,7 +77,7 @@ export const DNS_SUFFIX = '.internal';
 export const HTTP_PORT = 80;
 export const HTTPS_PORT = 443;
 
-/** The proxy shares these ports among all names. */
+/** Whether this is TCP port 80 or 443, which the proxy shares among all names. */
 export const isWebPort = ({ port, protocol }: Port): boolean =>
   protocol === 'tcp' && (port === HTTP_PORT || port === HTTPS_PORT);
 export const isServedBy = ({ service, isPage, backends }: Publication, proxy: string): boolean =>
@@ -97,7 +110,10 @@ export const holderOf = ({ name, service }: Publication): string =>
 /** The secret that holds a name's certificate and key. */
 export const certificateSecret = (name: string): string => `https-${name}`;
 
-/** `secured` are the hosts that a certificate of the whole mesh covers. They come first, and only with HTTPS. */
+/**
+ * Returns the links at which a name is reached. `secured` lists the hosts that a mesh-wide certificate covers; they
+ * come first, and only with HTTPS.
+ */
 export function linksOf(
   { name, hasHttp, ports, domains, address }: Publication,
   hasOwnCertificate: boolean,
@@ -116,7 +132,7 @@ export function linksOf(
   return [...(links.length > 0 ? links : [host]), ...(address === undefined ? [] : [address])];
 }
 
-/** What `other` already has of what `wanted` asks for. */
+/** Returns a host, address or port that `wanted` requests and `other` already has, if any. */
 export function overlapOf(wanted: Publication, other: Publication): string | undefined {
   const host = hostsOf(wanted).find((each) => hostsOf(other).includes(each));
   if (host !== undefined) return host;
@@ -125,7 +141,10 @@ export function overlapOf(wanted: Publication, other: Publication): string | und
   return port && `port ${String(port.port)}/${port.protocol}`;
 }
 
-/** Every node computes the same choice. One with a healthy replica comes first, because it also has the ports that are not forwarded. */
+/**
+ * Chooses the node that answers for a name; every node computes the same choice. A node with a healthy replica comes
+ * first, because it also has the ports that are not forwarded.
+ */
 export function chooseNode({ name, backends }: Publication, candidates: readonly Candidate[]): string | undefined {
   const keyOf = ({ node, isDraining }: Candidate): string => {
     const isHealthy = backends.some((backend) => backend.node === node && backend.state === 'healthy');

@@ -25,10 +25,13 @@ export const publishOptions: readonly OptionSpec[] = [
   { flags: '--forwarded-for <switch>', text: 'whether requests get X-Forwarded-For', choices: ['on', 'off'] },
 ];
 
-/** `Web.local` is `web`. */
+/** Returns a name in lowercase and without `.local`, so that `Web.local` becomes `web`. */
 export const bareName = (text: string): string => text.toLowerCase().replace(/\.local\.?$/, '');
 
-/** What is left out stays as in `base`. Forwarded ports alone do not turn HTTP on. */
+/**
+ * Returns the `publish` field from a command's options. What is left out stays as in `base`. Forwarded ports alone do
+ * not turn HTTP on.
+ */
 export function publishOf(base: PublishSpec | undefined, invocation: Invocation): PublishSpec | undefined {
   const name = invocation.text('name');
   const address = invocation.text('address');
