@@ -37,7 +37,7 @@ export interface Archive {
   readonly blobs: readonly Blob[];
 }
 
-/** Unpacks it into `folder`, under names of its own. */
+/** Unpacks an image archive into `folder`, under generated file names, and returns its images and blobs. */
 export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string): Promise<Archive> {
   const { files, links } = await unpack(tar, folder);
   const named = (path: string): Blob => {
@@ -71,13 +71,16 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
   return { images, blobs };
 }
 
-/** The annotation may be a bare tag, which is no name. */
+/** Returns the image name in an index entry's annotations. Returns undefined if there is none, or only a bare tag. */
 function nameOf({ annotations }: z.infer<typeof indexEntry>): string | undefined {
   const name = annotations['io.containerd.image.name'] ?? annotations['org.opencontainers.image.ref.name'] ?? '';
   return /[/:]/.test(name) ? name : undefined;
 }
 
-/** Docker saves an image's whole index, but only the platforms that it has pulled. The others are left out. */
+/**
+ * Reads the images of an OCI layout, leaving out platforms whose content is missing. Docker saves an image's whole
+ * index, but only the platforms that it has pulled.
+ */
 async function readLayout(
   entries: readonly z.infer<typeof indexEntry>[],
   files: ReadonlyMap<string, Blob>,

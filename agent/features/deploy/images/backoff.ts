@@ -4,7 +4,7 @@ import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { systemClock } from '#agent/platform/time/clock.ts';
 
 export interface Timer {
-  /** Monotonic. */
+  /** Returns the monotonic time in milliseconds. */
   now(): number;
   /** Rejects as soon as the signal is aborted. */
   sleep(ms: number, signal: AbortSignal): Promise<void>;
@@ -19,7 +19,7 @@ const SYSTEM_TIMER: Timer = {
 export class Backoff {
   readonly #signal: AbortSignal;
   readonly #timer: Timer;
-  /** Since the last progress. */
+  /** The number of retries since the download last made progress. */
   #retries = 0;
   #lastDataAt: number;
 
@@ -29,13 +29,16 @@ export class Backoff {
     this.#lastDataAt = timer.now();
   }
 
-  /** Data that an earlier attempt delivered is no progress, or a download that always breaks at one place would never end. */
+  /**
+   * Records that data has arrived. Data that an earlier attempt already delivered must not count as progress, or a
+   * download that always breaks at the same place would never end.
+   */
   received({ isProgress }: { readonly isProgress: boolean }): void {
     this.#lastDataAt = this.#timer.now();
     if (isProgress) this.#retries = 0;
   }
 
-  /** Returns false, without waiting, if there is to be no further attempt. */
+  /** Waits for the next attempt and returns true. Returns false at once if there is to be no further attempt. */
   async wait(retryAfterMs: number, wasReached: boolean): Promise<boolean> {
     const delayMs = Math.max(retryAfterMs, backoffMs(this.#retries, { firstMs: LIMITS.retryDelayMs }));
     const silenceMs = this.#timer.now() + delayMs - this.#lastDataAt;

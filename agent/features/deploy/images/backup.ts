@@ -11,7 +11,7 @@ const saved = z.object({
   isPushed: z.boolean(),
 });
 
-/** The digests of its manifests, configurations and layers. */
+/** Returns the digests of an image's manifests, configurations and layers. */
 async function partsOf(library: Library, digest: string, architectures: readonly string[]): Promise<string[]> {
   const objects = await library.objects();
   const documents: string[] = [];
@@ -62,7 +62,7 @@ const images: StateKind<z.infer<typeof saved>> = {
     }
     const contents = new Map(fits ? blobs.map(({ id }) => [id, read(id)]) : []);
     const needsRegistry = contents.size === 0 || (!isPushed && present.some((each) => !architectures.includes(each)));
-    // A setting or a secret that is restored first may be all that the registry lacks.
+    // The registry may become usable once a setting or a secret has been restored, so a failure now is only a note.
     const askRegistry = (): Promise<string> =>
       api.call('images.resolve', { image: pinned }).then(
         () => 'from its registry',

@@ -11,8 +11,9 @@ const UNSYNCED_BYTES_MAX = 4 * 1_024 * 1_024;
 export const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 /**
- * Keeps the disk's queue short, because every fsync of the agent and of the apps waits behind it. The file already has
- * the first `keptBytes`, which end with a piece.
+ * Writes a file and syncs it every few megabytes. This keeps the disk's queue short, because every fsync of the agent
+ * and the apps waits behind it. The first `keptBytes` are already in the file and are skipped; they must end at a
+ * boundary between pieces.
  */
 export async function writePaced(
   path: string,
@@ -37,7 +38,10 @@ export async function writePaced(
   }
 }
 
-/** Returns only if the whole file has the blob's digest. After a failure of `read`, the file stays for the next call. */
+/**
+ * Downloads the missing end of a blob into its file, and returns only if the whole file has the blob's digest. If
+ * `read` fails, the partial file is kept for the next call.
+ */
 export async function completeBlob(
   path: string,
   blob: Pick<Descriptor, 'digest' | 'size'>,

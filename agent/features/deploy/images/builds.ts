@@ -1,4 +1,7 @@
-/** Has one node of each architecture build an image, and joins the results. It names nothing, so a failure changes nothing. */
+/**
+ * Builds an image on one node of each architecture, and joins the results in an index. It sets no tag, so a failed
+ * build changes nothing.
+ */
 import { createReadStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,8 +24,9 @@ import { resolveTemplate } from './public/templates.ts';
 const isVerified = ({ access }: NodeView): boolean => access?.admission === 'verified';
 
 /**
- * By architecture of the app's nodes; undefined if no node can build it now. A builder decides what the app runs, so it
- * is verified, or may run the app anyway. The order is fixed, so that the next build finds the cache.
+ * Returns the node that builds for each architecture of the app's nodes, or undefined where no node can build now. A
+ * builder controls what the app runs, so it must be verified or be allowed to run the app anyway. The choice is
+ * deterministic, so that the next build finds the cache.
  */
 export function chooseBuilders(
   members: readonly NodeView[],
@@ -33,7 +37,7 @@ export function chooseBuilders(
   );
   const gibibytesOf = ({ capabilities }: NodeView): number => Math.round((capabilities?.memoryBytes ?? 0) / 2 ** 30);
   const architectureOf = ({ capabilities }: NodeView): string => capabilities?.arch ?? '';
-  // Agents that announce no devices are too old to build.
+  // Agents that announce no hardware devices are too old to build.
   const builders = able
     .filter((node) => (isVerified(node) || isHost(node)) && node.capabilities?.devices !== undefined)
     .filter((node) => eligibility(node, { on: [], needs: '' }).obstacles.length === 0)
@@ -50,7 +54,7 @@ export function chooseBuilders(
 export class Builds {
   readonly #platform: Platform;
   readonly #library: Library;
-  /** For the one file that holds a context. */
+  /** Allows one build at a time, because all builds use the same file for their context. */
   readonly #turn = new Semaphore(1);
 
   constructor(platform: Platform, library: Library) {

@@ -13,7 +13,10 @@ import { variantsOf } from './manifests.ts';
 import type { ImageRecord } from './records.ts';
 import { usesOf } from './uses.ts';
 
-/** A pushed image may exist nowhere else. */
+/**
+ * True if the image may be removed automatically. A pushed image that still has a tag is kept, because it may exist
+ * nowhere else.
+ */
 const isReplaceable = ({ value }: Entry<ImageRecord>): boolean => !value.isPushed || value.tags.length === 0;
 
 export class Collector {
@@ -47,7 +50,10 @@ export class Collector {
     return viewsOf(dryRun ? chosen : await this.#remove(by, chosen), []);
   }
 
-  /** Every node counts how long an image has been unused, and the leader acts. */
+  /**
+   * Runs one round of garbage collection. Every node tracks how long each image has been unused, but only the leader
+   * removes images.
+   */
   async round(): Promise<void> {
     const { state, members, authority } = this.#platform;
     if (this.#library.records.local.list('', { limit: 1 }).entries.length === 0) return;
@@ -77,7 +83,10 @@ export class Collector {
     return entries.filter(({ key }) => !uses.some(({ digest }) => digest === key));
   }
 
-  /** Purges only what a removed image names and no remaining one does. The store keeps purged data for its grace period. */
+  /**
+   * Removes the chosen images, and purges the blobs that no remaining image refers to. The file store keeps purged data
+   * for its grace period.
+   */
   async #remove(by: Principal, chosen: readonly Entry<ImageRecord>[]): Promise<readonly Entry<ImageRecord>[]> {
     if (chosen.length === 0) return [];
     const { records } = this.#library;

@@ -15,7 +15,10 @@ export type Bytes = AsyncIterable<Uint8Array>;
 const MAGIC = { gzip: '1f8b', zstd: '28b52ffd', xz: 'fd377a58', bzip2: '425a68' };
 export const MAGIC_BYTES = 4;
 const CHUNK_BYTES = 256 * 1024;
-/** What follows an entry by more than this is padding, which is slow to parse. */
+/**
+ * The most bytes after a tar entry that are parsed for the next header. Anything beyond is padding, which is slow to
+ * parse.
+ */
 const HEADER_BYTES_MAX = 1024 * 1024;
 const SPARSE_SIZE_KEYS = ['GNU.sparse.size', 'GNU.sparse.realsize'];
 
@@ -23,7 +26,10 @@ export function compressionOf(start: Buffer): string | undefined {
   return Object.entries(MAGIC).find(([, magic]) => start.toString('hex', 0, MAGIC_BYTES).startsWith(magic))?.[0];
 }
 
-/** `other` reads the formats that Node lacks. The OCI specification does not allow them for layers. */
+/**
+ * Yields the stream's content, decompressed if necessary. `other` handles the formats that Node.js lacks, which the OCI
+ * specification does not allow for layers.
+ */
 export async function* uncompressed(
   stream: Bytes,
   other?: (format: string, input: Bytes) => AsyncGenerator<Uint8Array, void>,
@@ -55,7 +61,10 @@ export async function* uncompressed(
   yield* pipeline(whole, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) as Bytes;
 }
 
-/** Node's decompressor may end after any frame, so another one continues with the bytes that it has left. */
+/**
+ * Decompresses a zstd stream. Node's decompressor may end after any frame, so a new decompressor continues with the
+ * unconsumed bytes.
+ */
 async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
   const next = async (): Promise<Uint8Array | undefined> => (await input.next()).value ?? undefined;
   const feed = async (decompressor: ZstdDecompress, first: Uint8Array): Promise<Uint8Array | undefined> => {
@@ -82,7 +91,10 @@ async function* decompressZstd(input: AsyncGenerator<Uint8Array, void>): AsyncGe
   }
 }
 
-/** Refuses layers that would fill a node's disk out of all proportion to their download. They share one allowance. */
+/**
+ * Throws if layers unpack to far more than their download size, which could fill a node's disk. All layers share one
+ * allowance above the permitted ratio.
+ */
 export async function checkExpansion(
   image: string,
   layers: readonly Descriptor[],
@@ -105,7 +117,10 @@ export async function checkExpansion(
   }
 }
 
-/** Podman writes the holes of a sparse file as zeros, so its whole size counts. */
+/**
+ * Returns the unpacked size of a tar stream, and stops reading once it exceeds `bytesMax`. A sparse file counts with
+ * its whole size, because Podman writes its holes as zeros.
+ */
 async function countUpTo(bytesMax: number, tar: Bytes): Promise<number> {
   let bytes = 0;
   let sparseBytes = 0;

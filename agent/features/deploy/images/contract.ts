@@ -9,7 +9,10 @@ import { parseMirrors } from './mirrors.ts';
 import { IMAGE_KEYS, imageRecord } from './records.ts';
 import { tagsFor } from './reference.ts';
 
-/** Why an approver should doubt that `digest` is what the name `image` suggests. `read` takes a full key. */
+/**
+ * Returns a reason for an approver to doubt that `digest` is the image that the name `image` suggests, or undefined if
+ * there is none. `read` looks up a full key in the key-value store.
+ */
 export function doubtAbout(image: string, digest: string, read: (key: string) => unknown): string | undefined {
   const record = imageRecord.safeParse(read(`images/${IMAGE_KEYS}${digest}`)).data;
   if (record === undefined) return 'the mesh does not have yet';
@@ -86,7 +89,10 @@ const imageUse = z.object({
 });
 export type ImageUse = z.infer<typeof imageUse>;
 
-/** A feature that refers to images by digest declares it as `FEATURE.images`. It must fail rather than answer from an old copy of the store. */
+/**
+ * The API method that lists the images a feature uses. Each feature that refers to images by digest declares it as
+ * `FEATURE.images`. It must fail rather than respond from a stale copy of the key-value store.
+ */
 export const imagesInUseMethod = {
   summary: 'The images and files that are needed now or for a rollback.',
   role: 'viewer',
@@ -260,13 +266,16 @@ export const contract = {
 export interface Images {
   /** Installs Podman, btrfs-progs and restic on this node. Call it only from an approved operation. */
   setUp(): Promise<string>;
-  /** Fetches the image into the mesh if it is not there. With `dryRun`, only asks the registry. */
+  /**
+   * Resolves an image name to its digest, and fetches the image into the mesh if it is missing. With `dryRun`, only
+   * queries the registry.
+   */
   pin(image: string, dryRun: boolean): Promise<ImagePin>;
-  /** Who gave this digest that name without an admin's key. */
+  /** Returns who pushed this digest under the name `image` without an admin's key, or undefined if nobody did. */
   pusherOf(image: string, digest: string): string | undefined;
-  /** Makes sure that this node's Podman has them. A long download reports its progress. */
+  /** Ensures that this node's Podman has the images with these digests. A long download reports its progress. */
   load(digests: readonly string[], onProgress?: (text: string) => void): Promise<readonly LoadedImage[]>;
-  /** The same, but it trusts an earlier load. */
+  /** Loads an image like `load`, but assumes that an image which was loaded earlier is still there. */
   preload(digest: string): Promise<void>;
   preloadFiles(digest: string): Promise<void>;
   files(digest: string): Promise<readonly BundledFile[]>;

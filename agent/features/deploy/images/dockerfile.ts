@@ -7,9 +7,9 @@ const RUN_FLAGS = /^[\s\u0085]*(?:ONBUILD\s+)?RUN((?:[\s\u0085]+--[^\s\u0085]*)+
 const ALLOWED_FLAG = /^--(?:mount=(?:[^"'\\]|"[^"\\]*")+|network=(?:default|none))$/;
 
 interface Instruction {
-  /** As one line. */
+  /** The instruction with its continuation lines joined into one line. */
   readonly text: string;
-  /** The lines of its here-documents. */
+  /** The lines of the instruction's here-documents. */
   readonly body: readonly string[];
 }
 
@@ -29,14 +29,20 @@ function instructionsOf(dockerfile: string, hasHeredocs = true): readonly Instru
   return [...instructions, { text, body: [] }];
 }
 
-/** The first option of a `RUN` that asks for more than a container's rights. Podman 4.3 knows no here-documents. */
+/**
+ * Returns the first `RUN` option that requests more than a container's rights, if any. The file is parsed both with and
+ * without here-documents, because Podman 4.3 does not support them.
+ */
 export function privilegedFlagOf(dockerfile: string): string | undefined {
   return [...instructionsOf(dockerfile), ...instructionsOf(dockerfile, false)]
     .flatMap(({ text }) => RUN_FLAGS.exec(text)?.[1]?.match(/[^\s\u0085]+/g) ?? [])
     .find((flag) => !ALLOWED_FLAG.test(flag));
 }
 
-/** `--link` lets BuildKit reuse a layer on another base. Debian's Podman refuses it, and copies the same files without it. */
+/**
+ * Returns the Dockerfile without the `--link` options of `COPY` and `ADD`. The option lets BuildKit reuse a layer on
+ * another base; Debian's Podman refuses it, and copies the same files without it.
+ */
 export function withoutLinkFlags(dockerfile: string): string {
   const strip = (flags: string): string => flags.replaceAll(/\s+--link(?:=\w+)?(?=\s|$)/g, '');
   return instructionsOf(dockerfile)
@@ -44,7 +50,7 @@ export function withoutLinkFlags(dockerfile: string): string {
     .join('\n');
 }
 
-/** The same Dockerfile with another name for each image in `FROM`, `COPY --from` and `RUN --mount`. */
+/** Returns the Dockerfile with `rename` applied to each image in `FROM`, `COPY --from` and `RUN --mount`. */
 export function mapImages(
   dockerfile: string,
   args: Readonly<Record<string, string>>,

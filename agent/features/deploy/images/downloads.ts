@@ -22,7 +22,10 @@ interface LayerStore {
 
 export class Downloads {
   readonly #platform: Platform;
-  /** By digest, settles when the pull that writes the layer's file is done with it. */
+  /**
+   * For each layer being downloaded, by digest, a promise that resolves when the pull has finished with the layer's
+   * file.
+   */
   readonly #writers = new Map<string, Promise<void>>();
 
   constructor(platform: Platform) {
@@ -56,7 +59,7 @@ export class Downloads {
     }
   }
 
-  /** Removes the files of pulls that nobody has repeated. */
+  /** Removes old partial downloads that no later pull has resumed. */
   async collect(): Promise<void> {
     const folder = this.#folder();
     for (const name of existsSync(folder) ? await readdir(folder) : []) {
@@ -79,7 +82,7 @@ export class Downloads {
     }
   }
 
-  /** Yields the size of each piece that arrives. */
+  /** Downloads and stores one layer, and yields the size of each chunk that arrives. */
   async *#fetchLayer(source: ImageSource, layer: Descriptor, store: LayerStore): AsyncGenerator<number> {
     const file = this.#fileOf(layer);
     const isResumed = sizeOf(file) > 0;
@@ -110,7 +113,7 @@ export class Downloads {
       for await (const chunk of written < layer.size ? source.layer(layer, written) : []) {
         await handle.appendFile(chunk);
         written += chunk.length;
-        // The store refuses it.
+        // The layer is too large, so `store.put` will refuse it.
         if (written > layer.size) return;
         yield chunk.length;
       }

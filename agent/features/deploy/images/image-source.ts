@@ -11,7 +11,7 @@ export class ImageSource {
   readonly #platform: Platform;
   readonly #signal: AbortSignal;
   readonly #registry: RegistryClient;
-  /** Those that have not failed during this pull. */
+  /** The mirrors that have not failed during this pull. */
   readonly #mirrors: { readonly name: string; readonly client: RegistryClient }[];
 
   constructor(platform: Platform, reference: Reference, signal: AbortSignal) {
@@ -65,7 +65,7 @@ export class ImageSource {
     this.#platform.log('warning', `a pull continues without the mirror ${mirror.name}: ${messageOf(error)}`);
   }
 
-  /** Each server gets only its own credentials. */
+  /** Creates the client for a registry or mirror. Each server receives only its own credentials. */
   #clientFor(reference: Reference, isPlain: boolean): RegistryClient {
     const platform = this.#platform;
     const credentials = async (): Promise<string | undefined> => {

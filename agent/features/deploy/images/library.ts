@@ -1,4 +1,7 @@
-/** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
+/**
+ * The mesh's container images: their content is in the file store, by digest, and each has a record in the key-value
+ * store.
+ */
 import type { Touch } from '#agent/platform/contract/effects.ts';
 import type { Principal } from '#agent/platform/contract/principal.ts';
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
@@ -40,17 +43,23 @@ interface Freshness {
   readonly replace?: boolean;
 }
 
-/** A pushed image may be in no registry, or be another image there. */
+/**
+ * True if the stored image can be used without querying the registry. `refresh` skips a pushed image, because the
+ * registry may lack it or have a different image under that name.
+ */
 const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean =>
   !replace && (!refresh || isPushed);
 
-/** In its methods, `nonAdmin` names a caller who does not act as an admin. */
+/**
+ * Finds, pulls, stores and tags the mesh's container images. In its methods, `nonAdmin` is the caller's name if the
+ * caller does not act as an admin.
+ */
 export class Library {
-  /** By digest. */
+  /** The record of each image, by digest. */
   readonly records: FeatureStore<ImageRecord>;
   readonly downloads: Downloads;
   readonly #platform: Platform;
-  /** Who asked for the changes. Undefined for the agent's own work. */
+  /** The principal who requested the changes. Undefined for the agent's own work. */
   readonly #by: Principal | undefined;
 
   constructor(platform: Platform, downloads = new Downloads(platform), by?: Principal) {
@@ -60,7 +69,7 @@ export class Library {
     this.records = platform.store.at(IMAGE_KEYS, imageRecord);
   }
 
-  /** `sentinel undo` can revert the tags that the returned library sets. */
+  /** Returns a library that writes as `principal`, so that `sentinel undo` can revert the tags that it sets. */
   as(principal: Principal): Library {
     return new Library(this.#platform, this.downloads, principal);
   }
@@ -69,7 +78,10 @@ export class Library {
     return (await this.#platform.use('objects')).open();
   }
 
-  /** A pushed image may be named without the `localhost/` that Podman gave it. */
+  /**
+   * Returns the record of the image with this tag or digest, if any. A pushed image may be named without the
+   * `localhost/` that Podman gave it.
+   */
   find(image: string): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
     const { target } = parseReference(image);
     const [name, localName] = tagsFor(image);
@@ -87,7 +99,10 @@ export class Library {
     return target === digest ? undefined : (pushers[name] ?? pushers[localName]);
   }
 
-  /** Setting the tag needs an admin if a protected service would take its next image from it, and no member has set it. */
+  /**
+   * Returns the rights needed to set this tag. An admin is needed if a protected service takes its next image from the
+   * tag, unless a non-admin has already set it.
+   */
   async touchesOfTag(image: string): Promise<readonly Touch[]> {
     const use = await this.protectedUse([parseReference(image).name]);
     if (use === undefined) return [];
@@ -111,7 +126,10 @@ export class Library {
       .find(({ image }) => this.pusherOf(image, this.find(image)?.key ?? '') === undefined);
   }
 
-  /** Whether the caller, and not a registry, would decide what an existing name stands for. Any task can listen on loopback. */
+  /**
+   * True if this pull must be authorized like a push, because the caller and not a registry would decide what an
+   * existing name refers to. This includes registries on loopback, where any task can listen.
+   */
   #isLikePush(reference: Reference, digest: string): boolean {
     const hidden = tagsHiddenBy(reference.name);
     const { entries } = this.records.local.list('');
@@ -153,7 +171,7 @@ export class Library {
   ): AsyncGenerator<PullProgress, void, void> {
     const known = this.find(image);
     if (known !== undefined && isEnough(known.value, freshness) && !(await this.#lacksContent(known))) {
-      // A task can use a stored image without a quorum.
+      // The use is recorded in the background, so that a task can use a stored image without a quorum.
       if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
         this.#platform.health.loop('noting the use of an image').runUntilDone(async () => {
           const current = this.find(image);
@@ -201,7 +219,8 @@ export class Library {
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
     if (missing !== undefined)
       throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
-    // No registry is asked about a pushed image, so a second tag could end the updates of a protected service.
+    // A pushed image is never checked against a registry, so marking it as pushed could stop the updates of a protected
+    // service.
     const { tags = [] } = this.records.local.get(digest)?.value ?? {};
     const staysAsItIs = pusher !== undefined && (await this.protectedUse(tags)) !== undefined;
     return this.#name(reference, digest, variants, isPushed && !staysAsItIs, pusher);
@@ -211,7 +230,7 @@ export class Library {
     await (await this.objects()).put(objectOf(digest), verified(content, digest, bytesMax));
   }
 
-  /** Returns its digest. */
+  /** Stores a document unless it is already stored, and returns its digest. */
   async putDocument(bytes: Uint8Array): Promise<string> {
     const digest = digestOf(bytes);
     const objects = await this.objects();
@@ -228,7 +247,10 @@ export class Library {
     return digest;
   }
 
-  /** Any member that can write objects could have changed it, so it is verified. */
+  /**
+   * Returns a blob's content, verified against its digest, because any node that can write to the file store could have
+   * changed it.
+   */
   content(objects: ObjectStore, digest: string, bytesMax: number): AsyncIterable<Uint8Array> {
     return verified(this.unverified(objects, digest, 0), digest, bytesMax);
   }
@@ -245,7 +267,10 @@ export class Library {
     return readAll(this.content(objects, digest, bytesMax), bytesMax);
   }
 
-  /** Of an image that its registry can provide again. False while the store cannot tell. */
+  /**
+   * True if a pulled image's manifest is missing from the file store, so that it must be pulled again. False for pushed
+   * images, and while the file store is unavailable.
+   */
   async #lacksContent({ key, value }: { readonly key: string; readonly value: ImageRecord }): Promise<boolean> {
     if (value.isPushed) return false;
     return this.objects().then(
@@ -254,7 +279,10 @@ export class Library {
     );
   }
 
-  /** For the nodes that run containers; before there are any, for all. */
+  /**
+   * Returns the image's variants for the architectures of the nodes that run containers, or of all nodes if none does
+   * yet. Throws if there is no such variant.
+   */
   async #variantsFor(image: string, digest: string, read: ReadDocument): Promise<readonly Variant[]> {
     const machines = this.#platform.members
       .list()
@@ -299,7 +327,10 @@ export class Library {
     return pin;
   }
 
-  /** Of the image that has this name so far. Empty if that is lost. */
+  /**
+   * Returns the layer digests of the image that currently has this name. The set is empty if there is no such image or
+   * its content is lost.
+   */
   async #layersNamed(objects: ObjectStore, name: string): Promise<Set<string>> {
     const known = this.find(name);
     const read: ReadDocument = (digest) => this.document(objects, digest);
@@ -307,7 +338,7 @@ export class Library {
     return new Set(layersOf(found?.variants ?? []).map(({ digest }) => digest));
   }
 
-  /** Moves the tags from other images in the same transaction. */
+  /** Writes the image's record, and removes its tags from other images in the same transaction. */
   async #register(digest: string, given: Omit<ImageRecord, 'usedAt'>, by?: Principal): Promise<void> {
     const writer = by === undefined ? this.records : this.records.as(by);
     for (;;) {

@@ -1,23 +1,29 @@
-/** Tells those who wait for an image how far its download is. A deployment waits as long as that text changes. */
+/**
+ * Reports the download progress of an image to the callers that wait for it. A deployment keeps waiting as long as the
+ * progress text changes.
+ */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
 type Listener = (text: string) => void;
 
-/** In a larger unit, a slow download would seem to stand still. */
+/** Formats bytes as MiB. In a larger unit, a slow download would seem to stand still. */
 const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 
 export class LoadProgress {
   readonly #watches = new Set<{ readonly digests: readonly string[]; readonly listener: Listener }>();
 
-  /** Returns the function that ends the watch. */
+  /** Sends the progress of these images to `listener`, and returns a function that unsubscribes. */
   watch(digests: readonly string[], listener: Listener): () => void {
     const watch = { digests, listener };
     this.#watches.add(watch);
     return () => void this.#watches.delete(watch);
   }
 
-  /** Returns the function that takes the bytes so far. A short download reports nothing. */
+  /**
+   * Starts tracking a download, and returns a function to call with the number of bytes received so far. A short
+   * download reports nothing.
+   */
   begin(digest: string, name: string, totalBytes: number): (bytes: number) => void {
     let reportedAt = systemClock.mono();
     return (bytes) => {

@@ -34,7 +34,7 @@ export class LocalBuilder {
   readonly #library: Library;
   readonly #local: LocalImages;
   readonly #turn = new Semaphore(1);
-  /** An empty folder that is as old as the cache. */
+  /** The path of an empty folder whose modification time records when the build cache was created. */
   readonly #cacheMark: string;
 
   constructor(platform: Platform, library: Library, local: LocalImages) {
@@ -49,7 +49,7 @@ export class LocalBuilder {
     const { principal } = context;
     const { readable, writable } = new TransformStream<BuildProgress, BuildProgress>();
     const writer = writable.getWriter();
-    // A reader that has left also aborts the signal.
+    // Write errors can be ignored, because a reader that disconnects also aborts the signal.
     const onOutput = (text: string): Promise<void> => writer.write({ text }).catch(() => undefined);
     const built = workloads.track(
       { kind: 'task', name: 'build', principal },
@@ -65,7 +65,7 @@ export class LocalBuilder {
     }
   }
 
-  /** Deletes the cache if it is old, or the disk is filling. */
+  /** Deletes the build cache if it is old or the disk is nearly full. */
   collect(): Promise<void> {
     return this.#turn.run(() => this.#trimCache());
   }
@@ -116,7 +116,11 @@ export class LocalBuilder {
     }
   }
 
-  /** Podman writes every layer uncompressed, so an unchanged one keeps its digest. The mesh has those of the bases. */
+  /**
+   * Stores a built image's missing layers, configuration and manifest, and returns the manifest's digest. Podman writes
+   * every layer uncompressed, so an unchanged layer keeps its digest. The base images' layers are already in the mesh,
+   * and are reused.
+   */
   async #store(folder: string, bases: readonly Variant[], onOutput: BuildOrder['onOutput']): Promise<string> {
     const bytes = await readFile(join(folder, 'manifest.json'));
     const { config, layers: written } = parseDocument(manifest, bytes, 'the result');

@@ -1,4 +1,4 @@
-/** Loads the mesh's images into this node's Podman. What is loaded starts without the object store. */
+/** Loads the mesh's images into this node's Podman. A loaded image can start without the file store. */
 import { existsSync, statSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ import {
   verified,
 } from './manifests.ts';
 
-/** Begins the name of the folder in which an image is assembled. */
+/** The prefix of the name of the folder in which an image is assembled. */
 const LAYOUT_PREFIX = 'loading-';
 const check = z.object({
   command: z.array(z.string()),
@@ -62,7 +62,7 @@ export class LocalImages {
     );
   }
 
-  /** Somebody may have removed an image from Podman, so it asks. */
+  /** Ensures that Podman has these images. It first lists Podman's images, because somebody may have removed one. */
   async load(digests: readonly string[], onProgress?: (text: string) => void): Promise<readonly LoadedImage[]> {
     const present = await this.#platform.workloads.containers.images();
     for (const digest of digests) if (!present.includes(digest)) this.#loaded.delete(digest);
@@ -76,7 +76,10 @@ export class LocalImages {
     return images;
   }
 
-  /** An attempt may write the whole image, so the delay after a failure doubles. */
+  /**
+   * Loads an image in advance. After a failure, it rethrows that error for a delay that doubles each time, because an
+   * attempt may write the whole image.
+   */
   async preload(digest: string): Promise<void> {
     const now = (): number => this.#platform.clock.now().mono;
     const failed = this.#loaded.has(digest) ? undefined : this.#failures.get(digest);
@@ -117,7 +120,7 @@ export class LocalImages {
     return parseDocument(bundle, bytes, 'the list of files');
   }
 
-  /** Drops the copies of what the mesh has removed. Needs a quorum. */
+  /** Removes this node's copies of the images and file bundles that the mesh has removed. Needs a quorum. */
   async collect(): Promise<void> {
     const bundles = existsSync(this.#bundles()) ? await readdir(this.#bundles()) : [];
     const foreign = await this.#ofOtherApps();
@@ -134,7 +137,7 @@ export class LocalImages {
     }
   }
 
-  /** Removes the downloads that nobody has resumed. */
+  /** Removes old partial downloads that no later load has resumed. */
   async collectUnfinished(): Promise<void> {
     const folder = this.#layouts();
     const names = existsSync(folder) ? await readdir(folder) : [];
@@ -159,7 +162,10 @@ export class LocalImages {
     return readAll(verified(readBlob(this.#platform, this.#library, { image, digest }), digest, bytesMax), bytesMax);
   }
 
-  /** What a remote device has of the apps that it ran or stood by for before it was marked. */
+  /**
+   * On a remote device, returns the digests that only other nodes' apps use. It may still have them from running those
+   * apps, or being their standby, before it was marked as remote.
+   */
   async #ofOtherApps(): Promise<readonly string[]> {
     const self = this.#platform.members.self();
     const apps = isRemote(self) && self.capabilities !== null ? await appsFor(this.#platform, self) : [];
@@ -171,7 +177,10 @@ export class LocalImages {
     return this.#library.records.local.get(digest)?.value.name ?? digest;
   }
 
-  /** Fetches only the layers that no loaded image has, or all if Podman does not find one of those. */
+  /**
+   * Loads an image into Podman, fetching only the layers that no loaded image has. If Podman cannot find a shared
+   * layer, fetches all layers.
+   */
   async #load(digest: string): Promise<LoadedImage> {
     const variant = await this.variantOf(digest);
     const present = new Set(this.#loaded.values().flatMap(({ layers = [] }) => layers));
@@ -226,7 +235,7 @@ export class LocalImages {
       await workloads.containers.load(layout, digest);
     } catch (error) {
       const isFull = /no space left/i.test(messageOf(error));
-      // Otherwise the next attempt reuses what has arrived.
+      // After other errors the folder stays, so that the next attempt reuses the downloaded data.
       if (isFull) await rm(layout, { recursive: true, force: true });
       throw isFull ? full('no space is left') : error;
     }

@@ -61,7 +61,10 @@ export function parseDocument<Document>(schema: z.ZodType<Document>, bytes: Uint
   }
 }
 
-/** Throws before its end unless the content has the digest. */
+/**
+ * Passes `content` through, and throws instead of ending if it does not match `digest`. Also throws once it exceeds
+ * `bytesMax`.
+ */
 export async function* verified(
   content: AsyncIterable<Uint8Array>,
   digest: string,
@@ -94,7 +97,7 @@ export async function readAll(
   return Buffer.concat(chunks);
 }
 
-/** In the words of `--needs arch=`. */
+/** Returns the name of a platform's architecture as `--needs arch=` spells it. */
 function architectureOf({ os, architecture }: z.infer<typeof platform>): string {
   const name = architecture === 'amd64' ? 'x64' : architecture;
   return os === 'linux' ? name : `${os}/${name}`;
@@ -104,18 +107,20 @@ function architectureOf({ os, architecture }: z.infer<typeof platform>): string 
 export interface Variant extends z.infer<typeof manifest> {
   readonly architecture: string;
   readonly digest: string;
-  /** As the image states it. */
+  /** The creation time in the image's configuration, in milliseconds since the epoch, or null if it has none. */
   readonly createdAt: number | null;
-  /** The digests of its layers without compression. */
+  /** The digests of the uncompressed layers. */
   readonly diffIds: readonly string[];
   readonly onBuild: readonly string[];
   readonly settings: Omit<LoadedImage, 'digest'>;
 }
 
-/** Returns verified content. */
+/** Reads a manifest or blob, and returns its content after verifying it against the digest. */
 export type ReadDocument = (digest: string, kind: 'manifests' | 'blobs') => Promise<Uint8Array>;
 
-/** The variants for the wanted architectures, and the names of all that the image has. */
+/**
+ * Returns an image's variants for the wanted architectures, and the names of all architectures that the image offers.
+ */
 export async function variantsOf(
   digest: string,
   wanted: readonly string[],
@@ -146,7 +151,7 @@ export async function variantsOf(
     (a.platform?.variant ?? '').localeCompare(b.platform?.variant ?? ''),
   )) {
     const architecture = entry.platform && architectureOf(entry.platform);
-    // Signatures and other attestations have the system "unknown".
+    // Signatures and other attestations have the operating system "unknown".
     if (entry.platform?.os === 'unknown') continue;
     if (architecture !== undefined) offered.add(architecture);
     if (architecture !== undefined && (!wanted.includes(architecture) || variants.has(architecture))) continue;
@@ -178,7 +183,10 @@ function settingsOf(config: z.infer<typeof configuration>['config']): Variant['s
   };
 }
 
-/** An OCI manifest without annotations, which Podman would pass to the runtime, and without other addresses for the layers. */
+/**
+ * Returns an OCI manifest without annotations, which Podman would pass to the runtime, and without alternative URLs for
+ * the layers.
+ */
 export function plainManifest({ config, layers }: z.infer<typeof manifest>): Buffer {
   const plain = ({ digest, size }: Descriptor, type: string): Descriptor => ({
     mediaType: `${OCI}.${type}`,

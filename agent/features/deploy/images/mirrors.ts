@@ -5,15 +5,15 @@ const HOST = String.raw`(?:[a-z\d][a-z\d.-]*|\[[\da-f:]+\])(?::\d{1,5})?`;
 const ENTRY = new RegExp(String.raw`^(?:(${HOST})=)?(?:(https?)://)?(${HOST})((?:/[a-z\d][\w.-]*)*)/?$`);
 
 export interface Mirror {
-  /** The registry that it stands in for. */
+  /** The registry that this mirror replaces. */
   readonly upstream: string;
   readonly registry: string;
-  /** Goes before each repository, as a Harbor project does. Empty, or ends with a slash. */
+  /** The path to put before each repository name, such as a Harbor project. Empty, or ends with a slash. */
   readonly prefix: string;
   readonly isPlain: boolean;
 }
 
-/** Undefined if an entry is not `[REGISTRY=][http://]HOST[:PORT][/PREFIX]`. */
+/** Parses a list of mirrors. Returns undefined if an entry is not `[REGISTRY=][http://]HOST[:PORT][/PREFIX]`. */
 export function parseMirrors(text: string): readonly Mirror[] | undefined {
   const mirrors: Mirror[] = [];
   for (const entry of text.toLowerCase().match(/[^\s,]+/g) ?? []) {

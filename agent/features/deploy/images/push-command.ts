@@ -66,7 +66,7 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
   }
 }
 
-/** Has Docker or Podman write the archive. */
+/** Saves an image as an archive in `folder` with Docker or Podman, and returns the archive's path. */
 function saved(image: string, folder: string): string {
   const file = join(folder, 'saved.tar');
   const reasons = [`there is no file ${image}`];
@@ -96,7 +96,7 @@ async function* decompressWith(program: string, input: Bytes): AsyncGenerator<Ui
     });
   });
   const closed = once(child, 'close');
-  // Input that breaks off makes the program fail.
+  // Errors can be ignored here, because truncated input makes the program fail.
   pipeline(input, child.stdin, () => undefined);
   try {
     yield* child.stdout as Bytes;

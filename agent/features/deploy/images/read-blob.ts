@@ -1,4 +1,4 @@
-/** Reads a part of an image from the mesh, across failures of the link. */
+/** Reads a blob of an image from the mesh, resuming after connection failures. */
 import { resuming } from '#agent/platform/calls/resume.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isRemote } from '#agent/platform/peers/remote.ts';
@@ -8,7 +8,10 @@ import type { Library } from './library.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import { type Blob, fetchOwnBlob } from './remote-blobs.ts';
 
-/** The caller verifies the content. A remote device waits for its link however long, because no other node can run its app. */
+/**
+ * Returns a blob's content from `offset`; the caller must verify it. A remote device retries without a time limit,
+ * because no other node can run its app.
+ */
 export function readBlob(platform: Platform, library: Library, blob: Blob, offset = 0): AsyncIterable<Uint8Array> {
   const { members, signal } = platform;
   if (isRemote(members.self()))

@@ -1,19 +1,19 @@
-/** The record of an image in the replicated store. Pure. */
+/** The record of an image in the key-value store. Pure. */
 import * as z from 'zod';
 
-/** Followed by the digest. */
+/** The key prefix of image records. The image's digest follows it. */
 export const IMAGE_KEYS = 'trusted/images/';
 
 export const imageRecord = z.object({
-  /** Empty for a bundle of files. */
+  /** The image's full name. Empty for a bundle of files. */
   name: z.string(),
   tags: z.array(z.string()),
   architectures: z.array(z.string()),
   bytes: z.number(),
   isPushed: z.boolean(),
-  /** By tag, who pushed it without an admin's key. */
+  /** For each tag that was pushed without an admin's key, who pushed it. */
   pushers: z.record(z.string(), z.string()).optional(),
-  /** Accurate to a day. */
+  /** When the image was last used, in milliseconds since the epoch, accurate to a day. */
   usedAt: z.number(),
 });
 export type ImageRecord = z.infer<typeof imageRecord>;

@@ -12,7 +12,7 @@ export interface Reference {
   readonly repository: string;
   /** The digest if there is one, else the tag. */
   readonly target: string;
-  /** Such as `docker.io/library/nginx:latest`. */
+  /** The full name, such as `docker.io/library/nginx:latest`. */
   readonly name: string;
 }
 
@@ -36,17 +36,20 @@ export function parseReference(text: string): Reference {
   };
 }
 
-/** The secret that holds `USER:PASSWORD` for a registry. */
+/** Returns the name of the secret that holds `USER:PASSWORD` for a registry. */
 export function secretOf({ registry }: Reference): string {
   return `registry.${registry.replace(/[^\w.-]/g, '-')}`.slice(0, 63);
 }
 
-/** The tags that a name can stand for, in the order of preference. Podman puts `localhost/` before what it builds. */
+/**
+ * Returns the full tags that an image name can refer to, the preferred tag first. Podman puts `localhost/` before the
+ * images that it builds.
+ */
 export function tagsFor(image: string): readonly [exact: string, local: string] {
   return [parseReference(image).name, `localhost/${image}${/:[^/]*$/.test(image) ? '' : ':latest'}`];
 }
 
-/** The tag, and those to which `tagsFor` prefers it. */
+/** Returns `tag` and the `localhost/` tags that it hides, because `tagsFor` prefers `tag` to them. */
 export function tagsHiddenBy(tag: string): readonly string[] {
   const spellings = [tag, tag.replace(/^docker\.io\//, ''), tag.replace(/^docker\.io\/library\//, '')];
   return [tag, ...spellings.map((each) => `localhost/${each}`)];

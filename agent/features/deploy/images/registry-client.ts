@@ -25,14 +25,14 @@ const tokenResponse = z.object({ token: z.string().optional(), access_token: z.s
 interface Options {
   /** Registries that are reached without TLS, besides those on loopback. */
   readonly insecure: readonly string[];
-  /** `USER:PASSWORD`, if there is a secret. */
+  /** Returns `USER:PASSWORD` for the registry, or undefined if there is no such secret. */
   credentials(): Promise<string | undefined>;
   readonly signal: AbortSignal;
   readonly httpsProxy?: string | undefined;
   readonly timer?: Timer;
 }
 
-/** A failure that a later attempt may not have. */
+/** A failure that may not recur, so the request can be retried. */
 class TransientError extends Error {
   readonly statusCode: number | undefined;
   readonly retryAfterMs: number;
@@ -48,9 +48,12 @@ export class RegistryClient {
   readonly #reference: Reference;
   readonly #options: Options;
   readonly #origin: string;
-  /** Fetching a manifest counts against Docker Hub's rate limit. */
+  /**
+   * The documents fetched so far, by digest. They are cached because fetching a manifest counts against Docker Hub's
+   * rate limit.
+   */
   readonly #documents = new Map<string, Buffer>();
-  /** By the origin that asked for it. */
+  /** The Authorization header to send, by the origin that demanded it. */
   readonly #authorizations = new Map<string, string | undefined>();
   /** Whether the registry has responded to any request. */
   #wasReached = false;
@@ -63,7 +66,10 @@ export class RegistryClient {
     this.#origin = new URL(`${scheme}://${registry === DOCKER_HUB ? 'registry-1.docker.io' : registry}`).origin;
   }
 
-  /** The digest that the tag stands for now. Whether that is still `known` is asked with HEAD, which Docker Hub's rate limit does not count. */
+  /**
+   * Returns the digest that the tag refers to now. If `known` is given, first checks it with a HEAD request, which
+   * Docker Hub's rate limit does not count.
+   */
   async resolve(known?: string): Promise<string> {
     const { target } = this.#reference;
     if (target.startsWith('sha256:')) return target;
@@ -83,7 +89,10 @@ export class RegistryClient {
     return bytes;
   }
 
-  /** Yields each byte from `start` once, and resumes with `Range` if the connection breaks. The caller verifies the whole. */
+  /**
+   * Yields a layer's bytes from `start`, each once, and resumes with `Range` if the connection breaks. The caller must
+   * verify the whole layer.
+   */
   async *layer({ digest, size }: Descriptor, start = 0): AsyncGenerator<Uint8Array> {
     const backoff = new Backoff(this.#options.signal, this.#options.timer);
     let delivered = start;
@@ -119,7 +128,7 @@ export class RegistryClient {
     }
   }
 
-  /** Each attempt starts from the first byte, because a tag may have moved. */
+  /** Fetches a document, with retries. Each attempt starts from the first byte, because a tag may have moved. */
   async #readDocument(path: string, digest?: string): Promise<Buffer> {
     const backoff = new Backoff(this.#options.signal, this.#options.timer);
     for (;;) {
@@ -170,13 +179,16 @@ export class RegistryClient {
     const url = new URL(`/v2/${this.#reference.repository}/${path}`, this.#origin);
     const { response, origin } = await this.#follow(url, this.#authorizations, method, from);
     if (response.statusCode !== 401) return response;
-    // Also when a token has expired.
+    // Status 401 also occurs when a token has expired.
     const challenge = response.destroy().headers['www-authenticate'] ?? '';
     this.#authorizations.set(origin, await this.#authenticate(challenge, origin === this.#origin));
     return (await this.#follow(url, this.#authorizations, method, from)).response;
   }
 
-  /** A server to which the registry redirects must not choose where credentials go, so its token is anonymous. */
+  /**
+   * Returns the Authorization header for a challenge. A server to which the registry redirects gets an anonymous token,
+   * because it must not choose where the credentials are sent.
+   */
   async #authenticate(challenge: string, isRegistry: boolean): Promise<string | undefined> {
     const credentials = isRegistry ? await this.#options.credentials() : undefined;
     const basic = credentials === undefined ? undefined : `Basic ${Buffer.from(credentials.trim()).toString('base64')}`;
@@ -189,7 +201,7 @@ export class RegistryClient {
     );
     const realm = new URL(parameters.get('realm') ?? '');
     if (parameters.has('service')) realm.searchParams.set('service', parameters.get('service') ?? '');
-    // The repository may have another name there.
+    // The repository may have another name on the redirect's target.
     const scope = isRegistry ? undefined : parameters.get('scope');
     realm.searchParams.set('scope', scope ?? `repository:${this.#reference.repository}:pull`);
     const { response } = await this.#follow(realm, new Map([[realm.origin, basic]]));
@@ -201,7 +213,7 @@ export class RegistryClient {
     return `Bearer ${token ?? other ?? ''}`;
   }
 
-  /** Each origin gets only its own authorization. */
+  /** Sends a request and follows its redirects. Each origin receives only its own authorization. */
   async #follow(
     first: URL,
     authorizations: ReadonlyMap<string, string | undefined>,
@@ -259,7 +271,7 @@ function continuesAt({ statusCode, headers }: IncomingMessage, from: number, siz
   return statusCode === 206 && Number(first) === from && (total === '*' || Number(total) === size);
 }
 
-/** A broken connection then looks like the end of the body. */
+/** True if the body ends when the connection closes, so that a broken connection looks like a complete body. */
 function endsWithConnection({ headers }: IncomingMessage): boolean {
   return headers['content-length'] === undefined && headers['transfer-encoding'] === undefined;
 }

@@ -1,4 +1,7 @@
-/** A remote device has no key of the object store, so a member reads the images and files of its apps for it. */
+/**
+ * Transfers the images and files of a remote device's apps to it. It has no key for the file store, so another node
+ * reads them on its behalf.
+ */
 import { ownAppsOf } from '#agent/platform/definitions/node-apps.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -9,12 +12,12 @@ import { variantsOf } from './manifests.ts';
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 
 export interface Blob {
-  /** The digest of the image or bundle that it is part of. */
+  /** The digest of the image or file bundle that the blob belongs to. */
   readonly image: string;
   readonly digest: string;
 }
 
-/** The members that a device asks, before it gives up. */
+/** The most nodes that a remote device tries before it gives up. */
 const SOURCES_MAX = 3;
 
 export async function* sendOwnBlob(
@@ -48,7 +51,7 @@ function distanceOf({ link, via }: NodeView): number {
   return via === undefined ? 0 : 1;
 }
 
-/** The caller verifies the content. */
+/** Fetches a blob of this remote device's apps from another node, nearest first. The caller must verify the content. */
 export async function* fetchOwnBlob(
   { members, streams, signal }: Platform,
   blob: Blob,

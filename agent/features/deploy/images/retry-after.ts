@@ -2,7 +2,10 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { SECOND } from '#core/time/time.ts';
 
-/** A date is compared with the response's `Date`, if it has one, because this node's clock may be wrong. */
+/**
+ * Returns the delay in the `Retry-After` header in milliseconds, or undefined if it is missing or invalid. A date is
+ * compared with the response's `Date`, if present, because this node's clock may be wrong.
+ */
 export function retryAfterMsOf(headers: IncomingHttpHeaders, wall: number): number | undefined {
   const text = headers['retry-after'] ?? '';
   if (/^\d{1,12}$/.test(text)) return Number(text) * SECOND;

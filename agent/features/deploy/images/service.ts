@@ -44,7 +44,10 @@ export function start(platform: Platform): Service<'images'> {
     await local.collectUnfinished();
   });
   platform.loop('trimming the build cache', { every: LIMITS.collectMs, ...LONG_ROUNDS }, () => builder.collect());
-  /** The role `user` may pull, and is no admin on the only voter either. */
+  /**
+   * Returns the principal's name unless it acts as an admin. The role `user`, which may pull, never counts as an admin,
+   * even on the only voter.
+   */
   const nonAdminOf = (principal: Principal): string | undefined =>
     principal.role !== 'user' && authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal);
   return {

@@ -1,4 +1,6 @@
-/** What the mesh's tags stand for in their registries, for callers that ask often and cannot wait. */
+/**
+ * Caches which digest each of the mesh's tags refers to in its registry, for callers that query often and cannot wait.
+ */
 import { IMAGE_LIMITS as LIMITS } from './public/limits.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -7,17 +9,17 @@ import type { Library } from './library.ts';
 import { parseReference } from './reference.ts';
 
 interface Cached {
-  /** The mesh's digest for the tag when the check began. A pull changes it, and so outdates the result. */
+  /** The mesh's digest for the tag when the check began. A pull changes that digest, which invalidates the result. */
   readonly stored: string;
   result: TagCheck;
-  /** Monotonic; infinite while the check runs. */
+  /** The monotonic time at which the result expires; infinite while the check runs. */
   expiresAt: number;
 }
 
 export class TagChecks {
   readonly #platform: Platform;
   readonly #library: Library;
-  /** By the tag's full name. */
+  /** The cached checks, by the tag's full name. */
   readonly #cache = new Map<string, Cached>();
 
   constructor(platform: Platform, library: Library) {
@@ -25,7 +27,10 @@ export class TagChecks {
     this.#library = library;
   }
 
-  /** A viewer may call this, so it asks only about tags that the mesh has pulled. */
+  /**
+   * Returns the cached check of an image's tag, and starts a new check in the background if needed. A viewer may call
+   * this, so registries are queried only for tags that the mesh has pulled.
+   */
   check(image: string): TagCheck {
     const known = this.#library.find(image);
     if (known === undefined) return { state: 'failed', cause: `the mesh does not have ${image}` };

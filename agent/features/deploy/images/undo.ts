@@ -1,4 +1,4 @@
-/** How `sentinel undo` returns an image's record, with its tags and its layers. */
+/** Restores an image's earlier record, with its tags and layers, for `sentinel undo`. */
 import { restorePurged } from '#agent/features/storage/objects/public/restore-purged.ts';
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';

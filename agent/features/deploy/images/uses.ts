@@ -1,4 +1,4 @@
-/** Asks the features which images they need. */
+/** Collects from all features the images that they need. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { ImageUse } from './contract.ts';
 

@@ -1,4 +1,4 @@
-/** Sentences about container images. */
+/** The plain-language questions and requests about container images. */
 import { listing, listOf } from '#agent/platform/contract/answers.ts';
 import { commandFrame, frame, type Vocabulary } from '#agent/platform/contract/vocabulary.ts';
 import { formatBytes } from '#core/terminal/size.ts';

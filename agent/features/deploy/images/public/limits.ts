@@ -4,53 +4,55 @@ import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 const MIB = 1024 * 1024;
 
 export const IMAGE_LIMITS = {
-  /** A manifest, an index or an image's configuration. */
+  /** The largest size of a manifest, an index or an image's configuration. */
   documentBytesMax: 4 * MIB,
-  /** The files that travel with one mount, as JSON with base64. */
+  /** The largest size of the files that are bundled for one mount, measured as JSON with base64. */
   bundleBytesMax: 16 * MIB,
-  /** Redirects that one request to a registry follows. */
+  /** The most redirects that one request to a registry follows. */
   redirectsMax: 10,
-  /** A request to a registry fails after this time without data. */
+  /** The time without data after which a request to a registry fails. */
   idleMsMax: 30 * SECOND,
-  /** Retries of a request to a registry. Progress in a layer resets the count. */
+  /** The most retries of a request to a registry. Progress in a layer resets the count. */
   retriesMax: 6,
-  /** The delay before the first retry. It doubles with each further one. */
+  /** The delay before the first retry of a request to a registry. It doubles with each further retry. */
   retryDelayMs: SECOND / 2,
-  /** A pull fails at once if a registry's `Retry-After` asks for more. */
+  /** The longest `Retry-After` of a registry that a pull waits for. With a longer one, the pull fails at once. */
   retryAfterMsMax: 30 * SECOND,
-  /** No retry starts after this time without data. */
+  /** The time without data after which a download is no longer retried. */
   retryingMsMax: 2 * MINUTE,
-  /** No retry starts after this time if the registry has not responded at all during the pull. */
+  /** The time after which a pull stops retrying if the registry has not responded at all. */
   unreachableMsMax: 5 * SECOND,
-  /** Time between lines of progress during a layer. */
+  /** The time between progress lines while a layer is pulled from a registry. */
   progressMs: 3 * SECOND,
-  /** The same while a node fetches an image from the mesh. */
+  /** The time between progress lines while a node fetches an image from the mesh. */
   loadProgressMs: 10 * SECOND,
-  /** A remote device continues from another member after this time without data. */
+  /** The time without data after which a remote device continues a download from another node. */
   memberIdleMsMax: MINUTE,
-  /** The part of a layer that a failed pull or load has fetched is kept this long. */
+  /** The time for which a partly fetched layer of a failed pull or load is kept. */
   partialLayerMsMax: 2 * DAY,
-  /** A layer may unpack to this many times its size. */
+  /** The largest ratio of a layer's unpacked size to its download size. */
   expansionMax: 200,
   /** Bytes by which all layers of an image together may exceed `expansionMax`. */
   expansionAllowanceBytes: 64 * MIB,
-  /** Loading an image needs this many times its compressed size. */
+  /** The free disk space that loading an image needs, as a multiple of its compressed size. */
   unpackedFactor: 4,
   /** Disk space that loading an image must leave free. */
   reserveBytes: 100 * MIB,
-  /** The files that are sent for a build. They may also take at most half of a disk's free space. */
+  /**
+   * The largest size of the files that are sent for a build. They may also take at most half of a disk's free space.
+   */
   contextBytesMax: 1_024 * MIB,
-  /** A build is stopped when less is free. Below twice this, its cache is deleted. */
+  /** The free disk space below which a build is stopped. Below twice this, the build cache is deleted. */
   buildReserveBytes: 512 * MIB,
-  /** A node's build cache is deleted at this age. */
+  /** The age at which a node's build cache is deleted. */
   buildCacheMsMax: 30 * DAY,
-  /** An image that could not be loaded in advance is tried again after this time. */
+  /** The first delay before an image that could not be loaded in advance is tried again. */
   preloadRetryMs: 10 * SECOND,
-  /** A check for a newer image is reused this long. */
+  /** The time for which the result of a check for a newer image is reused. */
   tagCheckMs: 12 * HOUR,
-  /** A failed check for a newer image is reused this long. */
+  /** The time before a failed check for a newer image is repeated. */
   tagCheckRetryMs: 15 * MINUTE,
-  /** An image that nothing uses is removed after this time. */
+  /** The time after which an unused image is removed. */
   unusedMsMax: 7 * DAY,
   /** Time between searches for unused images. */
   collectMs: HOUR,

@@ -7,9 +7,9 @@ import { assert } from '#core/errors/assert.ts';
 import { printable } from '#core/terminal/table.ts';
 
 interface PullOptions {
-  /** Ask the registry even if the mesh has the name. */
+  /** Query the registry even if the mesh already has an image with this name. */
   readonly refresh?: boolean;
-  /** Ask it even if the name was pushed. */
+  /** Query the registry even if the image with this name was pushed. */
   readonly replace?: boolean;
 }
 

@@ -3,7 +3,10 @@ import { Fault } from '#core/errors/fault.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
-/** One image serves all boards of an architecture, so the device types are the generic ones. */
+/**
+ * balena's architecture and device type for each node architecture. The device types are the generic ones, because one
+ * image serves all nodes of an architecture.
+ */
 const TARGETS: Readonly<Record<string, { readonly arch: string; readonly machine: string }>> = {
   arm64: { arch: 'aarch64', machine: 'generic-aarch64' },
   x64: { arch: 'amd64', machine: 'generic-amd64' },
@@ -15,12 +18,15 @@ function targetOf(architecture: string, args: Texts): { readonly arch: string; r
   return { arch, machine: args['BALENA_MACHINE_NAME'] ?? machine };
 }
 
-/** What may follow `Dockerfile.` in the name of a template. */
+/** Returns the suffixes that may follow `Dockerfile.` in the file name of a template. */
 export function templateSuffixes(args: Texts): readonly string[] {
   return [...new Set(['template', ...Object.keys(TARGETS).flatMap((each) => Object.values(targetOf(each, args)))])];
 }
 
-/** `templates` are by suffix. A build argument sets the variable of its name. */
+/**
+ * Chooses the template for an architecture, and returns it with its `%%VARIABLES%%` filled in. `templates` is keyed by
+ * file suffix. A build argument sets the variable of the same name.
+ */
 export function resolveTemplate(templates: Texts, architecture: string, args: Texts): string {
   const { arch, machine } = targetOf(architecture, args);
   const suffix = [machine, arch, 'template'].find((each) => Object.hasOwn(templates, each));
