@@ -10,10 +10,13 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
 const NODES_AT_ONCE = 8;
-/** A longer line is printed in pieces. */
+/** The longest output line that is buffered whole. A longer line is printed in pieces. */
 const LINE_CHARACTERS_MAX = 64 * 1_024;
 
-/** `work` returns an exit code. A failure on one node stops no other. */
+/**
+ * Runs `work`, which returns an exit code, for each node of the app, and returns the overall exit code. A failure on
+ * one node does not stop the other nodes.
+ */
 export async function onAllNodes(
   { name, replicas }: ServiceView,
   { output, signal }: VerbContext,
@@ -37,7 +40,10 @@ export async function onAllNodes(
   return failed.length === replicas.length ? EXIT.failed : EXIT.partlyFailed;
 }
 
-/** Prints each line after the node's name. */
+/**
+ * Runs a command in a container on one node, prints each output line prefixed with the node's name, and returns the
+ * exit code.
+ */
 export async function execWithPrefix(
   client: AgentClient,
   input: InputOf<Api['services.exec']> & { readonly node: string },

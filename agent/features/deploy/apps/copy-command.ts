@@ -20,7 +20,7 @@ import { onAllNodes } from './all-nodes.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
 
-/** On Windows, a single letter is a drive. */
+/** Matches `CONTAINER:PATH`. On Windows, a single letter before the colon is a drive, not a container. */
 const IN_CONTAINER = HAS_WINDOWS_PATHS ? /^([A-Za-z\d][\w.-]+):(.+)$/s : /^([A-Za-z\d][\w.-]*):(.+)$/s;
 
 /** Yields the container's path as a tar archive, or unpacks `body` there. */
@@ -28,7 +28,7 @@ type Transfer = (path: string, body?: AsyncIterable<Uint8Array>) => AsyncIterabl
 
 interface Copy {
   readonly target: string;
-  /** Returns what it skipped. */
+  /** Performs the copy, and returns the entries that it skipped. */
   readonly run: () => Promise<readonly string[]>;
 }
 
@@ -104,7 +104,10 @@ async function copyOnNode(
   }
 }
 
-/** With `node`, it goes into a folder of that name in `to`. */
+/**
+ * Prepares a copy from a container to this computer. If `node` is given, the copy goes into a subfolder of `to` with
+ * the node's name.
+ */
 async function download(
   transfer: Transfer,
   from: string,

@@ -1,4 +1,4 @@
-/** What Docker runs for a Compose project, and whether that is what its files say. */
+/** Finds the containers that Docker runs for a Compose project, and checks that they match the project's files. */
 import { execFile } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const dockerContainer = z.object({
   ),
 });
 type DockerContainer = z.infer<typeof dockerContainer>;
-/** With the names that the app has for it and for its image. */
+/** A Docker container, with the names that the app uses for the container and for its image. */
 export type Matched = DockerContainer & { readonly container: string; readonly image: string };
 
 const ANONYMOUS_VOLUME = /\/[\da-f]{64}\/_data$/;
@@ -53,7 +53,10 @@ export async function dockerContainers(): Promise<readonly DockerContainer[]> {
   return ids.length === 0 ? [] : dockerContainer.array().parse(JSON.parse(await docker('inspect', ...ids)));
 }
 
-/** The project's containers, in the order of their start. Throws if the app would start with other data than theirs. */
+/**
+ * Returns the project's Docker containers in start order. Throws if they differ from the app's definition, so that the
+ * app would start with different data.
+ */
 export function matchContainers(app: App, project: string, all: readonly DockerContainer[]): readonly Matched[] {
   const own = all.filter((each) => labelOf(each, 'project') === project && labelOf(each, 'oneoff') !== 'True');
   const matched = startOrder(app.spec.containers).map((container) => {
@@ -83,7 +86,9 @@ export function matchContainers(app: App, project: string, all: readonly DockerC
   );
 }
 
-/** The target of a mount whose source is not the same in both. */
+/**
+ * Returns the target path of a mount whose source differs between the app's definition and Docker's container, if any.
+ */
 function changedMount({ folders }: App, { mounts = [] }: ContainerSpec, found: DockerContainer): string | undefined {
   const changed = mounts.find((mount) => {
     if (mount.type !== 'volume' && mount.type !== 'host') return false;
@@ -97,7 +102,10 @@ function changedMount({ folders }: App, { mounts = [] }: ContainerSpec, found: D
   return changed?.target ?? unnamed.find(({ Source }) => !ANONYMOUS_VOLUME.test(Source))?.Destination;
 }
 
-/** Docker unmounts a volume with options, such as a share, when its containers stop. Its copy would be empty. */
+/**
+ * Returns the Docker volumes whose data must be copied. Throws for a volume with options, such as a network share:
+ * Docker unmounts it when its containers stop, so its copy would be empty.
+ */
 export async function volumesToCopy(app: App, containers: readonly Matched[]): Promise<readonly DockerVolume[]> {
   const volumes: DockerVolume[] = [];
   for (const { container, ...found } of containers)

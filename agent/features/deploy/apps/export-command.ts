@@ -76,7 +76,7 @@ function inFolder<Result>(folder: string, work: () => Result): Result {
   }
 }
 
-/** Variables from the owner's shell become a further environment file. */
+/** Returns the source with the variables from the owner's shell added as another environment file. */
 function withShellFile(source: AppSource): AppSource {
   const { PWD: _folder, ...variables } = source.variables ?? {};
   if (Object.keys(variables).length === 0) return source;
@@ -87,7 +87,10 @@ function withShellFile(source: AppSource): AppSource {
   return { ...source, envFiles: [...used, path], files: { ...source.files, [path]: editDotenv('', variables) } };
 }
 
-/** A source may have files above its project, so `folder` stands for the closest folder that holds them all. */
+/**
+ * Returns a function that maps a source file's path to its path under `folder`. A source may have files above its
+ * project folder, so `folder` corresponds to the closest ancestor that contains them all.
+ */
 function placeIn(folder: string, source: AppSource): (path: string) => string {
   const tree = new SourceTree(source);
   let root = tree.directory;
@@ -99,7 +102,10 @@ function placeIn(folder: string, source: AppSource): (path: string) => string {
   };
 }
 
-/** Modes are part of a mount's version, so they are set whatever the umask. Only the user can read the other files. */
+/**
+ * Writes the exported files. Recorded modes are set regardless of the umask, because they are part of a mount's
+ * version. Files without a recorded mode are readable only by the user.
+ */
 function writeFiles(files: readonly (readonly [string, SourceFile])[]): void {
   for (const [path, file] of files) {
     const bytes = bytesOf(file);

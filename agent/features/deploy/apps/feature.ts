@@ -1,4 +1,4 @@
-/** Compose files as services. It runs only in the command line. */
+/** The apps feature, which deploys Compose files as services. It runs only in the command line. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 

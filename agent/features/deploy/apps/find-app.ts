@@ -13,7 +13,10 @@ export async function listApps(client: AgentClient, { signal }: VerbContext): Pr
   return (await client.call('services.list', {}, { signal })).filter(isApp);
 }
 
-/** Without a name, that of the current folder's Compose file, which may be empty. */
+/**
+ * Returns the app name for `given`. If no name is given, returns the name from the current folder's Compose file, or an
+ * empty string if there is no valid file.
+ */
 export function appNameOf(given: string | undefined, { env }: VerbContext): string {
   if (given !== undefined) return appName(given);
   const { project } = readApp({ workingDirectory: process.cwd(), files: [], environment: env });

@@ -1,4 +1,6 @@
-/** `robonet app up --from-docker`. It only reads Docker's data, and stops its containers as late as possible. */
+/**
+ * `robonet app up --from-docker`. It never changes Docker's data, and stops Docker's containers as late as possible.
+ */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runLocalChange } from '#agent/features/cluster/changes/public/terminal.ts';
@@ -84,11 +86,13 @@ export async function moveIn(invocation: Invocation, context: VerbContext): Prom
   return runLocalChange({ plan: { steps }, asks: 'always', run }, invocation, context);
 }
 
-/** Also asks after Ctrl-C. */
+/**
+ * True if the mesh has a service with this name. The request has no abort signal, so that it also works after Ctrl-C.
+ */
 const isDeployed = async (client: AgentClient, name: string): Promise<boolean> =>
   (await client.call('services.list', {})).some((each) => each.name === name);
 
-/** Docker's data may be older than the mesh's. */
+/** Throws if the mesh already has this app or volumes of it, because Docker's data may be older than the mesh's. */
 export async function requireUnused(client: AgentClient, name: string): Promise<void> {
   if (await isDeployed(client, name))
     throw refused(`${name} is in the mesh already`, 'To update it, leave out --from-docker.');
@@ -102,19 +106,22 @@ export async function requireUnused(client: AgentClient, name: string): Promise<
 
 async function stop(containers: readonly Matched[]): Promise<void> {
   for (const { Id, HostConfig } of containers.toReversed()) {
-    // Docker would start it again at the next boot.
+    // Docker would otherwise start the container again at the next boot.
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=unless-stopped', Id);
     await docker('stop', Id);
   }
 }
 
-/** Both must never run at once, so Docker's containers stay stopped if the mesh does not answer. Returns what to say. */
+/**
+ * Restarts Docker's containers if the app was not deployed, and returns a message for the user. They stay stopped if
+ * the mesh does not respond, because the app must never run in both places at once.
+ */
 async function conclude(client: AgentClient, name: string, containers: readonly Matched[]): Promise<string> {
   if (await isDeployed(client, name).catch(() => true))
     return `Docker keeps its stopped containers and their data. To go back to them, run \`robonet app down ${name}\` and \`docker compose start\`. A copied image gets updates again after \`robonet image pull IMAGE\`.`;
   for (const { Id, State, HostConfig } of containers) {
     if (HostConfig.RestartPolicy.Name === 'always') await docker('update', '--restart=always', Id);
-    // After Ctrl-C, it may still be stopping.
+    // `restart` instead of `start`, because after Ctrl-C the container may still be stopping.
     if (State.Running) await docker('restart', Id);
   }
   return `${name} was not moved, and is in Docker as before. Remove any copied volumes with \`robonet volume remove ${name}\`.`;

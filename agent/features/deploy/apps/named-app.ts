@@ -1,4 +1,4 @@
-/** Finds an app by its name. Commands and plans share it. */
+/** Finds an app by its name, for both commands and plans. */
 import { errors } from '#agent/features/deploy/services/public/compose/errors.ts';
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -6,7 +6,10 @@ import { printable } from '#core/terminal/table.ts';
 
 export const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
 
-/** An empty name means that the user gave none, and that the current folder has no valid Compose file. */
+/**
+ * Returns the app with this name, or throws. An empty name means that the user gave none, and that the current folder
+ * has no valid Compose file.
+ */
 export function appNamed(services: readonly ServiceView[], name: string): ServiceView {
   const apps = services.filter(isApp);
   const known = apps.length === 0 ? 'the mesh has no apps' : `the apps are ${apps.map(({ name }) => name).join(', ')}`;

@@ -24,7 +24,10 @@ const CHANGES = {
   start: { isStopped: false },
 } as const;
 
-/** The command's only shortfall is a node that has not confirmed the change. */
+/**
+ * The options for running these changes. A step is skipped only when the node has not confirmed the change, so the exit
+ * code is then "try again".
+ */
 const OPTIONS = {
   document: 'app-status',
   exitCode: (outcome: Outcome | undefined) => (outcome?.skipped?.length ? EXIT.tryAgain : undefined),
@@ -95,7 +98,10 @@ async function awaitStop(client: AgentClient, name: string, node: NodeView, { si
   return unconfirmed.length === 0;
 }
 
-/** False if the node is out of reach. */
+/**
+ * Waits until the app is healthy on the node, and returns true. Returns false if the node is unreachable, and throws if
+ * the app fails or takes too long.
+ */
 async function awaitStart(client: AgentClient, name: string, node: NodeView, context: VerbContext): Promise<boolean> {
   const startedAt = systemClock.mono();
   while (node.liveness === 'up') {

@@ -1,4 +1,7 @@
-/** Sentences about apps. An app is also a service, so the services' sentences cover its state, logs, restart and rollback. */
+/**
+ * The plain-language questions and requests about apps. An app is also a service, so the services' vocabulary covers
+ * its state, logs, restart and rollback.
+ */
 import type { ServiceView } from '#agent/features/deploy/services/public/schemas.ts';
 import { byState, stateWord, stoppedServices } from '#agent/features/deploy/services/public/state-words.ts';
 import { listing, listOf, momentWords, troubleIn, unknownFor, withLead } from '#agent/platform/contract/answers.ts';
@@ -94,7 +97,10 @@ function containersAnswer(
   };
 }
 
-/** "Restart all my apps" is confirmed with their names. */
+/**
+ * Returns the sentence pattern for requests such as "restart all my apps". The request is restated with the apps'
+ * names, for the user to confirm.
+ */
 function forAllApps(verb: string, verbs: string, method: string): AnyFrame {
   const wantsStopped = verb === 'start';
   return restatedFrame({
@@ -120,7 +126,10 @@ function forAllApps(verb: string, verbs: string, method: string): AnyFrame {
   });
 }
 
-/** "Stop the wiki on nas" means the whole app, if it runs nowhere else. */
+/**
+ * Returns the sentence pattern for requests such as "stop the wiki on nas", which apply to the whole app if it runs on
+ * no other node.
+ */
 function onItsNode(verb: string, verbs: string, method: string): AnyFrame {
   return restatedFrame({
     method,

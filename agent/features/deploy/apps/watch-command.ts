@@ -22,14 +22,23 @@ import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { up } from './deploy-command.ts';
 
-/** Polling also works on network shares and in WSL, and needs no watch for each folder. */
+/**
+ * The minimum time between scans for changed files. Unlike file watchers, polling works on network shares and in WSL,
+ * and needs no watch for each folder.
+ */
 const POLL_MS = 300;
-/** A large project is read less often, so that watching takes at most a tenth of a core. */
+/**
+ * The pause after a scan, as a multiple of the scan's duration, so that watching a large project takes at most a tenth
+ * of a core.
+ */
 const PAUSE_PER_SCAN = 10;
 const FIRST_LOG_LINES = 20;
 const RECONNECT_MS = 2 * SECOND;
 
-/** Ends only with Ctrl-C, or if the first deployment is refused. The app keeps running. */
+/**
+ * Deploys the app, and again after each change of its files. Ends only with Ctrl-C, or if the first deployment is
+ * refused. The app keeps running.
+ */
 export async function watch(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
@@ -37,7 +46,7 @@ export async function watch(invocation: Invocation, context: VerbContext): Promi
   const confirmed = new Set<string>();
   const first = await read();
   let watched = watchedPaths(first);
-  // The stamps are from before each deployment, so that a change during it starts another.
+  // The file stamps are taken before each deployment, so that a change during a deployment triggers another.
   let stamps = stampFiles(watched);
   const deploy = (): Promise<unknown> => up(invocation, context, confirmed);
   await deploy().catch((error: unknown) => {
@@ -92,7 +101,7 @@ function describeChange([first = '', ...others]: readonly string[]): string {
   return others.length === 0 ? `${name} has changed.` : `${name} and ${String(others.length)} more have changed.`;
 }
 
-/** Continues after a lost connection, without repeating lines. */
+/** Prints the app's log continuously, and reconnects after a lost connection without repeating lines. */
 async function followLog(client: AgentClient, name: string, { output, signal }: VerbContext): Promise<never> {
   const lastByNode = new Map<string, number>();
   let lastFailure = '';
