@@ -5,7 +5,10 @@ import { Library } from './library.ts';
 
 const saved = z.object({ source: z.string() });
 
-/** The source may be gone, so the blob holds the apps, as the body of `catalog.add`. */
+/**
+ * Backs up and restores catalogues. A catalogue's source may disappear, so its apps are saved in a blob, in the format
+ * of the body of `catalog.add`.
+ */
 const catalogs: StateKind<z.infer<typeof saved>> = {
   kind: 'catalogue',
   schema: saved,

@@ -6,7 +6,7 @@ import type { Listing } from './contract.ts';
 
 const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 const text = scalar.catch('');
-/** English if there is one, else the first translation. */
+/** Parses a text that may be translated, and yields the English version, or else the first translation. */
 const translated = z
   .union([
     scalar,
@@ -59,9 +59,9 @@ const file = z.looseObject({
 export interface Entry extends Listing {
   readonly description: string;
   readonly notes: string;
-  /** Its URL. Release 0.3 stored none. */
+  /** The URL of the app's icon. Missing in entries that release 0.3 stored. */
   readonly icon?: string;
-  /** Where its web interface is; `port` is a published one, or empty. */
+  /** The location of the app's web interface. `port` is a published port, or empty. */
   readonly web: { readonly port: string; readonly scheme: string; readonly path: string };
   readonly services: Readonly<Record<string, Service>>;
   readonly volumes: Readonly<Record<string, unknown>>;
@@ -77,7 +77,9 @@ export function slugOf(name: string): string {
     .replace(/^-|-$/g, '');
 }
 
-/** Returns the reason if the file is no such app. */
+/**
+ * Parses an app's Compose file into a catalogue entry. If it is not a valid CasaOS app, returns the reason as a string.
+ */
 export function readEntry(folder: string, source: string): Entry | string {
   const document = parseDocument(normaliseYaml(source), { merge: true, uniqueKeys: false, logLevel: 'error' });
   const [error] = document.errors;
@@ -114,7 +116,7 @@ export function readEntry(folder: string, source: string): Entry | string {
   };
 }
 
-/** A file from which `readEntry` reads the same entry. */
+/** Returns the text of a file from which `readEntry` reads the same entry. */
 export function fileOf({ services, volumes, sections, notes, web, ...listing }: Entry): string {
   const about = {
     ...listing,
@@ -126,7 +128,7 @@ export function fileOf({ services, volumes, sections, notes, web, ...listing }: 
   return JSON.stringify({ services, volumes, ...sections, 'x-casaos': about });
 }
 
-/** Drops the Markdown marks that would be noise in plain text. */
+/** Shortens a text to `lengthMax`, and removes the Markdown marks that would be noise in plain text. */
 function plain(markdown: string, lengthMax: number): string {
   const stripped = markdown
     .slice(0, lengthMax)

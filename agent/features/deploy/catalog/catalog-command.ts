@@ -39,7 +39,10 @@ export async function listCatalogs(invocation: Invocation, context: VerbContext)
   return undefined;
 }
 
-/** A folder or a ZIP file is uploaded from this computer. */
+/**
+ * Runs `robonet app catalog add`. A folder or a ZIP file is uploaded from this computer; a URL is downloaded by the
+ * agent.
+ */
 export function addCatalog(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const typed = invocation.argument(0) ?? '';

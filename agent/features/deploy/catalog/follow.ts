@@ -1,4 +1,7 @@
-/** Brings a catalogue's changes into an installed app's Compose file, by a three-way merge in which the owner wins. */
+/**
+ * Applies a catalogue's changes to an installed app's Compose file, by a three-way merge in which the owner's edits
+ * win.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { deflateSync, inflateSync } from 'node:zlib';
 import { parseDocument, stringify } from 'yaml';
@@ -12,7 +15,10 @@ import { type Choices, Template } from './template.ts';
 const SECTION = 'x-catalog';
 const COMMENT = '# Updates follow this app of the catalogue. `base` tells your edits from its changes.';
 const section = z.object({ app: z.string(), base: z.base64().optional() });
-/** What the catalogue last gave. Every member can read it, so it holds no password that was chosen. */
+/**
+ * The base of the three-way merge: the Compose model that the catalogue last provided. Every node can read it, so it
+ * contains no chosen password.
+ */
 const baseSchema = z.object({ timeZone: z.string(), values: z.record(z.string(), z.string()), model: z.unknown() });
 type Base = z.infer<typeof baseSchema>;
 type Path = readonly string[];
@@ -32,7 +38,10 @@ const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? 
 const targetOf = (mount: unknown): unknown =>
   typeof mount === 'string' ? (mount.split(':')[1] ?? mount) : at(mount, ['target']);
 
-/** The end of a new app's Compose file. A setting that was typed counts as an edit, so the base leaves it out. */
+/**
+ * Returns the `x-catalog` section that ends a new app's Compose file. A setting that the user typed counts as an edit,
+ * so the merge base leaves it out.
+ */
 export function originSection(app: string, entry: Entry, choices: Choices): string {
   const { layout } = new Template(entry, choices);
   const { generated } = new Template(entry, { ...choices, values: {}, earlierPasswords: undefined });
@@ -46,12 +55,15 @@ export function originSection(app: string, entry: Entry, choices: Choices): stri
   return `${COMMENT}\n${stringify({ [SECTION]: { app, base } })}`;
 }
 
-/** CATALOGUE/APP, if the file follows a catalogue. */
+/** Returns the `CATALOGUE/APP` that a Compose file follows, or undefined if it follows no catalogue. */
 export function originOf(compose: string): string | undefined {
   return section.shape.app.safeParse(parseDocument(compose).getIn([SECTION, 'app'])).data;
 }
 
-/** Undefined if the file follows no catalogue, or that has not changed. */
+/**
+ * Merges the catalogue's changes into a Compose file, and returns the update. Returns undefined if the file follows no
+ * catalogue, or the catalogue's app has not changed.
+ */
 export async function followCatalog(
   compose: string,
   choices: Pick<Choices, 'name' | 'takenPorts'>,
@@ -118,7 +130,10 @@ export async function followCatalog(
   };
 }
 
-/** The app's data depends on its passwords, so each is what was installed in its place, under any name. */
+/**
+ * Returns the template's model with each generated password replaced by the installed value from the same place,
+ * whatever its variable is called. The app's data depends on those passwords.
+ */
 function withOwnPasswords({ model, generated }: Template, installed: unknown): unknown {
   const inUse = new Map<unknown, string>();
   for (const container of keysOf(at(model, ['services']))) {

@@ -6,7 +6,10 @@ import { CATALOG_LIMITS as LIMITS } from './limits.ts';
 import { download, limitSize } from '#core/node/download.ts';
 import { isUrl } from './sources.ts';
 
-/** A data URL. Null if the address gives no small image now. */
+/**
+ * Returns the icon at `url` as a data URL, and caches it. Returns null if the download fails, is too large or is not an
+ * image.
+ */
 export async function iconAt({ state }: Platform, url = ''): Promise<string | null> {
   if (!isUrl(url)) return null;
   const file = state.file({ name: `icon-${hash('sha256', url).slice(0, 24)}.json`, isCache: true });

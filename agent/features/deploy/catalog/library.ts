@@ -1,4 +1,4 @@
-/** The mesh's catalogues. Each is one stored object, whose digest is in the replicated store. */
+/** The mesh's catalogues. Each is one file in the file store, whose digest is in the key-value store. */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
@@ -19,7 +19,7 @@ import type { AppFile } from './sources.ts';
 
 export const record = catalogView.extend({ digest: z.string() });
 type Stored = z.infer<typeof record>;
-/** `origin` is CATALOGUE/APP. */
+/** An app of a catalogue, with its `origin` in the form `CATALOGUE/APP`. */
 export type Offered = Entry & { readonly origin: string };
 
 export const objectOf = ({ name, digest }: Stored): string => systemName(`catalogs/${name}/${digest}`);
@@ -49,7 +49,10 @@ export async function readEntries(files: AsyncIterable<AppFile>): Promise<{ entr
 export class Library {
   readonly #platform: Platform;
   readonly #records: FeatureStore<Stored>;
-  /** A record is the same object until it changes. */
+  /**
+   * The loaded entries of each catalogue. The record works as the key, because it stays the same object until it
+   * changes.
+   */
   readonly #loaded = new WeakMap<Stored, readonly Entry[]>();
 
   constructor(platform: Platform) {
@@ -78,7 +81,10 @@ export class Library {
     return this.#load(stored);
   }
 
-  /** Reads the catalogues again that are due. One that fails does not hold up the others. */
+  /**
+   * Downloads the catalogues that are due for renewal. One failing catalogue does not stop the rest; all failures are
+   * thrown at the end.
+   */
   async renew(read: (source: string) => AsyncIterable<AppFile>, now: number): Promise<void> {
     const failures: string[] = [];
     for (const { value, revision } of this.#records.local.list('').entries) {

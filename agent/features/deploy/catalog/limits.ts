@@ -2,24 +2,24 @@
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 
 export const CATALOG_LIMITS = {
-  /** Catalogues of a mesh. */
+  /** The most catalogues that a mesh can have. */
   catalogsMax: 8,
-  /** Apps in one catalogue. */
+  /** The most apps in one catalogue. */
   appsMax: 2_000,
-  /** One app's Compose file. A larger one is skipped. */
+  /** The largest size of one app's Compose file. An app with a larger file is skipped. */
   fileBytesMax: 512 * 1024,
-  /** One catalogue as it is stored, without translations and pictures. */
+  /** The largest stored size of one catalogue, without translations and pictures. */
   storedBytesMax: 8 * 2 ** 20,
-  /** A downloaded archive, which stays on the node's disk until it has been read. */
+  /** The largest size of a downloaded catalogue archive, which stays on the node's disk until it has been read. */
   archiveBytesMax: 2 ** 30,
-  /** A larger icon is not shown. */
+  /** The largest size of an app's icon. A larger icon is not shown. */
   iconBytesMax: 512 * 1024,
-  /** The download of an icon. */
+  /** The longest time that the download of an icon may take. */
   iconMsMax: 4 * SECOND,
-  /** A download fails if the server is silent for this long. */
+  /** The time without data after which a download fails. */
   idleMs: 30 * SECOND,
-  /** A catalogue from a URL is downloaded again at this age. */
+  /** The age at which a catalogue from a URL is downloaded again. */
   renewMs: 7 * DAY,
-  /** How often the leader looks for such catalogues. */
+  /** The time between the leader's checks for catalogues that are due to be downloaded again. */
   renewCheckMs: 6 * HOUR,
 } as const;

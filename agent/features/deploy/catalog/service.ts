@@ -21,7 +21,7 @@ import { type AppFile, isUrl, readUrl } from './sources.ts';
 import { Template } from './template.ts';
 import { namesSet } from '#agent/features/deploy/volumes/public/node-sets.ts';
 
-/** As container images name them. */
+/** Maps a node's architecture to the name that container images use. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', x86_64: 'amd64', aarch64: 'arm64' };
 const appFile = z.object({ folder: z.string().max(255), text: z.string().max(LIMITS.fileBytesMax).nullable() });
 
@@ -68,7 +68,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
     api: {
       'catalog.list': () => library.list(),
       'catalog.add': async ({ source: given, name: chosen, dryRun }, { principal, body, hasBody, signal }) => {
-        // Every member can read the source, and a URL may hold credentials.
+        // Every node can read the source, and a URL may hold credentials.
         const source = isUrl(given) ? given.replace(/(?<=\/\/)[^/]*@|[?#].*/g, '') : given;
         const known = library.list();
         const name = chosen ?? known.find((each) => each.source === source)?.name ?? nameOf(source);
@@ -144,7 +144,7 @@ export async function start(platform: Platform): Promise<Service<'catalog'>> {
   };
 }
 
-/** On any node, since an app may move to each. */
+/** Returns the ports that services other than `except` use on any node, since an app may move to any node. */
 async function portsInUse({ api }: Platform, except?: string): Promise<readonly number[]> {
   const others = (await api.call('services.definitions', {})).filter(({ name }) => name !== except);
   return others.flatMap(({ spec }) => [
@@ -165,7 +165,10 @@ async function hasLeftData({ api }: Platform, name: string): Promise<boolean> {
   return (await api.call('volumes.inventory', {})).volumes.some(({ service }) => namesSet(name, service));
 }
 
-/** `api` must act for the caller, because only an admin may read it. */
+/**
+ * Returns the `.env` file of the app's earlier installation, or an empty string. `api` must act as the caller, because
+ * only an admin may read that file.
+ */
 async function earlierEnv({ api }: Platform, name: string): Promise<string> {
   const view = await api.call('services.source', { name, withPrivate: true });
   const file = view && new SourceTree(view.source).read('.env');
@@ -176,7 +179,10 @@ async function* readLines(body: AsyncIterable<Uint8Array>): AsyncIterable<AppFil
   for await (const line of createInterface({ input: Readable.from(body) })) yield appFile.parse(JSON.parse(line));
 }
 
-/** A repository's archive is named after the repository, not after its branch. */
+/**
+ * Derives a catalogue's name from its path or URL. A repository's archive is named after the repository, not after its
+ * branch.
+ */
 function nameOf(source: string): string {
   return (
     slugOf(
@@ -188,7 +194,10 @@ function nameOf(source: string): string {
   );
 }
 
-/** A match in the name comes first, and one that needs the description last. */
+/**
+ * Returns the entries that contain all words of the query. Matches in the name come first, and matches that need the
+ * description come last.
+ */
 function search(entries: readonly Entry[], query: string): readonly Entry[] {
   const words = query.toLowerCase().split(/\s+/);
   const ranked = entries.map((entry) => {

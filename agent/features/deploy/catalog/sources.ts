@@ -11,13 +11,13 @@ const APP_FILE = /(?:^|\/)Apps\/([^/]+)\/docker-compose\.ya?ml$/i;
 
 export interface AppFile {
   readonly folder: string;
-  /** Null if the file is too large. */
+  /** The text of the app's Compose file, or null if the file is too large. */
   readonly text: string | null;
 }
 
 export const isUrl = (source: string): boolean => /^https?:\/\//i.test(source);
 
-/** A ZIP file, a catalogue's folder or its Apps folder. */
+/** Yields the apps' Compose files from `path`, which is a ZIP file, a catalogue's folder or its Apps folder. */
 export async function* readLocal(path: string): AsyncIterable<AppFile> {
   if (!(await stat(path)).isDirectory()) {
     yield* readArchive(path);
@@ -43,7 +43,10 @@ async function* readArchive(path: string): AsyncIterable<AppFile> {
   }
 }
 
-/** A ZIP file has its index at the end, so the download goes to a file under `scratch` first. */
+/**
+ * Downloads a catalogue's ZIP file and yields the apps' Compose files. The download is first saved under `scratch`,
+ * because a ZIP file has its index at the end.
+ */
 export async function* readUrl(url: string, scratch: string, signal: AbortSignal): AsyncIterable<AppFile> {
   if (!isUrl(url)) throw new Error('it is not an http or https address');
   await mkdir(scratch, { recursive: true });

@@ -16,20 +16,26 @@ import {
 
 const PLACEHOLDER = /^(?:\[[A-Z_ -]+\]|<[\w -]+>)$/;
 const HOST_PLACEHOLDER = /(?:[[<](?![\w -]*public)(?:[\w -]*[_ -])?IP[\]>]|(?<=:\/\/)<[\w -]+>)(?::(\d+))?/gi;
-/** Variables with the address at which browsers reach the app. */
+/** Matches the names of variables that hold the URL at which browsers reach the app. */
 const OWN_URL = /(?:^|(?:APP|BASE|PUBLIC|ROOT|AUTH|SERVER)_)URL$/i;
-/** A default of this length is the password wherever it occurs. A shorter one may also name a user or a host. */
+/**
+ * Matches words so long that, if they equal a default password, they are that password wherever they occur. A shorter
+ * word may also name a user or a host.
+ */
 const DISTINCT_WORD = /(?<![\w${/-])[\w-]{14,}/g;
-/** What precedes a password in a URL or on a command line. */
+/** Matches a password in a URL or on a command line, and captures the text before it and the password. */
 const BEFORE_PASSWORD = /(:\/\/[\w.-]*:(?=[^@\s]+@)|--requirepass |--password[= ]| -a | -p)(\S+?)(?=@[\w-]|\s|$)/g;
 const PASSWORD_FLAGS: readonly unknown[] = ['--requirepass', '--password', '-a'];
 const REFERENCE = /\$\$|\$([a-z_]\w*)|\$\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\}/gi;
-/** TZ replaces them, and needs no grant. */
+/** The host's time zone files. Mounts of them are replaced by the variable TZ, which needs no grant. */
 const CLOCK_FILES = ['/etc/localtime', '/etc/timezone'];
-/** Video hardware that an app can do without. Catalogues list it for many boards, and no node has all of it. */
+/**
+ * Matches the paths of video hardware that an app can do without. Catalogues list such hardware for many boards, and no
+ * node has all of it.
+ */
 const ACCELERATOR = /^\/(?:dev\/(?:dri|dvb|vchiq|vcsm|video1\d)|opt\/vc\/lib)\b/;
 const DATA_PATH = /^\/(?:DATA|ROMS|media|var\/games|var\/lib\/docker\/volumes)(?:\/|$)/;
-/** The mesh's proxy serves every name on ports 80 and 443, and the nodes have SSH. */
+/** Replacements for published ports that are always taken: the mesh's proxy uses 80 and 443, and SSH uses 22. */
 const MOVED_PORTS = new Map([
   ['22', '2222'],
   ['80', '8080'],
@@ -40,10 +46,13 @@ export interface Choices {
   readonly name: string;
   readonly timeZone: string;
   readonly values: Readonly<Record<string, string>>;
-  /** The nodes that it must be kept to. Empty for any. */
+  /** The nodes to which the app is restricted. Empty if it may run on any node. */
   readonly on: readonly string[];
   readonly takenPorts?: readonly number[];
-  /** Set if data of an earlier installation remains: the passwords that its .env has. No others are generated then. */
+  /**
+   * The names of the passwords in the .env of an earlier installation whose data remains. If set, no new passwords are
+   * generated.
+   */
   readonly earlierPasswords?: readonly string[] | undefined;
 }
 
@@ -53,11 +62,14 @@ type Port = NonNullable<Service['ports']>[number];
 const escaped = (value: string): string => value.replaceAll('$', () => '$$');
 
 export class Template {
-  /** By variable, the passwords that were not chosen. */
+  /** The generated passwords, by variable name. Passwords that the user chose are not included. */
   readonly generated: Record<string, string> = {};
   readonly #entry: Entry;
   readonly #choices: Choices;
-  /** Places that share a key get one value, as a database's password and its client's must. */
+  /**
+   * The app's variables, by an identifying key. All uses with the same key get the same value, as a database's password
+   * and its client's must.
+   */
   readonly #variables = new Map<string, Variable>();
   /** Volume names, by the path that they replace. */
   readonly #volumes = new Map<string, string>();
@@ -87,7 +99,7 @@ export class Template {
     return [...this.#variables.values()];
   }
 
-  /** The values of its ports, folders and devices. */
+  /** The values of the app's port, folder and hardware device variables, by variable name. */
   get layout(): Record<string, string> {
     const chosen = [...this.#variables].filter(([key]) => /^(?:port|folder|devices)/.test(key));
     return Object.fromEntries(chosen.map(([, each]) => [each.name, this.#valueOf(each)]));
@@ -173,7 +185,10 @@ export class Template {
     return this.#choices.earlierPasswords?.includes(name) === true && !Object.hasOwn(this.#choices.values, name);
   }
 
-  /** Fills in the variables that CasaOS provides. Others take their default. */
+  /**
+   * Substitutes the variables that CasaOS provides. Any other variable is replaced by its default, or by an empty
+   * string.
+   */
   #resolve(text: string): string {
     const { name, timeZone } = this.#choices;
     const provided = new Map(Object.entries({ AppID: name, TZ: timeZone, PUID: '1000', PGID: '1000' }));
@@ -216,7 +231,7 @@ export class Template {
       : this.#declarePassword(identity, { name, default: preset, description });
   }
 
-  /** Puts the app's name and ports where the catalogue expects the machine's. */
+  /** Inserts the app's host name and ports where the catalogue has a placeholder for the machine's address. */
   #withHost(key: string, text: string): string {
     const address = (port: string | undefined): string => {
       const moved = this.#variables.get(`port ${port}`);
@@ -231,7 +246,10 @@ export class Template {
       );
   }
 
-  /** A chosen password goes to .env, because every member can read the Compose file. */
+  /**
+   * Returns the text that stands for a password in the Compose file. A password other than the default is a reference
+   * to .env, because every node can read the Compose file.
+   */
   #reference(password: Variable, isInUrl = false): string {
     const urlName = `${password.name}_IN_URL`;
     if (this.#isEarlier(password.name)) return `\${${isInUrl && this.#isEarlier(urlName) ? urlName : password.name}}`;
@@ -252,13 +270,16 @@ export class Template {
       .replace(DISTINCT_WORD, (word) => this.#inPlaceOf(word) ?? word);
   }
 
-  /** Undefined if `preset` is the default of no password. */
+  /** Returns the reference to the password whose default is `preset`, or undefined if no password has that default. */
   #inPlaceOf(preset: string, isInUrl = false): string | undefined {
     const password = this.#variables.get(`password ${preset}`);
     return password && this.#reference(password, isInUrl);
   }
 
-  /** `previous` is the item before it in a list. */
+  /**
+   * Substitutes variables and passwords in `value`, recursively. `previous` is the preceding list item, which may be a
+   * flag such as `--password`.
+   */
   #fill(value: unknown, previous?: unknown): unknown {
     if (typeof value === 'string') {
       const password = PASSWORD_FLAGS.includes(previous) ? this.#inPlaceOf(value) : undefined;
@@ -321,7 +342,10 @@ export class Template {
     return service['network_mode'] === 'host' ? [] : (service.ports ?? []).map((port) => this.#port(service, port));
   }
 
-  /** Clients expect a well-known port, such as that of DNS, so it stays. */
+  /**
+   * Returns a free port to publish instead of `published`. A well-known port, such as 53 for DNS, is kept even if
+   * taken, because clients expect it.
+   */
   #freePort(published: string): string {
     const { takenPorts = [], values } = this.#choices;
     const listed = JSON.stringify(Object.values(this.#entry.services).map(({ ports }) => ports)).match(/\d+/g) ?? [];

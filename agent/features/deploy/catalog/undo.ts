@@ -1,4 +1,4 @@
-/** How `sentinel undo` returns a catalogue with its stored copy. */
+/** Restores a catalogue together with its stored copy, for `sentinel undo`. */
 import { restorePurged } from '#agent/features/storage/objects/public/restore-purged.ts';
 import type { Reversal, RevertedKey } from '#agent/platform/contract/revert.ts';
 import type { Platform } from '#agent/platform/feature.ts';

@@ -1,4 +1,4 @@
-/** Sentences about the catalogues of apps. */
+/** The plain-language questions and requests about the catalogues of apps. */
 import { counted, listing, listOf, withLead } from '#agent/platform/contract/answers.ts';
 import {
   type Answer,
@@ -17,11 +17,11 @@ const INSTALLABLE = `${CATALOGUE}, =can i install, =could i install, =should i i
 const ABOUT = 'app, application, available, offer, search, new, other, else, good';
 const REFRESH = 'refresh, update, renew, reload, sync';
 const INSTALL = 'install, set up, add, deploy';
-/** A shorter word is a part of too many others. */
+/** The shortest word that is searched for on its own. A shorter word occurs inside too many other words. */
 const PARTIAL_WORD_LENGTH_MIN = 4;
 const NAMED_MAX = 6;
 
-/** The apps that are on offer and not installed. */
+/** The names of the catalogues' apps that are not installed. */
 const LISTED: NameType = {
   nouns: 'app, application',
   list: async (api) => {
@@ -36,7 +36,10 @@ const ADDED: NameType = {
   nouns: CATALOGUE,
   list: async (api) => (await api.call('catalog.list', {})).map(({ name }) => name),
 };
-/** Only the present sources, so that no sentence decides where apps come from. */
+/**
+ * The URLs of the catalogues that are already added. No other URL is accepted, so that a plain-language request cannot
+ * choose where apps come from.
+ */
 const SOURCE: NameType = {
   nouns: 'url',
   list: async (api) => (await downloadable(api)).map(({ source }) => source),
@@ -48,7 +51,10 @@ async function downloadable(api: AnswerContext['api']): Promise<readonly Catalog
   return (await api.call('catalog.list', {})).filter(({ source }) => /^https?:/i.test(source));
 }
 
-/** The search matches parts of words, so "block" finds both "blocker" and "blocking". */
+/**
+ * Returns the query's words without filler words and endings. The search matches parts of words, so the stem "block"
+ * finds both "blocker" and "blocking".
+ */
 function stemsOf(query = ''): readonly string[] {
   return query
     .split(' ')
@@ -56,7 +62,7 @@ function stemsOf(query = ''): readonly string[] {
     .map((word) => word.replace(/(?<=\w{4})(?:ing|ers?)$|(?<=\w\w)s$/, ''));
 }
 
-/** Stricter than the search: each word must begin a word of the tagline. */
+/** True if each word of `purpose` begins a word of the app's tagline. This is stricter than the search. */
 function isDescribedAs({ tagline }: Listing, purpose: string): boolean {
   const words = tagline.toLowerCase().split(/\W+/);
   const stems = stemsOf(purpose);
