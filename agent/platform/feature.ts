@@ -78,17 +78,22 @@ export interface UndoableKeys {
   readonly prefix: string;
   /** A plural noun, such as `names`. */
   readonly what: string;
-  /** The agent also writes them by itself. Those writes are not kept. */
+  /** Set if the agent also writes these keys automatically. Such writes are not kept for undo. */
   readonly hasRoutineWrites?: true;
-  /** `rules` returns some fields into the present record, so later routine writes do not prevent a revert. */
+  /**
+   * Set if `rules` restores only some fields into the current record, so later routine writes do not prevent a revert.
+   */
   readonly isPartial?: true;
-  /** For a record that refers to other data, or whose key means nothing to a person. It may throw a fault. */
+  /**
+   * Loads a custom revert, for a record that refers to other data or whose key means nothing to a person. `reversalOf`
+   * may throw a fault.
+   */
   readonly rules?: () => Promise<{
     readonly reversalOf: (platform: Platform, reverted: RevertedKey) => Promise<Reversal> | Reversal;
   }>;
 }
 
-/** Loaded by every run of the command line, so everything heavy is behind `import()`. */
+/** A feature's declaration. Every run of the command line loads it, so everything heavy is behind `import()`. */
 export interface Feature {
   readonly name: string;
   /** Features whose contract, methods or interface this one uses. They come earlier in the list. */
@@ -107,25 +112,34 @@ export interface Feature {
   /** Explains to an approver each write that the feature passes to `store.requestApproval`. */
   readonly requestText?: () => Promise<{ readonly rules: readonly WriteRule[] }>;
   /**
-   * How a backup holds its state. A string says why it has none to hold, and `omits` names state in the replicated
-   * store that the owner must set up again. A test requires one of the three.
+   * How the feature's state is backed up: a loader of its state kinds, a string that says why it has no state, or
+   * `omits`, which names state in the replicated store that the owner must set up again. A test requires one of the
+   * three.
    */
   readonly backup?: string | { readonly omits: string } | (() => Promise<{ readonly kinds: readonly StateKind[] }>);
-  /** The secrets that a node needs to take over its work. `node prepare` shares them with a new node. */
+  /**
+   * Returns the secrets that a node needs to take over this feature's work. `node prepare` shares them with a new node.
+   */
   readonly failoverSecrets?: (platform: Platform) => readonly string[];
-  /** The apps that it runs, judged for a node that is or would be a remote device. */
+  /** Lists the feature's apps, with whether each belongs to a node that is or would be a remote device. */
   readonly appsFor?: (platform: Platform, node: NodeView) => Promise<readonly NodeApp[]>;
   /** Whether the node runs an approved backup schedule, for which it exports and restores the data of protected apps. */
   readonly runsBackups?: (platform: Platform, node: string) => Promise<boolean>;
-  /** Moves all of a node's data, for the method `objects.move` of an earlier feature. */
+  /**
+   * Returns the mover of all of a node's data. It is a hook because its caller, `objects.move`, is in an earlier
+   * feature.
+   */
   readonly dataMover?: (platform: Platform) => Promise<DataMover>;
-  /** The file `SERVICE/VOLUME/PATH` of the newest backup as a tar archive, for the disk moves of an earlier feature. */
+  /**
+   * Streams the file `SERVICE/VOLUME/PATH` of the newest backup as a tar archive. An earlier feature uses this hook for
+   * disk moves.
+   */
   readonly backedUpFile?: (platform: Platform, path: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
   /** Merges a catalogue's changes into an app's Compose file, for the updates of an earlier feature. */
   readonly catalogUpdate?: (platform: Platform, name: string, compose: string) => Promise<CatalogUpdate | undefined>;
   /** Reads signed releases, for the network boot of an earlier feature. */
   readonly releases?: (platform: Platform) => Promise<Releases>;
-  /** The steps of its long operations (docs/internals/operations.md). */
+  /** Loads the steps of the feature's long operations (docs/internals/operations.md). */
   readonly operationKinds?: () => Promise<{ readonly operations: readonly OperationSteps[] }>;
   /** Moves a service's volumes to a standby, for the operation `leave` of an earlier feature. */
   readonly moveVolumes?: (
@@ -134,7 +148,7 @@ export interface Feature {
     signal: AbortSignal,
   ) => Promise<unknown>;
   readonly undoable?: readonly UndoableKeys[];
-  /** Its part of the web page; loaded when a browser first asks for a page. */
+  /** Loads the feature's panels of the web page, when a browser first requests a page. */
   readonly panels?: () => Promise<{ readonly panels: readonly Panel[] }>;
   /** Byte-level calls that version 1 agents also make, with the right each needs. New calls go in the contract's `rpc`. */
   readonly wire?: Readonly<Record<string, Access>>;
@@ -143,8 +157,8 @@ export interface Feature {
   /** The wire calls that are recorded for Sentinel, with their refusals. With `by-handler` the platform records only the refusals. */
   readonly wireActivities?: Readonly<Record<string, ActivityKind | 'by-handler'>>;
   /**
-   * A service starts on first use unless it has background work. `true` starts it with the agent. A function runs when the agent starts,
-   * calls `wake` once there is work, and may return its clean-up.
+   * When the feature's service starts; by default, on first use. `true` starts it with the agent. A function runs when
+   * the agent starts, calls `wake` once there is work, and may return a clean-up function.
    */
   readonly background?: true | ((platform: Platform, wake: () => void) => (() => void) | undefined);
   readonly service?: () => Promise<{ start(platform: Platform): Promise<AnyService> | AnyService }>;
@@ -157,19 +171,19 @@ interface ReleaseFile {
 }
 
 export interface Releases {
-  /** The address that the mesh follows, or else the publisher's. Throws if there is none. */
+  /** Returns the release URL that the mesh follows, or else the publisher's. Throws if there is none. */
   knownUrl(): string;
-  /** Throws unless the manifest is signed, and not older than this agent. */
+  /** Lists the files of the release at `url`. Throws unless its manifest is signed and not older than this agent. */
   files(url: string, signal: AbortSignal): Promise<readonly ReleaseFile[]>;
-  /** The caller checks the hash. */
+  /** Streams a release file from `offset`. The caller must verify its hash. */
   read(url: string, file: ReleaseFile, offset: number, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
 export interface CatalogUpdate {
   readonly compose: string;
-  /** The private values that it adds. */
+  /** The private variables that the update adds. */
   readonly variables: Readonly<Record<string, string>>;
-  /** By container, those that change. */
+  /** The new image of each container whose image changes, by container name. */
   readonly images: Readonly<Record<string, string>>;
   /** Whether anything besides `images` changes. */
   readonly changesSettings: boolean;
@@ -201,25 +215,25 @@ export interface OverviewItem {
   readonly name: string;
   readonly value: number;
   readonly text: string;
-  /** With these, `text` gets a line of its own, and `--verbose` prints them in its place. */
+  /** Detail lines. If present, `text` gets a line of its own, and `--verbose` prints these lines instead. */
   readonly lines?: readonly string[];
 }
 
-/** What a service survives, for `robonet status`. */
+/** Which node failures a service survives, for `robonet status`. */
 export interface Availability {
   readonly service: string;
   /** Names of the nodes of which any one may fail. */
   readonly survives: readonly string[];
-  /** Follows the service's name. */
+  /** The description that is printed after the service's name. */
   readonly text: string;
 }
 
 export interface NodeApp {
   readonly name: string;
-  /** It is meant for the node, which may therefore have its data, secrets and images. */
+  /** True if the app is meant for this node, which may therefore have its data, secrets and images. */
   readonly isOwn: boolean;
   readonly secrets: readonly string[];
-  /** Of its images, read-only files and sources. */
+  /** The digests of the app's images, read-only files and sources. */
   readonly digests: readonly string[];
 }
 
@@ -239,13 +253,16 @@ interface ServiceHooks {
   readonly wire?: Readonly<Record<string, WireHandler>>;
   /** Called once the whole agent is up and its API answers. */
   ready?(): Promise<void> | void;
-  /** Problems that follow from current state. It is called every few seconds, so it must be cheap. */
+  /** Returns the problems that follow from the current state. It is called every few seconds, so it must be cheap. */
   problems?(): readonly Problem[];
-  /** What must be true, from the wanted state of the whole mesh. Called as often as `problems`. */
+  /**
+   * Returns the conditions that must hold, derived from the desired state of the whole mesh. Called as often as
+   * `problems`.
+   */
   obligations?(): readonly Obligation[];
   /**
-   * What of this feature depends on the node, and what happens to it after the change. The node may be this one, or be offline.
-   * `status` asks about each offline node, so the answer must be cheap (docs/internals/dependencies.md).
+   * Returns this feature's things that depend on the node, and how the change would affect them. The node may be this
+   * one, or be offline. `status` calls it for each offline node, so it must be cheap (docs/internals/dependencies.md).
    */
   consequences?(node: NodeView, change: NodeChange): readonly Consequence[];
   /** How to restore a service's data from outside the mesh, if this feature can. A clause, such as "restore … with COMMAND". */
@@ -253,10 +270,16 @@ interface ServiceHooks {
   /** Where the mesh's backups are. `host` is a node's name. */
   backupFolders?(): readonly { readonly host: string; readonly path: string }[];
   metrics?(): readonly Sample[];
-  /** Must answer within a fraction of a second, also while nodes are down. */
+  /**
+   * Returns the feature's figures for `robonet status`. Must finish within a fraction of a second, even while nodes are
+   * down.
+   */
   overview?(): Promise<readonly OverviewItem[]> | readonly OverviewItem[];
   availability?(): Promise<readonly Availability[]>;
-  /** What this feature holds on a node. Asked often while this node drains, and also about other nodes, which may be offline. */
+  /**
+   * Lists the work and data that this feature still has on a node. Called often while this node drains, and also for
+   * other nodes, which may be offline.
+   */
   drain?(node: string): Promise<readonly Holding[]> | readonly Holding[];
   stop?(): Promise<void> | void;
 }
@@ -312,10 +335,10 @@ export interface BindingView {
 export interface AgentEnvironment {
   readonly features: readonly Feature[];
   readonly node: MeshNode;
-  /** The agent's own settings. They change in place, so read a value when it is needed. */
+  /** The agent's own settings. The object is updated in place, so read a value each time it is needed. */
   readonly settings: EffectiveSettings;
   readonly liveSettings: LiveSettings;
-  /** Masks the secrets that were read on this node. `log` already does. */
+  /** Masks the secrets that were read on this node. `log` already applies it. */
   readonly redactor: Redactor;
   readonly stateDirectory: string;
   readonly stateRegistry: StateRegistry;
@@ -323,7 +346,7 @@ export interface AgentEnvironment {
   readonly machine: Machine;
   readonly clock: Clock;
   readonly log: Log;
-  /** For parts of the platform. A feature uses `health`. */
+  /** The registry of all problems on this node, for the platform's own use. A feature uses `health` instead. */
   readonly healthRegistry: HealthRegistry;
   readonly logFeed: LogFeed;
   /** Timed steps for `robonet trace`. */
@@ -339,17 +362,17 @@ export interface Platform extends AgentEnvironment {
   readonly clock: MeshClock;
   readonly loop: StartLoop;
   readonly members: Members;
-  /** What peers ask of this node, for Sentinel. */
+  /** Records the requests that peers make to this node, for Sentinel. */
   readonly activity: Activity;
   readonly authority: Authority;
   readonly policy: Policy;
   /** Throws unless the principal's role allows this API method. */
   checkRole(method: string, principal: Principal): Promise<void>;
-  /** What a call of the API would lose, without making it. Throws if the caller may not make it. */
+  /** Returns the data that an API call would lose, without making the call. Throws if the caller may not make it. */
   lossesOf(method: string, input: unknown, context: PolicyContext): Promise<readonly DataLoss[]>;
   /** The same platform, whose `api`, `rpc` and `streams` act for this principal. Without it they act as the feature itself, which may call everything. */
   as(principal: Principal): Platform;
-  /** For calling what that feature declares, such as its `backup`. */
+  /** Returns another feature's platform, to pass to the hooks that it declares, such as `backup`. */
   platformOf(feature: Feature): Platform;
   readonly config: FeatureConfig;
   /** Raises and clears problems, and reports background work that keeps failing. */
@@ -376,18 +399,24 @@ export interface Platform extends AgentEnvironment {
   readonly dataDisk: DataDisk;
   /** The interface of a required feature; starts it if needed. */
   use<Name extends keyof Provided>(name: Name): Promise<Provided[Name]>;
-  /** Replaces this feature's part of what the node tells other members about itself. */
+  /** Replaces this feature's part of the capabilities and conditions that the node announces to other nodes. */
   announce(part: Announcement): void;
-  /** Of this node, from the platform and all features. Asking all is expensive, so frequent callers name the `only` feature that they need. */
+  /**
+   * Returns this node's problems, from the platform and all features. Querying all is expensive, so frequent callers
+   * pass the `only` feature that they need.
+   */
   problems(only?: string): readonly Problem[];
   obligations(): readonly Obligation[];
-  /** The answers of this agent's features. A plan calls `status.consequences`, which adds only copies and asks the node itself. */
+  /**
+   * Collects from this agent's features how a change of the node would affect them. A plan calls `status.consequences`
+   * instead, which adds data with no other copy and queries the node itself.
+   */
   consequences(node: NodeView, change: NodeChange): readonly Consequence[];
   restoreAdvice(service: string, state: 'lost' | 'damaged'): Advice | undefined;
   backupFolders(): readonly { readonly host: string; readonly path: string }[];
   metrics(): readonly Sample[];
   overview(): Promise<readonly OverviewItem[]>;
   availability(): Promise<readonly Availability[]>;
-  /** Those that have started on this node, or have keys in the replicated store. */
+  /** Returns the names of the features that have started on this node, or have keys in the replicated store. */
   featuresInUse(): readonly string[];
 }

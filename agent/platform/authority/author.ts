@@ -1,4 +1,7 @@
-/** The author of a stored definition, as `authority.sign` makes it. Read from the store it is untrusted, so ask `authority.rightsOf`. */
+/**
+ * The author of a stored definition, as `authority.sign` creates it. An author read from the store is untrusted: check
+ * it with `authority.rightsOf`.
+ */
 import * as z from 'zod';
 
 export const delegatedNodes = z

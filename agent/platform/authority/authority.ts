@@ -32,9 +32,12 @@ export interface AuthorRights {
   readonly ended: string | null;
   /** The rights ended only because the operator's key was revoked. */
   readonly isRevoked?: true;
-  /** The signatures were checked. False for a definition without an author. */
+  /** Whether the author's signatures were verified. False for a definition without an author. */
   readonly isVerified: boolean;
-  /** Only an operation's signature proves the operator. It has no expiry, so it does not show that they have acted recently. */
+  /**
+   * Set if the only proof of the operator is their signature of an operation. That signature never expires, so it does
+   * not show that they acted recently.
+   */
   readonly isDelegated?: true;
 }
 
@@ -65,19 +68,19 @@ export class Authority {
     this.#clock = clock;
   }
 
-  /** A feature doing its own work. */
+  /** Returns the principal with which a feature does its own work. */
   ofAgent(feature: string): Principal {
     return { kind: 'agent', name: feature, node: this.#members.self().aid, role: 'local' };
   }
 
-  /** Runs a process with a token that gives its calls on the socket this principal. */
+  /** Calls `run` with a temporary token. A process that presents the token on the local socket acts as `principal`. */
   async withToken<Result>(principal: () => Principal, run: (token: string) => Promise<Result>): Promise<Result> {
     const token = randomUUID();
     this.#agentTokens.set(token, principal);
     return run(token).finally(() => this.#agentTokens.delete(token));
   }
 
-  /** A client of the API: an operator who has logged in, or else a user of this node's socket. */
+  /** Returns the principal of an API client: the operator who has logged in, or else a user of this node's socket. */
   ofClient(login: Operator | undefined, token: string | undefined): Principal {
     const { aid: node, name } = this.#members.self();
     const delegated = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
@@ -102,7 +105,10 @@ export class Authority {
       : { ...signed, role: 'local' };
   }
 
-  /** The principal of a request from a member. Without a valid proof it is that member. `at` is a better time than this node's clock. */
+  /**
+   * Returns the principal of a request from another node. Without a valid proof, the principal is that node. `at`
+   * replaces this node's clock in the expiry check.
+   */
   ofPeer(from: string, proof: unknown, at?: number): Principal {
     if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
       if (proof.startsWith(OPERATION_PROOF))
@@ -115,7 +121,10 @@ export class Authority {
     return { kind: 'node', name: this.#nameOf(from), node: from, role: 'user' };
   }
 
-  /** The author to store with a definition. `subject` names it and its content, such as `workflow NAME VERSION`; use a digest for long content. */
+  /**
+   * Returns a signed author record to store with a definition. `subject` identifies the definition and its content,
+   * such as `workflow NAME VERSION`; use a digest for long content.
+   */
   sign({ kind, name, key, via, proof, node: origin, operation }: Principal, subject: string): Author {
     const { aid: node } = this.#members.self();
     const token = operation === undefined ? proof : operation.session;
@@ -141,8 +150,10 @@ export class Authority {
   }
 
   /**
-   * Cheap enough for every use. A definition without an author has the role `user`. An author only restricts a definition: a node that an
-   * operator once used could sign in their name again, so a privileged effect also needs an approval or a private record on this node.
+   * Returns the current rights of a definition's author. It is cheap enough to call on every use. A definition without
+   * an author has the role `user`.
+   * The result can only restrict a definition: a node that an operator once used could sign in their name again, so a
+   * privileged effect also needs an approval or a private record on this node.
    */
   rightsOf(author: Author | undefined, subject: string): AuthorRights {
     if (author === undefined) return { role: 'user', ended: null, isVerified: false };
@@ -173,7 +184,10 @@ export class Authority {
     return { role: operator.role === 'admin' ? 'user' : operator.role, ended: null, isVerified: false };
   }
 
-  /** Every member can read an operation's signature, so it counts only for the nodes that it names, and for later voters. */
+  /**
+   * Whether the author carries a valid admin signature of an operation. Every node can read that signature, so it
+   * counts only for the nodes that it names and for current voters.
+   */
   #isDelegated({ delegation, key, node }: Author): boolean {
     if (delegation === undefined || key === undefined) return false;
     if (!delegation.nodes.includes(node) && this.#members.get(node)?.voter !== true) return false;
@@ -183,7 +197,10 @@ export class Authority {
     );
   }
 
-  /** Why the operator may no longer act, or undefined. `index` is the commit index of their request, which a restarted node may not have reached. */
+  /**
+   * Returns why the operator may no longer act, or undefined if they still may. `index` is the commit index of their
+   * request, which a restarted node may not have reached.
+   */
   revocationOf({
     name,
     key,
@@ -219,7 +236,10 @@ export class Authority {
     return () => clearInterval(timer);
   }
 
-  /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */
+  /**
+   * Whether the principal is an operator who has the role `admin` and may use it here. A user of the node's socket
+   * without an operator key is not an admin.
+   */
   isAdmin({ key, role }: Principal): boolean {
     return (
       (role === 'admin' || role === 'local') &&
@@ -229,8 +249,8 @@ export class Authority {
   }
 
   /**
-   * For a method of the role `admin`: whether the caller may do without an approval what a single node may not. An admin may, and so may
-   * the mesh's only voter, which is its own quorum.
+   * Whether the caller of an `admin` method may skip the approval that a single node needs. True for an admin, a
+   * manager, and the mesh's only voter, which is its own quorum.
    */
   actsAsAdmin(principal: Principal): boolean {
     if (this.isAdmin(principal) || principal.isManager === true) return true;
@@ -238,12 +258,18 @@ export class Authority {
     return voters.length === 1 && voters[0]?.aid === principal.node;
   }
 
-  /** Whether it is a member without a key that is not its own quorum. What it replaces is kept for `sentinel undo`. */
+  /**
+   * Whether the principal is a node that acts without an operator key and is not the only voter. Values that such a
+   * node replaces are kept for `sentinel undo`.
+   */
   isLoneMember(principal: Principal): boolean {
     return principal.kind === 'node' && !this.actsAsAdmin(principal);
   }
 
-  /** Whom to record for something that needs an admin. A lesser operator who uses this node's socket does it as the node. */
+  /**
+   * Returns the principal to record for work that needs an admin. An operator with a lower role who uses this node's
+   * socket is recorded as the node.
+   */
   forAdminWork(principal: Principal): Principal {
     return principal.role === 'local' && principal.key !== undefined && !this.isAdmin(principal)
       ? this.ofClient(undefined, undefined)
@@ -271,7 +297,9 @@ export class Authority {
     };
   }
 
-  /** Whether the node named in it signed it. Undefined while that node's keys are unknown here. */
+  /**
+   * Whether the node named in `author` signed it for this subject. Undefined while that node's keys are unknown here.
+   */
   isSigned(author: Author, subject: string): boolean | undefined {
     const statement = statementOf(author, subject);
     return cached(this.#signatures, `${author.signature} ${statement}`, () =>

@@ -24,7 +24,10 @@ const dependant = z.strictObject({
 });
 export type Dependant = z.output<typeof dependant>;
 
-/** Called before the right ends. */
+/**
+ * The API method with which a feature lists what depends on an operator's or a node's rights. It is called before those
+ * rights are revoked.
+ */
 export const dependantsMethod = {
   summary: "What depends on an operator's or a node's rights.",
   role: 'viewer',

@@ -1,9 +1,12 @@
-/** Who was given a shared credential. Each of them knows it, so it is refused once any of them has lost their rights. */
+/**
+ * Tracks who was given a shared credential. Every holder knows it, so it is refused once any holder has lost their
+ * rights.
+ */
 import type { Author } from './author.ts';
 import type { Authority } from './authority.ts';
 import type { Principal } from '../contract/principal.ts';
 
-/** Why the credential must be refused, or null. */
+/** Returns why a shared credential must be refused (one of its holders has lost their rights), or null. */
 export function endOfHolders(
   authority: Pick<Authority, 'rightsOf'>,
   holders: readonly Author[],
@@ -16,7 +19,7 @@ export function endOfHolders(
   return null;
 }
 
-/** The same list if the principal is on it. */
+/** Adds the principal to the holders of a credential. Returns the same list if the principal is already on it. */
 export function withHolder(
   authority: Pick<Authority, 'sign'>,
   holders: readonly Author[],

@@ -24,7 +24,10 @@ export async function signSession(signer: Signer, node: string, expiresAt: Milli
   ].join('.');
 }
 
-/** Null unless the token was signed for this node. The caller checks the time and that the key is an operator's. */
+/**
+ * Parses a session token, or returns null unless it was signed for `node`. The caller must check the expiry and that
+ * the key is an operator's.
+ */
 export function verifySession(token: string, node: string): Session | null {
   const [, keyText, expiresAt, signature] = TOKEN.exec(token) ?? [];
   if (keyText === undefined || expiresAt === undefined || signature === undefined) return null;

@@ -1,4 +1,4 @@
-/** Asks several members at once, for a list in which one that does not answer still has its row. */
+/** Queries several nodes in parallel. A node that does not respond still gets a row in the result. */
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { isUnsupportedByPeer } from './older-agents.ts';

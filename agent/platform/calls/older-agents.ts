@@ -1,12 +1,15 @@
-/** Recognizes what an older agent lacks. It answers with the code of an invalid request, so only the message tells them apart. */
+/**
+ * Recognizes errors from an older agent that lacks a method or a field. They have the code of any invalid request, so
+ * only the message distinguishes them.
+ */
 import { ERROR_CODE } from '#core/errors/error-code.ts';
 import { isFault } from '#core/errors/fault.ts';
 
-/** As every release words it; "no method" is from 0.1. */
+/** Matches every release's error message for an unknown method; "no method" is from 0.1. */
 const UNKNOWN_METHOD = /does not support this request|^no method | has no operation /;
 const UNKNOWN_FIELD = /: (?:unknown field |Unrecognized key)/;
 
-/** The agent that was called does not have the method, or a field of its input. */
+/** Whether the error means that the called agent lacks the method, or a field of its input. */
 export function isUnsupportedByPeer(error: unknown): boolean {
   return (
     isFault(error, ERROR_CODE.invalidRequest) &&
@@ -14,7 +17,9 @@ export function isUnsupportedByPeer(error: unknown): boolean {
   );
 }
 
-/** For `.catch`: the fallback for an older agent. Other errors are thrown again. */
+/**
+ * Returns a `.catch` handler that gives `fallback` if the peer is too old for the request, and rethrows other errors.
+ */
 export function ifUnsupported<Fallback>(fallback: Fallback): (error: unknown) => Fallback {
   return (error) => {
     if (!isUnsupportedByPeer(error)) throw error;

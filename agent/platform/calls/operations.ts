@@ -17,9 +17,9 @@ const POLL_MS = 100;
 
 export interface OperationRequest {
   readonly name: string;
-  /** JSON. It is written to the log, so it must not contain secrets. */
+  /** The handler's input, as JSON. It is written to the mesh log, so it must not contain secrets. */
   readonly input: unknown;
-  /** Where the handler runs, one node after another. Defaults to this node. */
+  /** The nodes on which the handler runs, one after another. Defaults to this node. */
   readonly nodes?: readonly string[] | undefined;
   readonly reason?: string | undefined;
 }
@@ -43,7 +43,7 @@ export class Operations {
     return this.#node.approvals.preview(await this.#command(request));
   }
 
-  /** Resolves with the request's id once it is in the log. */
+  /** Requests the voters' approval of an operation. Resolves with the request's id once it is in the mesh log. */
   async request(request: OperationRequest): Promise<string> {
     refuseInDryRun(`request ${request.name}`);
     return (await this.#node.approvals.request(await this.#command(request))).request ?? '';

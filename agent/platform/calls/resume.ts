@@ -6,7 +6,10 @@ import { systemClock } from '../time/clock.ts';
 
 const RETRY_MS_MIN = SECOND / 2;
 const RETRY_MS_MAX = 15 * SECOND;
-/** A timeout, a missing link, and a stream whose peer restarted or fell silent. */
+/**
+ * The error codes of a network failure: a timeout, a missing link, and a stream whose peer restarted or stopped
+ * responding.
+ */
 const LINK_FAILURES: ReadonlySet<string> = new Set([
   ERROR_CODE.peerTimeout,
   ERROR_CODE.noLinkToPeer,
@@ -17,14 +20,17 @@ export const isLinkFailure = (error: unknown): boolean => isFault(error) && LINK
 
 interface ResumeOptions {
   readonly offset: number;
-  /** No attempt starts after this time without data. */
+  /** The longest time without data after which a failed read is still retried. */
   readonly patienceMs: Millis;
   readonly signal?: AbortSignal;
-  /** Default: `isLinkFailure`. */
+  /** Decides whether an error is worth a retry. Defaults to `isLinkFailure`. */
   readonly isTransient?: (error: unknown) => boolean;
 }
 
-/** Yields each byte once. Throws the error of the last attempt. */
+/**
+ * Reads a stream, and reopens it at the current offset after a transient error, so each byte is yielded once. Throws
+ * the last attempt's error when it gives up.
+ */
 export async function* resuming(
   read: (offset: number) => AsyncIterable<Uint8Array>,
   { offset, patienceMs, signal, isTransient = isLinkFailure }: ResumeOptions,

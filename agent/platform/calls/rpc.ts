@@ -60,7 +60,10 @@ type Envelope = readonly [
   proof?: unknown,
 ];
 
-/** Creating an `AbortSignal` costs as much as the rest of a call, and most handlers never read it. */
+/**
+ * The context of an incoming RPC. Its `AbortSignal` is created lazily, because that costs as much as the rest of a call
+ * and most handlers never read it.
+ */
 class ServedCall implements RpcContext {
   readonly from: string;
   readonly principal: Principal;
@@ -146,7 +149,7 @@ export class PeerRpc {
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
   }
 
-  /** Twelve characters, unique across nodes because the id is also the default trace id. */
+  /** Returns a new call id of twelve characters. It is unique across nodes, because it is also the default trace id. */
   #nextId(): string {
     if (this.#idCount === ID_COUNT_END) {
       this.#idPrefix = randomBytes(5).toString('hex').slice(1);
@@ -173,7 +176,10 @@ export class PeerRpc {
     });
   }
 
-  /** Answers in the same turn if the handler does. `own` is the principal of a call that this node makes to itself. */
+  /**
+   * Serves an incoming RPC, synchronously if its handler is synchronous. `own` is the principal of a call that this
+   * node makes to itself.
+   */
   #serve(access: Access, body: Uint8Array, from: string, own?: Principal): Promise<Uint8Array> | Uint8Array {
     const [id, method, input, timeoutMs, traceId, proof] = this.#open(body, from);
     const call = new ServedCall(from, own ?? this.#authority.ofPeer(from, proof), traceId);

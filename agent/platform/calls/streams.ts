@@ -55,7 +55,7 @@ export interface StreamClient {
     input: InputOf<Specs[Name]>,
     options?: StreamOptions<SentMessageOf<Specs[Name], 'upload'>>,
   ): AsyncGenerator<MessageOf<Specs[Name], 'output'>, void>;
-  /** False for a member that runs a version 1 agent. */
+  /** Whether the node supports streams. False for a node that runs a version 1 agent. */
   isSupportedBy(node: string): boolean;
 }
 
@@ -169,7 +169,10 @@ async function send(
   }
 }
 
-/** Bytes that fit one message are passed on as they are, so that their buffer can be reused. */
+/**
+ * Writes bytes to the stream in chunks. Bytes that fit one message are passed on unsliced, so that their buffer can be
+ * reused.
+ */
 async function sendBytes(stream: RawStream, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) {
     const { chunkBytes } = stream;

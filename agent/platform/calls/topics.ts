@@ -11,9 +11,12 @@ import { validate } from '../codec/validate.ts';
 type Specs = Declared<'topics'>;
 
 export interface TopicClient {
-  /** Never waits. Without subscribers the message is discarded. */
+  /** Sends a message to the topic's subscribers without waiting. If there are none, the message is discarded. */
   publish<Name extends keyof Specs>(name: Name, message: SentMessageOf<Specs[Name], 'message'>): void;
-  /** Resolves when the current publishers have responded; members that come up later are added within seconds. */
+  /**
+   * Subscribes to a topic on all nodes. Resolves when the current publishers have responded; nodes that start later are
+   * added within seconds.
+   */
   subscribe<Name extends keyof Specs>(
     name: Name,
     listener: TopicListener<MessageOf<Specs[Name], 'message'>>,

@@ -11,9 +11,12 @@ import type { Reporter } from '../contract/work-context.ts';
 
 /** What a change would do. It is JSON, and every client shows all of it except `resolved`. */
 export interface Plan<Resolved = unknown> {
-  /** Each completes "would", as in `remove the vote of attic`. Empty if there is nothing to do. */
+  /**
+   * The planned steps. Each completes the word "would", as in `remove the vote of attic`. Empty if there is nothing to
+   * do.
+   */
   readonly steps: readonly string[];
-  /** What depends on the node that the change takes out. */
+  /** The effects on whatever depends on the node that the change removes. */
   readonly consequences?: readonly Consequence[] | undefined;
   /** Whole sentences that the person must read first. */
   readonly warnings?: readonly string[] | undefined;
@@ -23,13 +26,19 @@ export interface Plan<Resolved = unknown> {
   readonly losses?: readonly DataLoss[] | undefined;
   /** Describes `losses` in place of the default text, without a full stop. */
   readonly lossText?: string | undefined;
-  /** How to keep that data, as whole sentences. */
+  /** Advice on how to keep the data in `losses`, as whole sentences. */
   readonly lossAdvice?: string | undefined;
   /** The result of `approvals.preview`, if the change makes a high-risk request. */
   readonly approval?: Preview | undefined;
-  /** Stands for the plan's texts when two plans are compared. Set it if those contain a time or a size that keeps changing. */
+  /**
+   * A value that is compared instead of the plan's texts, to detect that a plan has changed. Set it if the texts
+   * contain a time or a size that keeps changing.
+   */
   readonly comparedBy?: unknown;
-  /** What the agent has looked up for `run`, such as the identity behind a name. Releases only add to it. */
+  /**
+   * Data that the agent looked up for `run`, such as the identity behind a name. Later releases may only add fields to
+   * it.
+   */
   readonly resolved: Resolved;
 }
 
@@ -44,58 +53,75 @@ export interface Outcome<Result = unknown> {
   readonly skipped?: readonly string[] | undefined;
   /** A sentence for each loss that the plan did not announce. */
   readonly lost?: readonly string[] | undefined;
-  /** For a failure that still has a result to print. Other failures are thrown. */
+  /** True if the change failed but still has a result to print. Other failures are thrown. */
   readonly hasFailed?: boolean | undefined;
   /** The fields of the command's JSON document. */
   readonly result?: Result;
 }
 
 export interface PlanContext {
-  /** Has the person's rights, and no time limit. It refuses any call that would change something. */
+  /** An API client with the user's rights and no timeout. It refuses any call that would change something. */
   readonly api: ApiCaller;
 }
 
 /** What each kind of client supplies to run a change. */
 export interface Runner {
-  /** Has the person's rights, and no time limit. */
+  /** An API client with the user's rights and no timeout. */
   readonly api: ApiCaller;
-  /** For progress. The result belongs in the outcome. */
+  /** Reports progress only. The result belongs in the `Outcome`. */
   readonly output: Pick<Reporter, 'note' | 'progress'>;
   /** Aborted by Ctrl-C, and when `run` has ended. */
   readonly signal: AbortSignal;
-  /** Signs the high-risk request that `origin` has returned, and waits until it is done. Two requests need an operation. A command gives up on a node after `patienceMs`. */
+  /**
+   * Signs the high-risk request that the call `origin` returned, and waits until it is done. A change with two such
+   * requests must use an operation instead. A command stops waiting for a node after `patienceMs`.
+   */
   readonly approved: (request: string, origin: Call, patienceMs?: number) => Promise<void>;
   /** Signs an operation, and shows its progress. Returns its result, or throws the fault that stopped it. */
   readonly operate: <Input>(kind: OperationKind<Input>, input: Input, options?: OperateOptions) => Promise<unknown>;
-  /** Undefined unless the person is an admin whose key is available. */
+  /** Returns the user's signer, or undefined unless the user is an admin whose key is available. */
   readonly signer: () => Promise<Signer | undefined>;
 }
 
 export interface RunContext<Input> extends Runner {
-  /** As the person gave it. Take each of their choices from here, so that an agent cannot alter what they sign. */
+  /**
+   * The input as the user gave it. Take each of the user's choices from here, so that an agent cannot alter what they
+   * sign.
+   */
   readonly input: Input;
-  /** The part of a call's input that accepts the plan's losses. It is empty without any. `operate` accepts them by itself. */
+  /**
+   * Fields to add to a call's input to accept the plan's losses. Empty if the plan has no losses. `operate` adds them
+   * by itself.
+   */
   readonly acceptance: { readonly acceptLosses?: readonly string[] };
   /** Calls a method, and passes the request in its result to `approved`. */
   readonly callApproved: ApiCaller['call'];
 }
 
-/** Clients load it too, so it uses only the API. `Given` is the input before its defaults are applied. */
+/**
+ * A change that a user can request: how to plan it and how to run it. Clients load it too, so it may use only the API.
+ * `Given` is the input before defaults are applied.
+ */
 export interface Change<Given = unknown, Input = Given, Resolved = unknown, Result = unknown> {
   /** Begins with the feature's name, as in `tasks.retire`. */
   readonly name: string;
   readonly summary: string;
-  /** The method without which it cannot succeed. Only those who may call it get a plan or a button. */
+  /** The API method that the change needs. Only users who may call it get a plan or a button. */
   readonly method: ApiMethod;
-  /** Absent if the method checks the input. */
+  /** The schema of the input. Absent if the method validates the input. */
   readonly input?: z.ZodType<Input, Given>;
   /** The error for losses that nobody has accepted, in place of RN-AGENT-043. */
   readonly lossError?: DeclaredError;
-  /** The plan has only steps, and `run` ignores `resolved`. A command that asks nothing then needs no plan. */
+  /**
+   * True if the plan has only steps and `run` ignores `resolved`. A command that asks for no confirmation can then skip
+   * planning.
+   */
   readonly isDirect?: boolean;
-  /** Returns the input that the agent gets for the plan. `run` gets the whole input. */
+  /**
+   * Returns the input with its secrets removed, which is sent to the agent for planning. `run` gets the whole input.
+   */
   withoutSecrets?(given: Given): Given;
-  /** Runs in the agent, and throws what the change itself would refuse. */
+  /** Computes the plan, in the agent. Throws the errors with which the change itself would be refused. */
   plan(input: Input, context: PlanContext): Promise<Plan<Resolved>> | Plan<Resolved>;
   /** Makes one call or starts one operation, so that the change finishes even if the client closes. */
   run(resolved: Resolved, context: RunContext<Input>): Promise<Outcome<Result>>;
@@ -117,10 +143,10 @@ type MethodInput<Method extends ApiMethod> = Omit<InputOf<Api[Method]>, 'dryRun'
 interface MethodChange<Method extends MethodWithDryRun, Input, Output, Result> {
   readonly method: Method;
   readonly summary: string;
-  /** Words the result of the method's dry run. A list is the plan's steps. */
+  /** Turns the output of the method's dry run into the plan's steps. */
   steps(output: Output, input: Input): readonly string[];
   warnings?(output: Output, input: Input): readonly string[];
-  /** The method's output is the result, unless this returns another. */
+  /** Describes the finished call. The method's output becomes the `result`, unless this function sets one. */
   outcome(output: Output, input: Input): Outcome<Result>;
 }
 

@@ -24,7 +24,7 @@ export class PartReader {
     this.#source = source[Symbol.asyncIterator]();
   }
 
-  /** Read it to its end before asking for another. */
+  /** Yields the bytes of the next part of the upload. Read a part to its end before calling this again. */
   async *next(bytesMax: number = Infinity): AsyncGenerator<Uint8Array> {
     for (let total = 0; ;) {
       const length = Buffer.concat(await Array.fromAsync(this.#take(LENGTH_BYTES))).readUInt32BE();

@@ -43,7 +43,10 @@ export function unpackPlain(bytes: Uint8Array, codec = ANY_VALUE): unknown {
   return reader.atEnd ? value : undefined;
 }
 
-/** `codecAt` gets an item's index, and a list that holds at least the items before it. */
+/**
+ * Returns a codec for arrays that picks each item's codec with `codecAt`, which gets the item's index and a list of at
+ * least the items before it.
+ */
 export function listCodec(codecAt: (index: number, items: readonly unknown[]) => Codec): Codec {
   return {
     write(writer, value, depth) {

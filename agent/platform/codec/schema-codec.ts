@@ -6,7 +6,7 @@ import type * as z from 'zod';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { ANY_VALUE, type Codec, listCodec } from './plain-payload.ts';
 
-/** Also ends the walk of a recursive schema. */
+/** The deepest nesting for which a codec is compiled. The limit also ends the walk of a recursive schema. */
 const DEPTH_MAX = 4;
 
 export function compileCodec(schema: z.core.$ZodType, depth = 0): Codec {
@@ -20,7 +20,10 @@ export function compileCodec(schema: z.core.$ZodType, depth = 0): Codec {
   return item === ANY_VALUE ? item : listCodec(() => item);
 }
 
-/** Generated, because V8 is fast only where each property has its own place in the code. The source holds the schema's keys, and no input. */
+/**
+ * Generates the source of a codec for objects with these fields, because V8 is fast only where each property has its
+ * own access site. The source contains the schema's keys, and never input data.
+ */
 function objectCodec(fields: readonly (readonly [key: string, codec: Codec])[]): Codec {
   if (fields.some(([key]) => key in Object.prototype)) return ANY_VALUE;
   const each = (line: (index: string, key: string) => string): string =>

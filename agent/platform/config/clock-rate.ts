@@ -1,4 +1,6 @@
-/** An accelerated clock would earn trust faster, so only a lab mesh permits it. */
+/**
+ * Throws if `clock_rate` is not 1 outside a lab mesh, because a node with an accelerated clock would gain trust faster.
+ */
 import { Fault } from '#core/errors/fault.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import type { Settings } from './settings.ts';

@@ -23,7 +23,10 @@ export interface FeatureConfig {
   onChange(listener: () => void): () => void;
 }
 
-/** The last confirmed overlay, and the local values that it was resolved against. A damaged file is rebuilt from the store. */
+/**
+ * Reads the saved overlay of mesh settings, and the local values that it was resolved against. A damaged file reads as
+ * empty, and is rebuilt from the store.
+ */
 export function savedSettings(stateDirectory: string): {
   readonly overlay: Values;
   readonly local: Values;
@@ -41,11 +44,11 @@ export function savedSettings(stateDirectory: string): {
 }
 
 export class LiveSettings {
-  /** Updated in place, its maps included. */
+  /** The settings in effect. This object and its maps are updated in place. */
   readonly settings: EffectiveSettings;
-  /** What config.yaml and flags set. */
+  /** The values that config.yaml and command-line flags set. */
   readonly local: Values;
-  /** The agent's own settings without the overlay. */
+  /** The agent's own settings, without the overlay of mesh-wide settings. */
   readonly base: Values;
   #defaultName: string | undefined;
   readonly #stateDirectory: string;
@@ -77,7 +80,10 @@ export class LiveSettings {
     return this.#overlay;
   }
 
-  /** Takes effect at once. Without `save`, a restart undoes it. */
+  /**
+   * Replaces the overlay of mesh-wide settings, and notifies listeners at once. Unless `save` is called, a restart
+   * undoes it.
+   */
   replace(overlay: Values): void {
     const name = this.local['name'] ?? this.#defaultName ?? this.base['name'];
     const before: Values = { ...this.base, ...this.#overlay, name: this.settings.name };

@@ -10,7 +10,7 @@ import type { Settings } from '#agent/platform/config/settings.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { QUEUE_LIMITS } from '#mesh/queue/limits.ts';
 
-/** Usual place of the file. */
+/** The default path of the configuration file. */
 export const CONFIG_PATH = '/etc/robonet/config.yaml';
 const CONFIG_BYTES_MAX = 64 * 1024;
 
@@ -37,7 +37,7 @@ export async function loadConfig(path: string | undefined, overrides: Overrides)
   const explicit = Object.entries(overrides).flatMap(([key, value]) => (value === undefined ? [] : [key]));
   const settings = text === undefined ? defaults() : await parse(text, path ?? CONFIG_PATH, explicit);
   const facts = overrides.facts ?? settings.facts;
-  // Staged facts that are not there would make a machine without any: no board, no memory, no disk.
+  // A missing folder of simulated facts would describe a machine with no board, memory or disk.
   if (facts !== undefined && !(existsSync(facts) && statSync(facts).isDirectory()))
     throw new Fault('RN-AGENT-006', `${facts} is not a folder of simulated hardware facts`, {
       next: 'Name an existing folder with --facts (or `facts:`), or leave it out to read this machine.',

@@ -4,7 +4,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatProblems } from '#core/node/user-files/problem.ts';
 import { readSettings } from '#core/node/user-files/read-settings.ts';
 
-/** Settings of a file's text; `path` is for messages only. Throws a fault that lists every problem. Adds the file's keys to `explicit`. */
+/**
+ * Parses the text of config.yaml, and adds the keys that it sets to `explicit`. Throws one fault that lists every
+ * problem. `path` is used only in messages.
+ */
 export function parseConfig(text: string, path: string, explicit: string[] = []): Settings {
   const prepare = (plain: unknown): unknown => {
     explicit.push(...Object.keys(plain ?? {}));

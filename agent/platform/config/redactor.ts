@@ -1,15 +1,21 @@
 /** Masks known secrets in text. */
 import type { Log } from '#core/log/log.ts';
 
-/** Shorter lines of a multi-line secret, such as `}`, are too common to mask. */
+/** The shortest line of a multi-line secret that is masked. Shorter lines, such as `}`, are too common. */
 const LINE_CHARACTERS_MIN = 8;
 const FIELD_CHARACTERS_MIN = 6;
 
 const PRIVATE_NAME = /pass|pwd|pw(?![a-z])|psk|secret|token|key|salt|cred|auth(?![a-z])|webhook|dsn/i;
-/** Words and numbers with separators, as in a time zone, a size, a host name or a URL without credentials; or a path. */
+/**
+ * Matches values that look like ordinary settings: a path, or words and numbers with separators, as in a time zone, a
+ * size, a host name or a URL without credentials.
+ */
 const SETTING = /^(?:(?:[A-Z]?[a-z]+|[A-Z]+|v?\d{1,5}[KMGkmg]?[Bb]?)(?:[ ,./:@_-]+|$))+$|^\.?\/[\w./ -]*$/;
 
-/** A secret with many values, such as an app's, also holds settings like `production`, which must stay readable. Anything else is private. */
+/**
+ * Returns the values to mask from a secret that is a JSON object, such as an app's. Ordinary settings like `production`
+ * are left out, so that they stay readable.
+ */
 function privateFieldsOf(secret: string): readonly string[] {
   let fields: object;
   try {
@@ -35,7 +41,10 @@ export function passwordsIn(line: string): readonly string[] {
     .filter((value) => value.length >= FIELD_CHARACTERS_MIN && !SETTING.test(value));
 }
 
-/** With and without the line ending of `echo`, in the lines of the `base64` command, and at any offset in longer data, such as `user:password`. */
+/**
+ * Returns the base64 encodings of a secret: with and without the newline of `echo`, wrapped as by the `base64` command,
+ * and at any offset in longer data, such as `user:password`.
+ */
 function base64FormsOf(secret: string): readonly string[] {
   const whole = [secret, `${secret}\n`].map((text) => Buffer.from(text).toString('base64'));
   const embedded = [0, 1, 2].map((offset) => {
@@ -46,7 +55,10 @@ function base64FormsOf(secret: string): readonly string[] {
   return [...whole, ...[...embedded, ...wrapped].filter(({ length }) => length >= LINE_CHARACTERS_MIN)];
 }
 
-/** Encoders differ in which characters they escape. */
+/**
+ * Returns the JSON, URL and base64 encodings of a secret. There are several of each, because encoders escape different
+ * characters.
+ */
 function encodingsOf(secret: string): readonly string[] {
   const hex = (character: string): string => character.charCodeAt(0).toString(16);
   const json = JSON.stringify(secret).slice(1, -1);
@@ -82,7 +94,10 @@ export function formsOf(secret: string): readonly string[] {
   );
 }
 
-/** A line that unrelated files have too: a PEM boundary, a section heading, or a short setting such as `type = s3`. */
+/**
+ * Whether a line also occurs in unrelated files: a PEM boundary, a section heading, or a short setting such as `type =
+ * s3`.
+ */
 export function isCommonLine(line: string): boolean {
   // Padded base64 looks like a setting without a value.
   if (line.length % 4 === 0 && /^[\w-]+=$/.test(line)) return false;
@@ -92,7 +107,7 @@ export function isCommonLine(line: string): boolean {
 }
 
 export class Redactor {
-  /** Longest first, so that a secret that contains another is masked whole. */
+  /** The strings to mask, longest first, so that a secret that contains another is masked whole. */
   #forms: readonly string[] = [];
 
   add(secret: string): void {

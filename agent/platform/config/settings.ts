@@ -19,7 +19,7 @@ const label = z
   .regex(/^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/)
   .describe('letters, digits and . _ / -, at most 63');
 
-/** Their names are announced to all members. */
+/** The most shared folders on a node. Their names are announced to all nodes. */
 const FOLDERS_MAX = 16;
 const shortName = z
   .string()
@@ -32,18 +32,18 @@ const folderPath = z
   .max(200)
   .describe('an absolute path without . and .., for example /srv/camera');
 
-/** Their names are announced to all members, and their commands are not. */
+/** The most skills (named commands) on a node. Their names are announced to all nodes, but their commands are not. */
 const SKILLS_MAX = 16;
 const skillCommand = z
   .array(z.string().regex(/^\P{Cc}{1,1000}$/u))
   .min(1)
   .max(64);
 
-/** An invitation has room for these beside one local address. */
+/** The most public addresses of a mesh. An invitation has room for this many beside one local address. */
 const PUBLIC_ADDRESSES_MAX = ADMISSION_LIMITS.tokenPeersMax - 1;
 const PUBLIC_ADDRESS_LENGTH_MAX = ADMISSION_LIMITS.tokenTextCharactersMax - ':65535'.length;
 
-/** The shape of /etc/robonet/config.yaml. Unknown keys are errors, not silence. */
+/** The schema of /etc/robonet/config.yaml. An unknown key is an error. */
 export const settingsSchema = z.strictObject({
   name: z
     .string()

@@ -19,11 +19,14 @@ export const ACTIVITY_KINDS = [
 export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
 
 export interface ActivityDetails {
-  /** 1 by default. */
+  /** The number of actions to record. Defaults to 1. */
   readonly count?: number;
   /** The operator whose signature this node has verified, on the request or on the job that it belongs to. */
   readonly operator?: string | undefined;
-  /** It deleted or replaced data that another node wrote. Only such activity leads to a quarantine by its volume. */
+  /**
+   * True if the request deleted or replaced data that another node wrote. Only such activity can cause a quarantine by
+   * its amount alone.
+   */
   readonly harmsOthers?: boolean;
   /** The peer claims a harmless purpose, which this node cannot check. The harm then leads to a warning, never to a quarantine. */
   readonly hasExcuse?: boolean;
@@ -41,8 +44,9 @@ export class Activity {
   readonly #listeners = new Set<Listener>();
 
   /**
-   * `from` is the authenticated identity of the peer; this node's own is ignored. Record only requests as they arrive, never replication,
-   * repair or catching up. A method with `activity` in its contract is recorded by the platform.
+   * Records an activity of the peer with the authenticated identity `from`; this node's own activity is ignored. Record
+   * only requests as they arrive, never replication, repair or catching up. The platform records methods that declare
+   * `activity` in their contract.
    */
   record(from: string, kind: ActivityKind, details = NO_DETAILS): void {
     for (const listener of this.#listeners) listener(from, kind, details);
@@ -67,7 +71,7 @@ export class Activity {
     throw error;
   }
 
-  /** Returns the unsubscribe function. */
+  /** Calls `listener` for each recorded activity. Returns the unsubscribe function. */
   subscribe(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -12,15 +12,18 @@ export type { Access, Role };
 /** `read` changes nothing, `write` is an ordinary change, `high` needs the voters' approval. */
 export type Risk = 'read' | 'write' | 'high';
 
-/** What keeps one member without a key from doing lasting harm with a method. test/effects and test/undo.test.ts try it. */
+/**
+ * The mechanism that keeps a single node without an operator key from doing lasting harm with a method. test/effects
+ * and test/undo.test.ts check it.
+ */
 export type Safeguard =
   /** `sentinel undo` reverts whatever it changes without an approval. */
   | 'undo'
-  /** It takes effect only with the voters' approval or an admin's key. */
+  /** The method takes effect only with the voters' approval or an admin's key. */
   | 'approval'
-  /** Without an admin's key, it changes only the node that it is called on. */
+  /** Without an admin's key, the method changes only the node that it is called on. */
   | 'own-node'
-  /** It starts, feeds or ends work or an attempt to join, and changes no definition or stored data. */
+  /** The method starts, feeds or ends work or an attempt to join, and changes no definition or stored data. */
   | 'transient'
   /** An exception of the security model, with what the owner can do about a misuse. */
   | { readonly none: string };
@@ -39,15 +42,21 @@ export interface Recorded {
 export interface ApiMethodSpec extends Recorded, Effects {
   readonly summary: string;
   readonly input: z.ZodType;
-  /** Not validated at run time. For a `z.custom<T>()`, the feature's `documents.ts` has the schema. With `streams`, the type of one item. */
+  /**
+   * The schema of the response, or of one item with `streams`. It is not checked at run time. For a `z.custom<T>()`,
+   * the feature's `documents.ts` has the schema.
+   */
   readonly output: z.ZodType;
   readonly role: Role;
   readonly risk: Risk;
-  /** Unless the risk is `read`, a method without it or without `timeline` is refused. */
+  /**
+   * Limits the harm that one node can do with the method. Unless the risk is `read`, a method without `safeguard` or
+   * without `timeline` is refused.
+   */
   readonly safeguard?: Safeguard;
   /** The response is a sequence of JSON items, or of raw bytes (`output: z.custom<Uint8Array>()`). */
   readonly streams?: 'items' | 'bytes';
-  /** Without a value in this field of the input, the call only returns a plan, so a dry run may make it. */
+  /** The name of an input field. A call that omits this field only returns a plan, so it is allowed in a dry run. */
   readonly previewsWithout?: string;
   /** The handler reads the request's `body`. */
   readonly upload?: true;
@@ -88,14 +97,20 @@ export interface TopicSpec {
 /** A high-risk operation. Its handler runs on each target in turn, at most once, after the voters have approved it. */
 export interface OperationSpec {
   readonly summary: string;
-  /** JSON of at most 2 KB. It is written to the log, so it must not contain secrets. */
+  /**
+   * The schema of the input, which is JSON of at most 2 KB. The input is written to the mesh log, so it must not
+   * contain secrets.
+   */
   readonly input: z.ZodType;
-  /** Voters approve `none` and `service` on a few nodes by themselves. The others always need a person; `irreversible` also needs two voters. */
+  /**
+   * The risk class, which decides the approval needed. Voters approve `none` and `service` on a few nodes
+   * automatically. Other classes always need a person; `irreversible` also needs two voters.
+   */
   readonly risk: RiskClass;
 }
 
 export interface OperationContext {
-  /** The node that requested it. */
+  /** The node that requested the operation. */
   readonly from: string;
   /** Aborted when the agent stops. */
   readonly signal: AbortSignal;
@@ -116,7 +131,10 @@ export interface Contract {
   readonly streams?: Readonly<Record<string, StreamSpec>>;
   readonly topics?: Readonly<Record<string, TopicSpec>>;
   readonly operations?: Readonly<Record<string, OperationSpec>>;
-  /** Set with `robonet config set FEATURE.NAME`, read with `platform.config`. Each field is JSON, and is optional or has a default. */
+  /**
+   * The schema of the feature's settings, which are set with `robonet config set FEATURE.NAME` and read with
+   * `platform.config`. Each field is JSON, and is optional or has a default.
+   */
   readonly settings?: z.ZodObject;
   readonly errors?: Readonly<Record<string, FaultEntry>>;
   /** Event and problem codes, for `robonet explain`. */
@@ -126,7 +144,10 @@ export interface Contract {
 /** All contracts by feature name. Each `contract.ts` adds its own through `declare module`. */
 export interface Contracts {}
 
-/** The in-process interfaces that `platform.use` returns, added in the same way. */
+/**
+ * The in-process interfaces that `platform.use` returns, by feature name. Each feature adds its own through `declare
+ * module`.
+ */
 export interface Provided {}
 
 type Intersection<Union> = (Union extends unknown ? (part: Union) => void : never) extends (all: infer All) => void
@@ -168,7 +189,7 @@ export type UnaryMethod = Exclude<ApiMethod, StreamingMethod>;
 export type Rpc = Declared<'rpc'>;
 
 export interface ApiContext {
-  /** Its role has been checked against the method's. */
+  /** The caller. Its role has already been checked against the method's. */
   readonly principal: Principal;
   /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
@@ -181,7 +202,7 @@ export interface ApiContext {
 export interface RpcContext {
   /** The authenticated identity of the calling node. */
   readonly from: string;
-  /** An operator if the caller proved that, and otherwise the calling node. */
+  /** The caller: an operator if the request proved that, and otherwise the calling node. */
   readonly principal: Principal;
   /** Aborted when the caller cancels or its deadline passes. */
   readonly signal: AbortSignal;
@@ -193,11 +214,11 @@ export interface StreamContext<Upload> {
   readonly from: string;
   /** An operator if the caller proved that when it opened the stream, and otherwise the calling node. */
   readonly principal: Principal;
-  /** For the policy: the principal that opened the stream, if that was on this node. */
+  /** The principal that opened the stream, if it was opened on this node. The policy check uses it. */
   readonly opener?: Principal | undefined;
   /** Aborted when the stream is over: finished, cancelled or cut off. */
   readonly signal: AbortSignal;
-  /** Throws if the upload is cut off. */
+  /** The messages that the caller uploads. Iterating throws if the upload is cut off. */
   readonly upload: AsyncIterable<Upload>;
 }
 
@@ -222,7 +243,7 @@ export type ApiHandlers = Handlers<Api, ApiContext>;
 /** A declared method together with the code that runs it. */
 export interface Route<Spec, Context> {
   readonly spec: Spec;
-  /** Asks the policy, and returns what the handler returns, which may be a promise. */
+  /** Checks the call against the policy, then runs the handler and returns its result, which may be a promise. */
   invoke(input: unknown, context: Context): unknown;
 }
 

@@ -3,23 +3,31 @@ import type { DeclaredError } from '#core/errors/fault.ts';
 import type { Principal } from './principal.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
 
-/** What a call reaches that its role or access alone does not allow. Each `action` completes "only an admin may". */
+/**
+ * A protected resource or right that a call uses, and that needs a check beyond the method's role or access. Each
+ * `action` completes "only an admin may".
+ */
 export type Touch =
-  /** An app's data or containers. They need an admin if the app is protected, and are closed to managers if it is reserved. */
+  /**
+   * An app's data or containers. The call needs an admin if the app is protected, and managers are refused if the app
+   * is reserved.
+   */
   | {
       readonly kind: 'app';
       readonly name: string;
       readonly action: string;
-      /** The feature knows that it is protected, although it may lack the mark. */
+      /** True if the feature knows that the app is protected, although the app may not be marked as such. */
       readonly isProtected?: boolean;
       /** For a caller who is no admin, the method requests an approval instead. */
       readonly orApproval?: true | undefined;
     }
   /** The state of one node, which its own users may change. */
   | { readonly kind: 'node'; readonly node: string; readonly action: string }
-  /** Open to the role `admin`, which every user of this node's socket has. `reason` says what needs that role. */
+  /**
+   * The call needs the role `admin`, which every user of this node's socket has. `reason` says what needs that role.
+   */
   | { readonly kind: 'role'; readonly reason: string; readonly next?: string }
-  /** What belongs to one operator, and is closed to admins too. `refusal` is the whole cause. */
+  /** A resource that only one operator may use; admins are refused too. `refusal` is the whole error message. */
   | {
       readonly kind: 'operator';
       readonly name: string | null | undefined;
@@ -28,24 +36,29 @@ export type Touch =
     }
   | {
       readonly kind: 'admin';
-      /** `key`: neither the only voter nor a manager is enough. `role`: a `user` of the only voter is not enough. */
+      /**
+       * Tightens the check. `key` refuses the only voter and managers. `role` refuses a caller on the only voter who
+       * has the role `user`.
+       */
       readonly needs?: 'key' | 'role';
-      /** A feature's own work is judged as its node, because it may be acting for somebody else. */
+      /**
+       * If true, a feature's own calls get only its node's rights, because the feature may be acting for somebody else.
+       */
       readonly excludesAgents?: boolean;
       readonly action: string;
       /** Why this call needs an admin, if others of the method do not. */
       readonly reason?: string;
       readonly excludesManagers?: boolean;
-      /** In place of the advice to use an admin's key. */
+      /** The next step that the refusal suggests, instead of the advice to use an admin's key. */
       readonly next?: string | undefined;
-      /** If they are why it needs an admin. The refusal lists them. */
+      /** The data losses because of which the call needs an admin. The refusal lists them. */
       readonly losses?: readonly DataLoss[];
     };
 
 export type TouchRule =
   /** The method's role or access, and any approval that it requests, are enough. */
   | 'unprotected'
-  /** The service's `touches` lists them for each call. */
+  /** The service's `touches` function computes the protected resources of each call. */
   | 'computed'
   /** The app that this field of the input names. */
   | { readonly app: string; readonly action: string; readonly orApproval?: true }
@@ -57,40 +70,48 @@ export type TouchRule =
   | { readonly admin: string };
 
 export interface LossRule {
-  /** For the reference, such as `the data that only this node has`. */
+  /** Describes the data that can be lost, for the reference pages, such as `the data that only this node has`. */
   readonly what: string;
   /** A flag of the input that accepts every loss. With `call`, deleting is the method's purpose, so the call itself accepts them. */
   readonly acceptedBy?: string;
-  /** Of the refusal, in place of RN-AGENT-043. */
+  /** The error with which unaccepted losses are refused, instead of RN-AGENT-043. */
   readonly error?: DeclaredError;
 }
 
 export interface RevealRule {
   /** The key or secret. It completes "PRINCIPAL received …"; `{field}` takes a required field of the input. */
   readonly what: string;
-  /** Only calls that set this flag of the input return it. */
+  /** The name of an input flag. Only calls that set it return the secret. */
   readonly when?: string;
-  /** The field of the output that holds it, if that can be null. */
+  /** The output field that holds the secret, if that field can be null. */
   readonly field?: string;
-  /** Of the event, in place of SECRET_REVEALED. */
+  /** The code of the recorded event, instead of SECRET_REVEALED. */
   readonly code?: string;
 }
 
 export interface Effects {
-  /** A method without it is refused. */
+  /** The protected resources that the method uses. A method without this declaration is refused. */
   readonly touches: TouchRule;
-  /** Each call that returns it is recorded in the timeline. */
+  /** The secret that the method returns. Each call that returns it is recorded in the timeline. */
   readonly reveals?: RevealRule;
-  /** The service's `losses` lists them for each call. Unless the call accepts them, the input has the field `acceptLosses`. */
+  /**
+   * Declares that the method can lose data. The service's `losses` function lists the losses of each call. Unless the
+   * rule has `acceptedBy`, the input has the field `acceptLosses`.
+   */
   readonly loses?: LossRule;
 }
 
 export interface PeerEffects extends Effects {
-  /** It changes nothing, so a dry run may call it. The access `read` implies that. */
+  /** Declares that the method changes nothing, so a dry run may call it. The access `read` implies this. */
   readonly risk?: 'read';
-  /** It serves an API method that a paired manager may call, so a manager's proof counts as it does there. */
+  /**
+   * Set if this call between nodes serves an API method that a paired manager may call. A manager's proof then counts
+   * here too.
+   */
   readonly forManagers?: true;
-  /** A remote device may call it. The handler must then read and change only what belongs to the caller. */
+  /**
+   * Set if a remote device may call the method. The handler must then read and change only what belongs to the caller.
+   */
   readonly forRemote?: true;
 }
 

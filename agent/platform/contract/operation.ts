@@ -16,49 +16,72 @@ export interface Call {
 /** A transaction that waits for approval. Keys begin with their feature's name. The requester chose every byte. */
 export interface RequestedWrites {
   readonly writes: readonly Write<unknown>[];
-  /** What a person who approves it would read. */
+  /** The descriptions of the writes that an approver would be shown. */
   readonly effects: readonly Effect[];
-  /** The value in this voter's copy of the store. */
+  /** Returns a key's value in this voter's copy of the store. */
   stored(this: void, key: string): unknown;
-  /** Of the key's last write; 0 if it is missing. */
+  /** Returns the revision of the key's last write, or 0 if the key is missing. */
   revisionOf(this: void, key: string): number;
 }
 
-/** What an operation is, and what its signature allows. It is pure, and clients load it too. */
+/**
+ * Defines a kind of long-running operation, and the calls that an admin's signature of it allows. Its functions are
+ * pure, and clients load it too.
+ */
 export interface OperationKind<Input = unknown> {
   /** Begins with the feature's name, as in `members.retire`. */
   readonly name: string;
-  /** JSON. Every member can read it. Name nodes by identity, because a name can pass to another node. */
+  /**
+   * The schema of the input, which is JSON that every node can read. Name nodes by identity, because a name can pass to
+   * another node.
+   */
   readonly input: z.ZodType<Input>;
-  /** False if a member without a key may start it. Its steps then have that member's rights. */
+  /** False if a node may start the operation without an operator key. The steps then have that node's rights. */
   readonly needsAdmin: boolean;
-  /** Such as `retiring attic`. */
+  /** Returns the operation's title, such as `retiring attic`. */
   title(input: Input): string;
-  /** No two running operations share one. */
+  /** Returns the names of the locks that the operation holds. No two running operations share a lock. */
   locks(input: Input): readonly string[];
-  /** Whether the call follows from the input. Any other call has a viewer's rights on the running node, and that node's own on the others. */
+  /**
+   * Whether an operation with this input may make the call with its author's rights. Any other call has a viewer's
+   * rights on the running node, and that node's own rights on other nodes.
+   */
   permits(input: Input, call: Call): boolean;
-  /** Whether a transaction follows from the input. Without it, the request waits for a signature. */
+  /**
+   * Whether the operation's signature also approves this transaction. If this function is absent, the request waits for
+   * its own signature.
+   */
   approves?(input: Input, request: RequestedWrites): boolean;
   /** True for a permitted call whose request the input does not determine, so that the voters wait for a signature. */
   needsSignature?(input: Input, call: Call): boolean;
-  /** The node that starts it. Without `privateDigest`, no other can run it or call in its name. */
+  /**
+   * Returns the node that must start the operation. Without `privateDigest`, no other node can run it or make calls in
+   * its name.
+   */
   runsOn?(input: Input): string | undefined;
-  /** `digestOf` its `salted` private data. Voters then get a copy, and one of them continues if its node fails. It needs `runsOn`. */
+  /**
+   * Returns `digestOf` the operation's `salted` private data. Voters then get a copy of the data, and one of them
+   * continues if the running node fails. Requires `runsOn`.
+   */
   privateDigest?(input: Input): string | undefined;
-  /** A node that should not run it, such as the one that it removes. */
+  /** Returns a node that should not run the operation, such as the node being removed. */
   avoids?(input: Input): string | undefined;
-  /** It is recorded only on its node, and so needs no quorum. It cannot be signed. */
+  /**
+   * Set if the operation is recorded only on its own node, and so needs no quorum. A local operation cannot be signed.
+   */
   readonly isLocal?: true;
-  /** Its steps carry out only what each node verifies as approved. An agent starts it without a signature, and any voter continues it. */
+  /**
+   * Set if the steps do only what each node verifies as approved. An agent starts such an operation without a
+   * signature, and any voter can continue it.
+   */
   readonly needsNoRights?: true;
-  /** Its feature words the problems, so `status` adds none. */
+  /** Set if the feature reports the operation's problems itself, so `status` adds none. */
   readonly reportsItself?: true;
-  /** A failure ends it, instead of stopping it until it is resumed or cancelled. */
+  /** Set if a failure ends the operation. Otherwise a failure pauses it until it is resumed or cancelled. */
   readonly endsOnFailure?: true;
-  /** How long it may go without a finished step or an event before it counts as stuck. */
+  /** How long the operation may go without a finished step or an event before it counts as stuck. */
   readonly patienceMs?: Millis;
-  /** For steps that judge by who is online: how long they wait after a restart of the agent. */
+  /** How long the steps wait after a restart of the agent. Set it if they depend on which nodes are online. */
   readonly settleMs?: Millis;
 }
 
@@ -66,7 +89,10 @@ export const appLock = (name: string): string => `app ${name}`;
 export const nodeLock = (aid: string): string => `node ${aid}`;
 export const ALL_APPS = appLock('*');
 
-/** For those who follow the operation. `progress` replaces the one before. Events are kept only in memory. */
+/**
+ * An event for clients that follow an operation. A `progress` event replaces the previous one. Events are kept only in
+ * memory.
+ */
 export interface OperationEvent {
   readonly kind: 'line' | 'note' | 'progress' | 'data';
   readonly text?: string | undefined;
@@ -77,7 +103,10 @@ export interface OperationEvent {
 export type Next<Step> =
   /** `text` says what it does, such as `moving notes to shed`. */
   | { readonly kind: 'step'; readonly step: Step; readonly text: string }
-  /** `text` completes "waiting for". `isBlocked`: that is missing, as an offline node is, and `status` reports it. */
+  /**
+   * The operation waits; `text` completes "waiting for". `isBlocked` means that the awaited thing is unavailable, such
+   * as an offline node, and `status` reports it.
+   */
   | { readonly kind: 'wait'; readonly text: string; readonly isBlocked?: true }
   | { readonly kind: 'stop'; readonly fault: Fault }
   /** `result` is JSON of at most 16 KiB. `omission` says what was planned and left undone. */
@@ -88,21 +117,27 @@ export interface StepContextOn<Platform, Input = unknown, Checkpoint = unknown> 
   readonly input: Input;
   /** The ids of the losses that the author accepted. No call can accept another. */
   readonly acceptLosses: readonly string[];
-  /** Of the kind's feature. Its `api`, `rpc` and `streams` act for `principal`. */
+  /** The platform of the operation's feature. Its `api`, `rpc` and `streams` act for `principal`. */
   readonly platform: Platform;
   readonly principal: Principal;
   /** Aborted when the operation is cancelled, moves to another node or loses its author's rights, and when the agent stops. */
   readonly signal: AbortSignal;
   readonly startedAt: Millis;
-  /** What `save` stored last. Any member can alter that of an operation that may move, so it must give no rights. */
+  /**
+   * The value last stored with `save`. If the operation can move between nodes, any node can alter this value, so it
+   * must grant no rights.
+   */
   readonly checkpoint: Checkpoint | undefined;
-  /** Given at the start, and stored sealed. */
+  /** The confidential data that was given when the operation started. It is stored encrypted. */
   readonly privateData: unknown;
   save(this: void, checkpoint: Checkpoint): Promise<void>;
   emit(this: void, event: OperationEvent): void;
   /** Calls a method, and waits until the high-risk requests in its result are done. */
   readonly callApproved: ApiCaller['call'];
-  /** The same for a request that `origin` has returned. `checkpoint` is saved once it is done, also by a later attempt. */
+  /**
+   * Waits until the high-risk request that the call `origin` returned is done. `checkpoint` is then saved, even if a
+   * later attempt sees the request finish.
+   */
   approved(this: void, request: string, origin: Call, checkpoint?: Checkpoint): Promise<void>;
 }
 
@@ -110,31 +145,34 @@ export interface StepContextOn<Platform, Input = unknown, Checkpoint = unknown> 
 export interface OperationStepsOn<Platform, Input = unknown, Observed = unknown, Step = unknown, Checkpoint = unknown> {
   readonly kind: OperationKind<Input>;
   readonly checkpoint?: z.ZodType<Checkpoint>;
-  /** Throws to refuse the start. Nothing is stored then. */
+  /** Validates the input before the operation starts. If it throws, the start is refused and nothing is stored. */
   check?(input: Input, platform: Platform, acceptLosses: readonly string[]): Promise<void> | void;
-  /** For private data that the starting node has already, instead of the client. */
+  /** Returns the operation's private data, if the starting node supplies it instead of the client. */
   privateDataOf?(input: Input, platform: Platform): Promise<unknown>;
-  /** The only nodes that could continue it. No other gets its private data. */
+  /** Returns the only nodes that could continue the operation. No other node gets its private data. */
   ableNodes?(input: Input, platform: Platform): Promise<readonly string[]>;
   observe(context: StepContextOn<Platform, Input, Checkpoint>): Promise<Observed> | Observed;
-  /** Pure. */
+  /** Decides what to do next from the input and the observed state. It must be pure. */
   nextStep(input: Input, observed: Observed): Next<Step>;
-  /** A fault of the network or the quorum repeats the step. Any other stops the operation. */
+  /** Carries out one step. After a network or quorum fault the step is retried; any other fault stops the operation. */
   perform(step: Step, context: StepContextOn<Platform, Input, Checkpoint>): Promise<unknown>;
-  /** Runs on the node that ran it last, with the agent's own rights, once it is cancelled. */
+  /** Runs after the operation is cancelled, on the node that ran it last, with the agent's own rights. */
   onCancel?(input: Input, platform: Platform, checkpoint: Checkpoint | undefined): Promise<void>;
 }
 
 export interface StartOptions {
   readonly acceptLosses?: readonly string[] | undefined;
-  /** JSON that members must not read. Unless the kind has a `privateDigest`, the operation stays on the accepting node. */
+  /**
+   * JSON that other nodes must not read. Unless the kind has a `privateDigest`, the operation stays on the node that
+   * accepted it.
+   */
   readonly privateData?: unknown;
 }
 
-/** For a client that starts an operation and follows it. */
+/** Options for a client that starts an operation and follows it. */
 export interface OperateOptions extends StartOptions {
   /** Gets the events of the kind `data`. */
   readonly onData?: (data: unknown) => void;
-  /** Gets what a finished operation had planned and left undone. */
+  /** Called with a description of the planned work that the finished operation left undone. */
   readonly onOmission?: (text: string) => void;
 }

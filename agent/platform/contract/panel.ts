@@ -21,7 +21,10 @@ export interface LabelledLink extends Link {
 /** `time` is Unix milliseconds, shown as "3 min ago"; `date` as "today 07:14". `percent` is 0 to 100, shown as a bar. */
 export type Unit = 'bytes' | 'bytes/s' | 'percent' | 'ms' | 'time' | 'date' | 'celsius' | 'watts' | 'volts' | 'count';
 
-/** Always rendered as text, never as HTML. A tone draws a status dot. Only an HTTP or HTTPS `url` becomes a link. Null is shown as a dash. */
+/**
+ * A value shown on the page, always as text and never as HTML. A tone draws a status dot. Only an HTTP or HTTPS `url`
+ * becomes a link. Null is shown as a dash.
+ */
 export type Cell =
   | string
   | number
@@ -37,26 +40,29 @@ export type Cell =
     }
   | { readonly value: number | null; readonly unit: Unit };
 
-/** A text field that is asked for first. Unless the action has `run`, its value is added to the input under `name`. */
+/**
+ * An input field of the dialog that opens before an action runs. Unless the action has `run`, the field's value is
+ * added to the input under `name`.
+ */
 export interface Field {
   readonly name: string;
   readonly label: string;
   readonly optional?: boolean;
   /** `code` is a file, with line numbers. A `file` is opened or pasted. A `download` offers `value` as the file `label`. A `clock` sends the browser's time, in milliseconds since 1970. */
   readonly kind?: 'code' | 'secret' | 'file' | 'download' | 'clock';
-  /** The first is chosen unless there is a `value`. */
+  /** The values to choose from. The first is preselected unless there is a `value`. */
   readonly choices?: readonly { readonly value: string; readonly label: string }[];
   /** Shown only while the value of the dialog's first field begins with this. */
   readonly shownFor?: string;
   readonly value?: string;
   readonly hint?: string | undefined;
-  /** Shown until `value` is changed. */
+  /** A warning that is shown until the user changes the initial `value`. */
   readonly warning?: string | undefined;
   /** Shown under "More settings". */
   readonly advanced?: boolean;
 }
 
-/** By field name. */
+/** The values entered in a dialog, by field name. */
 export type Values = Readonly<Record<string, string>>;
 
 export interface FieldError {
@@ -67,7 +73,7 @@ export interface FieldError {
 
 /** What an action would do, in sentences. Without steps, or with errors, it cannot be confirmed. */
 export interface Preview {
-  /** Passed to `run` as `plan`. */
+  /** Identifies the previewed plan. It is passed to `run` as `plan`. */
   readonly id?: string;
   readonly steps: readonly string[];
   readonly warnings?: readonly string[];
@@ -76,7 +82,7 @@ export interface Preview {
   readonly code?: string;
   /** The dark modules of a QR code, by row. */
   readonly qr?: readonly (readonly boolean[])[];
-  /** Folded. */
+  /** Further lines, shown in a collapsed section. */
   readonly details?: readonly string[];
 }
 
@@ -93,7 +99,7 @@ export interface StreamedFile {
 
 export interface ActionResult {
   readonly message: string;
-  /** `good` by default. */
+  /** The tone of the message. Defaults to `good`. */
   readonly tone?: Tone | undefined;
   /** Text to copy, such as a command. */
   readonly code?: string;
@@ -103,14 +109,17 @@ export interface ActionResult {
 }
 
 export interface ActionContext {
-  /** Unlike the panel's, its streams go on when the browser leaves. */
+  /** An API client whose streams, unlike a panel's, continue when the browser disconnects. */
   readonly api: ApiCaller<CallOptions & { readonly timeoutMs?: number }>;
   readonly values: Values;
   readonly plan: string | undefined;
   readonly progress: (text: string) => void;
-  /** Signs a high-risk request, if the person is an admin. By default it must stem from the action's own call. */
+  /**
+   * Signs a high-risk request, if the user is an admin. `origin` is the call that made the request, by default the
+   * action's own.
+   */
   readonly sign: (request: string, origin?: { readonly method: string; readonly input: unknown }) => Promise<void>;
-  /** A session token, with which the node of this identity acts in the person's name. */
+  /** Returns a session token with which the node of this identity acts in the user's name. */
   readonly tokenFor: (node: string) => Promise<string | undefined>;
   /** Calls a high-risk method, signs its request, and throws unless that is done in time. An action may use it once. */
   readonly callApproved: ApiCaller['call'];
@@ -118,11 +127,11 @@ export interface ActionContext {
   readonly approved: (request: string, origin: Call) => Promise<void>;
   /** Signs an operation once, and shows its progress. Returns its result, or throws the fault that stopped it. */
   readonly operate: <Input>(kind: OperationKind<Input>, input: Input, options?: OperateOptions) => Promise<unknown>;
-  /** Undefined unless the person is an admin whose key is available. */
+  /** Returns the user's signer, or undefined unless the user is an admin whose key is available. */
   readonly signer: () => Promise<Signer | undefined>;
 }
 
-/** What the browser gets of an action. */
+/** The display properties of an action, which are sent to the browser. */
 export interface ActionLook {
   readonly label: string;
   /** A question to confirm first, such as "Stop web on all nodes?". */
@@ -138,7 +147,9 @@ export interface ActionSteps {
   /** Loads the fields when the dialog opens. */
   readonly form?: () => Promise<readonly Field[]>;
   readonly preview?: (values: Values) => Promise<Preview>;
-  /** Replaces the call of `method`, which still decides who gets the button. A streaming method needs it. */
+  /**
+   * Runs instead of a plain call of `method`, which still decides who gets the button. Required for a streaming method.
+   */
   readonly run?: (context: ActionContext) => Promise<ActionResult>;
   /** The message after `method` has succeeded. */
   readonly done?: string;
@@ -161,26 +172,29 @@ export interface Figures {
 
 export interface Row<Button = Action> {
   readonly cells: readonly Cell[];
-  /** Lets it be selected for the table's actions. It has no comma. */
+  /** An id that makes the row selectable for the table's actions. It must not contain a comma. */
   readonly id?: string;
-  /** The page offers a filter for each. */
+  /** The row's labels. The page offers a filter for each label. */
   readonly labels?: readonly string[];
   readonly actions?: readonly Button[];
 }
 
-/** The page sorts, filters and paginates it, and hides empty columns. The first cell names the row. */
+/** A table, which the page sorts, filters and paginates. Empty columns are hidden. The first cell names the row. */
 export interface Table<Button = Action> {
   readonly kind: 'table';
   readonly title: string;
   readonly columns: readonly string[];
   readonly rows: readonly Row<Button>[];
-  /** For the selected rows, whose ids they get in the value `selected`, joined by commas. Each needs a `preview`. */
+  /**
+   * Actions on the selected rows. Each gets the rows' ids, joined by commas, in the value `selected`, and needs a
+   * `preview`.
+   */
   readonly actions?: readonly Button[];
-  /** 25 by default. */
+  /** The number of rows on a page. Defaults to 25. */
   readonly pageRows?: number;
   /** Shown above the rows, for example to say that they are incomplete. */
   readonly note?: string;
-  /** Shown without rows; say how to add one. */
+  /** The text shown when there are no rows. It should say how to add one. */
   readonly empty: string;
 }
 
@@ -206,16 +220,19 @@ export interface Chart {
   readonly series: readonly { readonly label: string; readonly values: readonly (number | null)[] }[];
 }
 
-/** The page hides those without a value. */
+/** Pairs of a label and a value. The page hides entries without a value. */
 export type Entries = readonly (readonly [label: string, value: Cell])[];
 
 /** The heading of a card or of details, and the link that comes before its buttons. */
 export interface Subject {
   readonly title: string;
-  /** The app whose icon it shows: an id in a catalogue, or the name of an installed one. */
+  /** The app whose icon is shown: an id in a catalogue, or the name of an installed app. */
   readonly icon?: { readonly app: string; readonly isInstalled?: boolean };
   readonly state?: Cell;
-  /** Where "Open" leads. A browser that has the page by IP address uses `byAddress`, because it may resolve no name. */
+  /**
+   * The target of the "Open" link. A browser that opened the page by IP address uses `byAddress`, because it may be
+   * unable to resolve names.
+   */
   readonly open?: { readonly url: string; readonly byAddress?: string | undefined } | undefined;
 }
 
@@ -246,7 +263,7 @@ export interface Cards<Button = Action> {
   readonly kind: 'cards';
   readonly title: string;
   readonly cards: readonly Card<Button>[];
-  /** As for `Text`. Such a list is shown in parts. */
+  /** Choices that narrow the list; the panel gets the chosen one as `query`. A list with filters is shown in parts. */
   readonly filters?: readonly string[];
   readonly empty: string;
 }
@@ -255,15 +272,15 @@ export interface Notice<Button = Action> {
   readonly tone: Tone;
   readonly text: string;
   readonly next: string;
-  /** What a request would do. Never folded. */
+  /** What the request in this notice would do. These lines are never collapsed. */
   readonly effects?: readonly string[];
-  /** Folded: a problem's full text, and then what follows from it. */
+  /** A problem's full text and then its consequences, shown in a collapsed section. */
   readonly consequences?: readonly { readonly text: string; readonly next: string }[];
-  /** Folded. */
+  /** Further lines, shown in a collapsed section. */
   readonly details?: readonly string[];
   readonly link?: LabelledLink | undefined;
   readonly actions?: readonly Button[];
-  /** What its buttons act on, for a screen reader. */
+  /** Names what the notice's buttons act on, for a screen reader. */
   readonly subject?: string;
 }
 
@@ -293,31 +310,34 @@ export type Block<Button = Action> =
   | Toolbar<Button>;
 
 export interface PanelRequest {
-  /** Has the operator's rights. Streams are cancelled when the browser leaves. */
+  /** An API client with the operator's rights. Its streams are cancelled when the browser disconnects. */
   readonly api: ApiCaller;
-  /** From a `Link`; undefined on the panel's own page. */
+  /** The item to show, from the `Link` that was followed. Undefined on the panel's main page. */
   readonly item: string | undefined;
   /** The time range to chart. The page offers a choice whenever it shows a chart. */
   readonly sinceMs: number;
-  /** From the search box; empty without one. */
+  /** The text in the search box, or an empty string if there is none. */
   readonly query: string;
-  /** Such as "today 07:14", in the browser's time zone. */
+  /** Formats a timestamp in the browser's time zone, such as "today 07:14". */
   readonly formatDate: (at: number) => string;
   readonly timeZone: string;
 }
 
 export interface Panel {
-  /** Unique, and part of the page's address: `services`. */
+  /** The panel's unique id, which is part of the page's URL, such as `services`. */
   readonly id: string;
   readonly title: string;
-  /** The panel that links to this one, which then has no entry in a menu. */
+  /** The id of the panel that links to this one. A panel with a parent has no menu entry. */
   readonly parent?: string;
   /** The label of a search box, if the panel wants one. */
   readonly search?: string;
   /** A figure on the overview page; undefined while the feature is unused. */
   tile?(api: ApiCaller): Promise<Figures['figures'][number] | undefined>;
-  /** Its part of the set-up checklist. The tones of the entries say whether a step is done. */
+  /** Returns the panel's part of the set-up checklist. The tone of each entry shows whether its step is done. */
   checklist?(request: PanelRequest): Promise<readonly Block[]>;
-  /** Called every few seconds while the panel is open. What it throws is shown with its next step. */
+  /**
+   * Returns the panel's content. Called every few seconds while the panel is open. A thrown error is shown with its
+   * next step.
+   */
   load(request: PanelRequest): Promise<readonly Block[]>;
 }

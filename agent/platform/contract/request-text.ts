@@ -1,40 +1,52 @@
 /** How a feature explains its writes to an approver. The requester chose every byte, so nothing in them is trusted. */
 import type * as z from 'zod';
 
-/** Most dangerous first. `access` grants a right or reveals a secret, and `loss` deletes data or stops something. */
+/**
+ * The danger classes of a requested write, most dangerous first. `access` grants a right or reveals a secret, and
+ * `loss` deletes data or stops something.
+ */
 export const DANGERS = ['unexplained', 'access', 'loss', 'change'] as const;
 
 export interface Effect {
   readonly danger: (typeof DANGERS)[number];
-  /** Completes "NODE wants to …". */
+  /** Describes the effect to an approver. It completes "NODE wants to …". */
   readonly text: string;
-  /** One setting of a change that another effect names. */
+  /** True if this effect is only one setting of a change that another effect describes. */
   readonly isDetail?: boolean;
-  /** A manager may cause it, if these apps are open to managers. Undefined if it needs an admin. */
+  /**
+   * The apps affected. A manager may cause the effect if all of them are open to managers. Undefined if the effect
+   * needs an admin.
+   */
   readonly managedApps?: readonly string[] | undefined;
 }
 
-/** Keys are relative to the feature. */
+/** The data that a rule can read to explain a requested write. Keys are relative to the feature. */
 export interface WriteContext {
-  /** The value in the approver's copy of the store. */
+  /** Returns a key's value in the approver's copy of the store. */
   current(this: void, key: string): unknown;
-  /** The same for a key that begins with a feature's name. */
+  /** Like `current`, for a full key that begins with any feature's name. */
   ofAnyFeature(this: void, key: string): unknown;
-  /** The value that the transaction would leave. */
+  /** Returns the value that the key would have after the transaction. */
   after(this: void, key: string): unknown;
   /** The rest of each key under this prefix that the transaction writes or deletes. */
   names(this: void, prefix: string): readonly string[];
   nameOf(this: void, node: string): string;
 }
 
-/** An empty list means that the write only does bookkeeping for another. Undefined flags it as unexplained. */
+/**
+ * The effects of one requested write. An empty list means that the write only does bookkeeping for another write.
+ * Undefined flags it as unexplained.
+ */
 export type Explanation = readonly Effect[] | undefined;
 
-/** Of the rules that match a write, the one with the longest prefix explains it. */
+/**
+ * A rule that explains writes under a key prefix to an approver. If several rules match a write, the longest prefix
+ * wins.
+ */
 export interface WriteRule {
   readonly kind: 'put' | 'delete' | 'delete-prefix';
   readonly prefix: string;
-  /** `name` is the rest of the key. */
+  /** Returns the effects of a write. `name` is the part of the key after the prefix. */
   explain(name: string, value: unknown, context: WriteContext): Explanation;
 }
 

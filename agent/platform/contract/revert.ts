@@ -23,7 +23,7 @@ export type RevertRequest = Readonly<z.infer<typeof input>>;
 
 /** A store key that is about to be reverted. A null value stands for a missing key. */
 export interface RevertedKey<Value = unknown> {
-  /** Without the declared prefix. */
+  /** The key, without the declared prefix. */
   readonly key: string;
   readonly earlier: Value | null;
   readonly current: Value | null;
@@ -32,7 +32,9 @@ export interface RevertedKey<Value = unknown> {
   readonly dryRun: boolean;
 }
 
-/** By default the report names the key, and the earlier value is written. */
+/**
+ * Overrides how a key is reverted and reported. By default the report names the key, and the earlier value is written.
+ */
 export interface Reversal {
   readonly name?: string;
   readonly action?: string;

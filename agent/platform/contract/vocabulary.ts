@@ -8,16 +8,20 @@ export interface Answer {
   readonly text: string;
   /** Details, shown as a table with the keys as headings. */
   readonly rows?: readonly Readonly<Record<string, Cell>>[];
-  /** The conditions that a list can answer, without function words: "not running". It declines all others. */
+  /**
+   * Named subsets of a listed answer, for questions with a condition such as "not running" (without function words).
+   * Other conditions are declined.
+   */
   readonly subsets?: readonly Subset[];
 }
 export type Subset = readonly [condition: RegExp, label: string, names: readonly string[]];
 
 /**
- * - `node`: a member's name.
+ * The type of a placeholder in a phrase:
+ * - `node`: a node's name.
  * - `number`, `duration` (in milliseconds): digits or words.
- * - `word`, `text`: one word or several, as typed. Speech recognisers cannot hear these.
- * - A list of allowed values, or a function that loads it. The function runs only if a sentence needs it.
+ * - `word`, `text`: one word or several, as typed. Speech recognisers do not support these.
+ * - A list of allowed values, or a function that loads the list. The function runs only if a sentence needs it.
  */
 export type Slot =
   | 'node'
@@ -28,7 +32,7 @@ export type Slot =
   | readonly string[]
   | ((api: ApiCaller) => Promise<readonly string[]>);
 
-/** A slot is undefined if the matching phrase does not contain it. */
+/** The parsed values of a phrase's slots. A value is undefined if the matching phrase does not contain the slot. */
 export type SlotValues<Slots> = {
   readonly [Name in keyof Slots]?: Slots[Name] extends 'number' | 'duration' ? number : string;
 };
@@ -65,22 +69,28 @@ export function intent<
 
 /** A kind of thing whose names are words of a sentence, such as the services of this mesh. All word lists are separated by commas. */
 export interface NameType {
-  /** May stand beside a name. The first is used in questions: "which service?" */
+  /** The nouns that may accompany a name. The first is used in questions: "which service?" */
   readonly nouns: string;
-  /** Runs only if a sentence may contain such a name. If it calls a feature that the mesh does not use, the list is empty and the feature stays unloaded. */
+  /**
+   * Loads the names, only when a sentence may contain one. If it calls a feature that the mesh does not use, the list
+   * is empty and the feature stays unloaded.
+   */
   list(api: ApiCaller): Promise<readonly string[]>;
   aliases?(name: string): readonly string[];
-  /** Every name has this form, so no other word makes it load the list. */
+  /** A pattern that every name matches. Words that do not match never cause the list to be loaded. */
   readonly form?: RegExp;
   /** Names may differ only in letter case or punctuation, so one that is typed with punctuation must match exactly. */
   readonly isExact?: true;
-  /** A word of this form is a name even if it is not listed. */
+  /** A word that matches this pattern counts as a name even if it is not listed. */
   readonly unlisted?: RegExp;
   /** A name wins over a built-in word: a workflow may be called "backup". */
   readonly takesPrecedence?: true;
-  /** The name is never taken for that of a systemd service. */
+  /** Set if these names must never be mistaken for the name of a systemd service. */
   readonly isProgram?: true;
-  /** Nouns that a query of the machines has too. On a mesh with such names, that query does not answer them. */
+  /**
+   * Nouns that machine queries also use. If the mesh has names of this type, these nouns do not refer to a machine
+   * query.
+   */
   readonly sharedNouns?: string;
 }
 
@@ -114,17 +124,17 @@ export interface FrameSlot {
     | NameType
     | { readonly choices: Readonly<Record<string, string>> };
   readonly isRequired?: true;
-  /** How a `text` must begin. */
+  /** A pattern that the start of a `text` value must match. */
   readonly startsWith?: RegExp;
-  /** Only one value may be said. Otherwise several names or nodes make one call for each. */
+  /** Set if a sentence may give only one value. Otherwise several names or nodes cause one call each. */
   readonly isSingle?: true;
   /** The words that introduce a `word`, a `text` or a `node`. After one of them, a name need not be listed. */
   readonly after?: string;
   /** The values of a `word` that a speech recogniser can hear. */
   readonly spoken?: string;
-  /** Must not match the text before this value. */
+  /** A pattern that the text before this value must not match. */
   readonly notAfter?: RegExp;
-  /** What a sentence without this duration or range is taken to say. */
+  /** The default for a duration or range that the sentence omits, in words. */
   readonly fallback?: string;
 }
 
@@ -143,16 +153,19 @@ type FrameValues<Slots extends Readonly<Record<string, FrameSlot>>> = {
 };
 
 export interface AnswerContext {
-  /** For further reads, with the asker's role. */
+  /** An API client for further reads, with the role of the user who asked. */
   readonly api: ApiCaller;
   readonly self: string;
   readonly members: readonly string[];
   readonly now: number;
-  /** The `failures` of all features that are in use. */
+  /** Returns the combined results of `Vocabulary.failures` of all features that are in use. */
   failures(period: Period): Promise<readonly string[]>;
 }
 
-/** An input's `by` with this value gets the name of the person when the call is made. The plan is thus the same for everybody. */
+/**
+ * A placeholder for an input's `by` field. It is replaced by the user's name when the call is made, so the plan is the
+ * same for every user.
+ */
 export const ASKER = 'a sentence';
 
 export interface FrameContext extends AnswerContext {
@@ -166,7 +179,7 @@ export interface AskedChange {
   readonly input: Readonly<Record<string, unknown>>;
 }
 
-/** Where the web page does what a command does. */
+/** The place on the web page that offers the same action as a command. */
 export interface PageTarget {
   readonly panel: string;
   readonly item?: string | undefined;
@@ -177,18 +190,27 @@ export interface PageTarget {
 interface FrameWords {
   /** The commands that this frame stands for, without `robonet`. A refusal names the first. */
   readonly commands: readonly string[];
-  /** Templates with `(either|or)`, `[optional]` and `{slot}` for speech recognisers. The first is the read-back and the item of the switch menu. */
+  /**
+   * Templates with `(either|or)`, `[optional]` and `{slot}` for speech recognisers. The first is also read back to the
+   * user, and listed in the switch menu.
+   */
   readonly examples: readonly [string, ...string[]];
-  /** One word of each list must be said, in any order and any inflection. `=models` is only that form. */
+  /**
+   * Comma-separated word lists. A sentence must contain one word of each list, in any order and inflection. `=models`
+   * matches only that exact form.
+   */
   readonly nouns?: readonly string[];
   /**
-   * Words that may be said, because the answer or the change covers them anyway. Any other content word rules the frame out. A word that filters or ranks
-   * belongs in a slot with `choices`.
+   * Optional words that a sentence may contain, because the answer or the change covers them anyway. Any other content
+   * word rules the frame out. A word that filters or ranks belongs in a slot with `choices`.
    */
   readonly also?: string;
   /** The answer gives the state of each thing, so the question may be negated: "which apps are not running?" With `nodes`, those things are the nodes. */
   readonly coversNegation?: true | 'nodes';
-  /** Wins over a query of the machines with the same words: always, or if the mesh has such names. */
+  /**
+   * Makes this frame win over a machine query with the same words: always (`true`), or if the mesh has names of the
+   * given type.
+   */
   readonly precedes?: true | NameType;
   /** The answer covers the past. Without this or a time range, an answer to a question in a past tense says that the past is unknown. */
   readonly coversPast?: true;
@@ -196,24 +218,30 @@ interface FrameWords {
   readonly isUnspoken?: true;
 }
 
-/** The words for one use of an API method. A method that is not read-only has `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back"); it is confirmed. */
+/**
+ * Describes the sentences that invoke an API method. A method that is not read-only needs confirmation, and has
+ * `verbs`, one of which must begin the sentence ("roll web back" has the verb "roll back").
+ */
 type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, FrameSlot>>> = FrameWords & {
   readonly method: Method;
   readonly slots?: Slots;
-  /** Every client shows its plan before the confirmation, and the page runs it as its button does. */
+  /**
+   * Returns the declared change that the sentence requests. Every client shows its plan before the confirmation, and
+   * the page runs it as its button does.
+   */
   change?(slots: FrameValues<Slots>): AskedChange;
-  /** What the change would lose. It is shown with the plan, before the confirmation. */
+  /** Returns a warning about what the change would lose, which is shown with the plan before the confirmation. */
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
   /** `warning` names the method's losses, so the confirmation accepts them. Otherwise the agent refuses a loss. */
   readonly acceptsLosses?: true;
-  /** Required if the method has a required field. */
+  /** Builds the method's input from the slots. Required if the method has a required field. */
   input?(slots: FrameValues<Slots>, now: number): InputOf<Api[Method]>;
   answer(
     output: Method extends StreamingMethod ? readonly OutputOf<Api[Method]>[] : OutputOf<Api[Method]>,
     slots: FrameValues<Slots>,
     context: FrameContext,
   ): Answer | Promise<Answer>;
-  /** A fault of the method that answers the question. */
+  /** Turns the method's error with this code into an ordinary answer. */
   readonly ifFault?: {
     readonly code: string;
     answer(slots: FrameValues<Slots>, context: AnswerContext): Answer | Promise<Answer>;
@@ -235,7 +263,7 @@ export interface AnyFrame extends FrameWords {
   change?(slots: Readonly<Record<string, unknown>>): AskedChange;
   page?(slots: Readonly<Record<string, unknown>>): PageTarget;
   readonly acceptsLosses?: true;
-  /** Takes the place of the command for a client without a terminal. */
+  /** The API call that a client without a terminal makes instead of running the command. */
   readonly call?: Pick<AnyFrame, 'method' | 'input' | 'warning'>;
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   readonly isSpoken?: true;
@@ -255,21 +283,27 @@ export function frame<
   return { input: () => ({}), ...(declaration as object) } as unknown as AnyFrame;
 }
 
-/** The words for a command that needs a terminal or local files, or that makes several calls. `method` is its main method or operation. */
+/**
+ * Describes the sentences for a command that needs a terminal or local files, or that makes several calls. `method` is
+ * the command's main method or operation.
+ */
 interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extends FrameWords {
   readonly method: string;
   readonly verbs: string;
   readonly slots?: Slots;
   warning?(slots: FrameValues<Slots>, api: ApiCaller): Promise<string | undefined>;
-  /** As for a frame that calls a method. */
+  /** Returns the declared change that the sentence requests, whose plan is shown before the confirmation. */
   change?(slots: FrameValues<Slots>): AskedChange;
-  /** For a command without a `change`. */
+  /** Returns where the web page offers the same action, for a command without a `change`. */
   page?(slots: FrameValues<Slots>): PageTarget;
   /** The command line, without `robonet`. */
   command(slots: FrameValues<Slots>): readonly string[];
 }
 
-/** `robonet do` shows the command line, asks for confirmation and runs it. Other clients are told to use a terminal. */
+/**
+ * Declares a frame that runs a command. `robonet do` shows the command line, asks for confirmation and runs it. Other
+ * clients tell the user to use a terminal.
+ */
 export function commandFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
   declaration: CommandFrame<Slots>,
 ): AnyFrame {
@@ -289,9 +323,9 @@ export function commandOrCallFrame<
   return { ...command, call, answer: call.answer.bind(call) };
 }
 
-/** One sentence is read in place of the order, and several are offered as choices. */
+/** Rewrites a request as explicit sentences. A single sentence replaces the request; several are offered as choices. */
 export interface Restatement {
-  /** Like the list of a `NameType`, it is empty if it calls a feature that the mesh does not use. */
+  /** Returns the rewritten sentences. The list is empty if this calls a feature that the mesh does not use. */
   sentences(api: ApiCaller): Promise<readonly string[]>;
   /** The refusal if there is no sentence. */
   readonly ifNone: string;
@@ -302,11 +336,14 @@ interface RestatedFrame<Slots extends Readonly<Record<string, FrameSlot>>> exten
   'command'
 > {
   restate(slots: FrameValues<Slots>): Restatement;
-  /** Its sentences need no terminal, so it is in the speech grammar and the switch menu. */
+  /** Set if the rewritten sentences need no terminal, so the frame is in the speech grammar and the switch menu. */
   readonly isSpoken?: true;
 }
 
-/** An order whose meaning depends on the present state. "Add a replica to web" is shown, confirmed and run as "scale web to 3 replicas". */
+/**
+ * Declares a frame whose meaning depends on the current state. "Add a replica to web" is shown, confirmed and run as
+ * "scale web to 3 replicas".
+ */
 export function restatedFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
   declaration: RestatedFrame<Slots>,
 ): AnyFrame {
@@ -317,7 +354,7 @@ export function restatedFrame<const Slots extends Readonly<Record<string, FrameS
   } as unknown as AnyFrame;
 }
 
-/** The option with its value, or nothing. */
+/** Returns a flag and its value as command-line arguments, or no arguments if the value is undefined. */
 export function optionWords(flag: string, value: string | undefined): readonly string[] {
   return value === undefined ? [] : [flag, value];
 }
@@ -332,7 +369,7 @@ export const STATE_WORDS = `status, state, health, healthy, unhealthy, ok, okay,
   broke, shape, condition, situation, rundown, matter, holding up, acting up, playing up, in order, bad, green, inspect, attention, worry, coping, faring, respond, dying, unwell,
         sick, faulty, busted, kaput, healthcheck, health check, fault`;
 
-/** Further words of such a question. */
+/** `STATE_WORDS`, and the other words that a question about something's state may contain. */
 export const ABOUT_STATE = `${STATE_WORDS}, why, keep, properly, correctly, smoothly, normally, fully, as expected, should, supposed, behaving, happening, stopped, started, update on, connected, enabled, odd, strange, unusual, weird, lately, recently,
         right, cause, reason, explain, go wrong, went wrong, constantly, all time, always, any longer, in trouble, slow, flaky, usually, typically, these days, as intended`;
 
@@ -349,7 +386,7 @@ export const EARLIER_WORDS = `previous, last, latest update, latest change, late
 export const LOG_WORDS =
   'log, output, stdout, stderr, print, printed, say, said, saying, tail, message, logging, console, journal, spit out, logfile, log file, cat log, printout, diary';
 
-/** Further words of such a question. */
+/** The other words that a question about logs may contain, besides `LOG_WORDS`. */
 export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, written, wrote, write, line, entry, file, new, end, was, were, recently, lately, raw, full,
         complete, final, bit, reported, produced, record`;
 
@@ -369,15 +406,19 @@ interface ProgressContext {
 export type AnyProgress = (output: unknown, input: unknown, context: ProgressContext) => Promise<Progress>;
 
 /**
- * Runs in the agent or in the command, so it reaches its feature only through the API. Queries that are added at run time need no intent:
- * sentences use all that `queries.installed` lists.
+ * The natural-language requests that a feature understands. The code runs in the agent or in the command, so it reaches
+ * its feature only through the API. Queries that are added at run time need no intent: sentences use all that
+ * `queries.installed` lists.
  */
 export interface Vocabulary {
-  /** Its heading in the switch menu. */
+  /** The feature's heading in the switch menu. */
   readonly topic?: string;
   readonly frames?: readonly AnyFrame[];
   readonly intents?: readonly AnyIntent[];
-  /** For each method whose change continues after it has returned, how far that is. The next step of a sentence waits until it is done. */
+  /**
+   * Functions that report the progress of methods whose change continues after they return. The next step of a sentence
+   * waits until the change is done.
+   */
   readonly progress?: {
     readonly [Method in UnaryMethod]?: (
       output: OutputOf<Api[Method]>,

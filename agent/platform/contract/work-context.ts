@@ -5,11 +5,11 @@ export interface WorkEvent {
   readonly text: string;
 }
 
-/** A command's `Output` is one. */
+/** Receives the results, notes and progress of running work. A command's `Output` implements it. */
 export interface Reporter {
-  /** A result. */
+  /** Prints lines of the result. */
   line(...lines: readonly string[]): void;
-  /** A hint or a warning. */
+  /** Prints a hint or a warning. */
   note(...lines: readonly string[]): void;
   /** Replaces the last progress text. An empty one clears it. */
   progress(text: string): void;
@@ -20,7 +20,7 @@ export interface WorkContext {
   readonly signal: AbortSignal;
 }
 
-/** For logic that may sign with the user's key, which the environment locates. */
+/** The context for code that may sign with the user's key. `env` holds the variables that locate the key. */
 export interface ClientContext extends WorkContext {
   readonly env: Readonly<Record<string, string | undefined>>;
 }

@@ -45,7 +45,10 @@ export class KeyedLock {
   }
 }
 
-/** Starts no further item after a failure, and throws it once the running ones have ended. */
+/**
+ * Runs `work` on the items, at most `width` at a time. After a failure it starts no further item, and throws the error
+ * once the running ones have ended.
+ */
 export async function forEachLimited<Item>(
   items: readonly Item[],
   width: number,

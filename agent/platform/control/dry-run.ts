@@ -5,7 +5,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Fault } from '#core/errors/fault.ts';
 
-/** Timers that a handler starts inherit its scope, so the scope ends with the call. */
+/**
+ * Marks the current call as a dry run. Timers that a handler starts inherit the scope, so it is closed when the call
+ * ends.
+ */
 const scopes = new AsyncLocalStorage<{ isOpen: boolean } | undefined>();
 
 export const isDryRun = (input: unknown): boolean => (input as { readonly dryRun?: unknown } | null)?.dryRun === true;
@@ -21,7 +24,10 @@ export async function inDryRun<Result>(work: () => Result): Promise<Awaited<Resu
   }
 }
 
-/** A generator runs in the scope of whoever asks for its next item. */
+/**
+ * Wraps a stream so that each item is produced in a dry-run scope. A generator would otherwise run in its consumer's
+ * scope.
+ */
 export function streamInDryRun<Item>(items: AsyncIterable<Item>): AsyncIterableIterator<Item> {
   const iterator = items[Symbol.asyncIterator]();
   return {
@@ -33,12 +39,15 @@ export function streamInDryRun<Item>(items: AsyncIterable<Item>): AsyncIterableI
   };
 }
 
-/** For a step that also drives the agent's own work, which must not inherit the scope: a start, a message to a peer. */
+/**
+ * Runs `work` outside the dry-run scope. Use it for a step that also drives the agent's own work, such as starting a
+ * feature or sending to a peer.
+ */
 export function outsideDryRun<Result>(work: () => Result): Result {
   return isInDryRun() ? scopes.run(undefined, work) : work();
 }
 
-/** `change` completes "a dry run tried to". */
+/** Throws if called during a dry run. `change` completes "a dry run tried to". */
 export function refuseInDryRun(change: string): void {
   if (isInDryRun())
     throw new Fault('RN-CLI-002', `a dry run tried to ${change}`, {
@@ -47,7 +56,7 @@ export function refuseInDryRun(change: string): void {
     });
 }
 
-/** A dry run may call what only reads, and other dry runs. */
+/** Throws if a dry run calls a method that could change something. Reads, previews and other dry runs are allowed. */
 export function checkCallInDryRun(
   method: string,
   {

@@ -12,7 +12,7 @@ const RETRY_MS_MIN = 10 * SECOND;
 type Subscribe = (wake: () => void) => () => void;
 
 export interface LoopSpec extends LoopOptions {
-  /** From the end of one round to the start of the next. */
+  /** The time from the end of one round to the start of the next. */
   readonly every: Millis;
   readonly wakeOn?: readonly Subscribe[];
   /** Skips rounds unless this node leads the replicated log. Work that needs fencing uses `platform.leader`. */
@@ -24,13 +24,16 @@ export interface LoopSpec extends LoopOptions {
 export interface RunningLoop {
   /** Starts a round now, or after the one that is running. */
   readonly wake: () => void;
-  /** Also clears the loop's problem. */
+  /** Stops the loop, and clears the problem that it reported. */
   readonly stop: () => void;
   /** Resolves after the last round has ended. */
   readonly ended: Promise<void>;
 }
 
-/** `activity` completes "… keeps failing". Rounds never overlap, and end when the feature stops. */
+/**
+ * Starts a loop that runs `round` repeatedly until the feature stops. Rounds never overlap. `activity` completes the
+ * problem text "… keeps failing".
+ */
 export type StartLoop = (activity: string, spec: LoopSpec, round: () => unknown) => RunningLoop;
 
 interface LoopHost {

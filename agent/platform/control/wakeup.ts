@@ -11,7 +11,7 @@ export class Wakeup {
     this.#resolve?.();
   };
 
-  /** Also returns when `signal` aborts. */
+  /** Waits until `realMs` have passed, `wake` is called or `signal` aborts. */
   async sleep(realMs: Millis, signal: AbortSignal): Promise<void> {
     if (!this.#isDue && !signal.aborted) {
       const timer = systemClock.after(realMs, this.wake);

@@ -3,9 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Author } from '../authority/author.ts';
 import type { RequestedWrites } from '../contract/operation.ts';
 
-/** Any member that may start work can write these without an approval. */
+/** The prefix of the keys that any node with the right to start work can write without an approval. */
 const ORDINARY_KEYS = 'services/trusted/';
-/** Both end in `APP/VERSION`. An approval counts only while its active key has the same revision. */
+/**
+ * The prefixes of approval keys and active-approval keys, which both end in `APP/VERSION`. An approval counts only
+ * while its active key has the same revision.
+ */
 const APPROVAL_KEYS = 'services/approved/';
 const ACTIVE_KEYS = 'services/trusted/active-approvals/';
 
@@ -31,7 +34,7 @@ export function onlyChangesAuthors({ writes, stored, revisionOf }: RequestedWrit
   );
 }
 
-/** The same for an approval that this node got without an operator's key. */
+/** Like `onlyChangesAuthors`, for an approval that `node` obtained without an operator key. */
 export function onlyAdoptsFromNode(node: string, request: RequestedWrites): boolean {
   const isNodes = (key: string): boolean => {
     const { author } = (request.stored(key) ?? {}) as { readonly author?: Partial<Author> };
@@ -46,7 +49,10 @@ export function onlyAdoptsFromNode(node: string, request: RequestedWrites): bool
   );
 }
 
-/** A definition without an operator as its author would outlast every revocation, so that much is compared. */
+/**
+ * Replaces a value's author with a flag for whether it is an operator. The flag is compared because a definition
+ * without an operator as its author would outlast every revocation.
+ */
 function withoutAuthor(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   const { author, ...rest } = value as { readonly author?: { readonly key?: unknown } };

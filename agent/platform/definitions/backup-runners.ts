@@ -1,4 +1,7 @@
-/** A scheduled backup has no key: on other nodes, its requests are those of the node that runs it. */
+/**
+ * Whether the node runs scheduled backups. A scheduled backup has no key, so other nodes see its requests as that
+ * node's.
+ */
 import type { Platform } from '../feature.ts';
 
 export async function runsBackups(platform: Platform, node: string | undefined): Promise<boolean> {
@@ -8,7 +11,10 @@ export async function runsBackups(platform: Platform, node: string | undefined):
   return false;
 }
 
-/** Whether a member's request may be a scheduled backup's. This node knows which of its own requests are. */
+/**
+ * Whether a request from another node may belong to a scheduled backup. False for this node, which can identify its own
+ * backup requests.
+ */
 export async function isFromBackupRunner(platform: Platform, from: string | undefined): Promise<boolean> {
   return from !== platform.members.self().aid && runsBackups(platform, from);
 }

@@ -17,24 +17,26 @@ import { revertReport, type RevertReport } from '../contract/revert.ts';
 import type { Span } from './undo-points.ts';
 
 const FOLDER = 'history';
-/** For each name. */
+/** The most earlier versions that are kept of each definition. */
 const VERSIONS_MAX = 10;
 const NAMES_MAX = 300;
-/** A change that is older when this node first sees it is not news. */
+/** The greatest age at which a newly seen change is still reported to the timeline and to Sentinel. */
 const RECENT_MS = 5 * MINUTE;
-/** A definition without an author that appears this soon after a start is an old one from the log. */
+/**
+ * The time after a start during which a definition without an author counts as an old one, replayed from the mesh log.
+ */
 const CATCH_UP_MS = MINUTE;
 
 const version = z.object({
   revision: z.number(),
   seenAt: z.number(),
-  /** When it reached this node, if `seenAt` is its author's much earlier time. */
+  /** When the version reached this node. Set only if `seenAt` is its author's much earlier time. */
   arrivedAt: z.number().optional(),
-  /** Null for a removal. */
+  /** The definition, or null if this version is its removal. */
   value: z.unknown(),
-  /** Absent unless the node that wrote it has signed it. */
+  /** The version's author. Absent unless the node that wrote the version signed it. */
   by: authorSchema.optional(),
-  /** The node that wrote it, if this node saw that. */
+  /** The node that wrote the version, if this node saw the write. */
   writer: z.string().optional(),
   /** The definition existed before this version. */
   isUpdate: z.boolean().optional(),
@@ -47,7 +49,7 @@ type Version = z.output<typeof version>;
 export interface Observed<Value> {
   readonly name: string;
   readonly revision: number;
-  /** Null for a record of its removal. */
+  /** The definition, or null if the store records its removal. */
   readonly value: Value | null;
   readonly author: Author | undefined;
   readonly subject: string;
@@ -57,18 +59,27 @@ interface Options<Value> {
   readonly activity: ActivityKind;
   /** The definition's key in the feature's store. */
   keyOf(name: string): string;
-  /** Whether the feature removes it by itself, so that a removal without an author is nobody's change. */
+  /**
+   * Whether the feature removes this definition automatically, so that a removal without an author is attributed to
+   * nobody.
+   */
   expires?(value: Value): boolean;
-  /** A change for the timeline. */
+  /** Describes a change of the definition, for the timeline. */
   describe(name: string, value: Value | null, before: Value | null): Change;
 }
 
-/** Names share 16 keys, so that these records never fill the feature's quota. */
+/**
+ * Returns the key that records who changed a definition. Names are hashed into 16 keys, so that these records never
+ * fill the feature's quota.
+ */
 const attributionKey = (name: string): string =>
   `trusted/changed-by/${createHash('sha256').update(name).digest('hex').slice(0, 1)}`;
 const attributionSubject = (name: string): string => `change of ${name}`;
 
-/** Add it to a transaction whose definition cannot say who changed it: a deletion, or a revert, which restores the earlier author. */
+/**
+ * Returns a write that records who changed a definition. Add it to a transaction whose definition cannot carry that: a
+ * deletion, or a revert, which restores the earlier author.
+ */
 export function attribution(
   { authority }: Platform,
   name: string,
@@ -96,7 +107,10 @@ export class DefinitionHistory<Value> {
     this.#startedAt = platform.clock.now().mono;
   }
 
-  /** Keeps a version that is new here, and reports it to the timeline and to Sentinel. Returns what it replaced. */
+  /**
+   * Records a version that this node has not seen yet, and reports it to the timeline and to Sentinel. Returns the
+   * replaced value, if the change is recent.
+   */
   observe(observed: Observed<Value>): Value | undefined {
     const { name, revision, value } = observed;
     const { authority, activity, clock, members, node, store } = this.#platform;
@@ -139,7 +153,7 @@ export class DefinitionHistory<Value> {
     return before ?? undefined;
   }
 
-  /** Call it after `observe`, for the definitions whose key was deleted without a record of the removal. */
+  /** Records the removal of definitions whose key was deleted without a removal record. Call it after `observe`. */
   observeDeletions(): void {
     const { store } = this.#platform;
     const { revision: applied } = store.local.list('', { limit: 0 });
@@ -157,7 +171,7 @@ export class DefinitionHistory<Value> {
     }
   }
 
-  /** Oldest first. A null value is a removal. */
+  /** Returns the recorded versions of a definition, oldest first. A null value is a removal. */
   versions(
     name: string,
   ): readonly { readonly seenAt: Millis; readonly value: Value | null; readonly by?: Author | undefined }[] {
@@ -169,7 +183,10 @@ export class DefinitionHistory<Value> {
     return this.versions(name).findLast(({ value }) => value !== null && isWanted(value))?.value ?? undefined;
   }
 
-  /** What each definition was before the node's changes; null if it did not exist. */
+  /**
+   * Returns the value that each definition had before the node's changes (null if it did not exist), and the
+   * definitions that cannot be reverted.
+   */
   planRevert(
     { node, since }: Span,
     currentOf: (name: string) => Value | null,
@@ -279,13 +296,19 @@ function nodeOf({ writer, by }: Version): string | undefined {
   return writer ?? by?.node;
 }
 
-/** The agent rolls a failed change back by itself. Such a version is accounted to the change before it. */
+/**
+ * Returns the version that caused the version at `index`. An automatic rollback by the agent is attributed to the
+ * change before it.
+ */
 function causeOf(versions: readonly Version[], index: number): Version {
   const untilThen = versions.slice(0, index + 1);
   return untilThen.findLast(({ by }) => by?.kind !== 'agent') ?? (versions[index] as Version);
 }
 
-/** Drops from the middle of one node's series first, so that a flood of changes cannot displace what they replaced. */
+/**
+ * Drops one version if there are too many. It prefers the middle of one writer's series, so that a flood of changes
+ * cannot displace the version that they replaced.
+ */
 function thinned(versions: readonly Version[]): readonly Version[] {
   if (versions.length <= VERSIONS_MAX) return versions;
   const writers = versions
@@ -302,7 +325,10 @@ function asJson(value: unknown): unknown {
   return JSON.parse(JSON.stringify(value));
 }
 
-/** A node must not escape `sentinel undo` with the signature of an operation that has ended. */
+/**
+ * Whether a change was verifiably made by an operator. The signature of an operation that has ended does not count, or
+ * a node could use it to escape `sentinel undo`.
+ */
 export function isOperatorsChange({ authority, node }: Platform, by: Author, subject: string): boolean {
   const { isVerified, isDelegated } = authority.rightsOf(by, subject);
   if (isDelegated !== true || by.delegation === undefined) return isVerified;

@@ -8,10 +8,13 @@ interface WithStore {
   readonly store: FeatureStore;
 }
 
-/** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
+/**
+ * The key prefix, within the services feature, that marks a service as protected. The mark outlives the service, as its
+ * data does.
+ */
 export const PROTECTED_KEYS = 'trusted/protected/';
 
-/** The volumes `SERVICE@NODE` share the mark of their service. */
+/** Returns the key of a service's protection mark. Volumes named `SERVICE@NODE` share the mark of their service. */
 const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service.replace(/@.*/, '')}`;
 
 export function isProtected({ store }: WithStore, service: string): boolean {
@@ -31,7 +34,7 @@ interface PairedDevice {
   readonly isConfirmed?: boolean;
 }
 
-/** How an operator's key was paired with the web page. It is still known after a revocation. */
+/** Returns the pairing record of the browser that has this operator key. The record remains after a revocation. */
 export function deviceOf({ store }: WithStore, key: string | undefined): PairedDevice | undefined {
   if (key === undefined) return undefined;
   const entry = store.raw.local.get(`ui/approved/devices/${formatPublicKey(Buffer.from(key, 'hex'))}`);
@@ -43,7 +46,10 @@ export function isReserved({ store }: WithStore, service: string): boolean {
   return store.raw.local.get(`ui/approved/reserved/${service.replace(/@.*/, '')}`) !== undefined;
 }
 
-/** For a request from another node, which does not carry `isManager`. */
+/**
+ * Whether the principal is a browser paired as a manager. Use it for a request from another node, which does not carry
+ * `isManager`.
+ */
 export function isPairedManager(platform: WithStore, { key, role, via }: Principal): boolean {
   return role === 'user' && via === undefined && deviceOf(platform, key)?.role === 'manager';
 }

@@ -9,7 +9,10 @@ import type { Platform } from '../feature.ts';
 import { type Requester, requestersAfter, transactFor } from '../store/requesters.ts';
 import { UNDO_KEPT_MS } from './undo-points.ts';
 
-/** For each member. It exceeds the quota of all keys, so that one deletion of everything fits. */
+/**
+ * The most bytes of undo log for each node that writes. It exceeds the quota of all keys, so that one deletion of
+ * everything fits.
+ */
 const BYTES_MAX = 10 * 1_024 * 1_024;
 const ROW_BYTES = 32;
 /** Changes wait in memory this long. After a crash, the mesh's log supplies them again. */
@@ -29,31 +32,34 @@ interface Row {
   readonly writer: string;
   readonly at: number;
   readonly isDeletion: number;
-  /** The operator who asked for it, according to the writer. */
+  /** The operator who requested the change, according to the writing node. */
   readonly operator: string | null;
   readonly isVerified: number | null;
-  /** Null if the key was new. */
+  /** The key's value before the change, or null if the key was new. */
   readonly previous: Uint8Array | null;
 }
 
 interface Keys {
   readonly prefix: string;
-  /** A plural noun. */
+  /** A plural noun that names these keys in messages. */
   readonly what: string;
 }
 
 interface Followed extends Keys {
-  /** One requester's changes to a key share a row until it is written, so an undo reverts all of them or none. */
+  /**
+   * If true, one requester's changes to a key share a row until the row is flushed, so an undo reverts all of them or
+   * none.
+   */
   readonly mergesChanges?: boolean;
   readonly includes?: (key: string) => boolean;
-  /** To whom a change is accounted. Undefined leaves it out of the log. */
+  /** Returns the requester to whom a change is attributed, or undefined to leave the change out of the undo log. */
   readonly attribute?: (change: AppliedChange, requester: Requester | undefined) => Requester | undefined;
 }
 
 interface Prepared {
   readonly name: string;
   readonly action: string;
-  /** Null deletes the key. */
+  /** The value to write, or null to delete the key. */
   readonly value: Uint8Array | null;
 }
 
@@ -63,7 +69,7 @@ export type Prepare = (reverted: RevertedKey<Uint8Array>) => Promise<Prepared | 
 interface Reverted extends Keys {
   readonly prepare: Prepare;
   readonly store: Store;
-  /** Only the changes in this log count as later ones. */
+  /** If true, only changes in this undo log count as later changes that prevent a revert. */
   readonly isPartial?: boolean | undefined;
 }
 
@@ -80,7 +86,7 @@ export class UndoLog {
   readonly #followed: Followed;
   readonly #database: DatabaseSync;
   readonly #unsubscribe: () => void;
-  /** By key, oldest first. */
+  /** The changes that are not yet in the database, by key, oldest first. */
   readonly #pending = new Map<string, Row[]>();
   #mesh: string | undefined;
   #seen = 0;
@@ -143,7 +149,10 @@ export class UndoLog {
     return revertReport(what, [...changes.values()], skips, failures);
   }
 
-  /** The keys are without the prefix. Those that the node added go first, to make room for the values that return. */
+  /**
+   * Plans the revert of a node's changes; the result's keys lack the prefix. Keys that the node added are deleted
+   * first, to make room for the restored values.
+   */
   #plan(
     prefix: string,
     isPartial: boolean,
@@ -264,7 +273,10 @@ export class UndoLog {
     this.#needsPruning = true;
   }
 
-  /** Over its limit, a member's own values go first, so that a flood cannot displace what it took from others. */
+  /**
+   * Deletes expired rows, and rows beyond a writer's limit. The writer's own replaced values go first, so that a flood
+   * cannot displace what it overwrote of others.
+   */
   #prune(): void {
     if (!this.#needsPruning) return;
     this.#database.prepare('DELETE FROM changes WHERE at < ?').run(this.#platform.state.retention.cutoff(UNDO_KEPT_MS));

@@ -4,10 +4,10 @@ import { DAY, type Millis } from '#core/time/time.ts';
 
 /** How long `sentinel undo` can reach back. */
 export const UNDO_KEPT_MS = 30 * DAY;
-/** For each node. */
+/** The most undo points that are kept for each node. */
 const POINTS_MAX = 8;
 
-/** It precedes the changes of `node` from `at` to `until`. */
+/** An undo point: the state before the changes that `node` made between the times `at` and `until`. */
 export const undoPoint = z.object({ node: z.string(), at: z.number(), until: z.number() });
 type UndoPoint = Readonly<z.infer<typeof undoPoint>>;
 
@@ -16,7 +16,10 @@ export interface Span {
   readonly since: Millis;
 }
 
-/** Over the limit, the node's two closest points merge, so a flood of changes never displaces the state before it. */
+/**
+ * Adds an undo point and drops expired ones. Over the limit, the node's two closest points merge, so a flood of changes
+ * never displaces the state before it.
+ */
 export function withPoint<Point extends UndoPoint>(points: readonly Point[], added: Point): readonly Point[] {
   const all = [...points.filter(({ until }) => added.at - until < UNDO_KEPT_MS), added];
   const own = all.filter(({ node }) => node === added.node);
@@ -29,7 +32,10 @@ export function withPoint<Point extends UndoPoint>(points: readonly Point[], add
     .map((point) => (point === own[closest - 1] ? { ...point, until: dropped.until } : point));
 }
 
-/** A merged point may have begun before the span. */
+/**
+ * Whether the point covers changes that the node made since the given time. A merged point may have begun before that
+ * time.
+ */
 export function isInSpan(point: UndoPoint, { node, since }: Span): boolean {
   return point.node === node && point.until >= since;
 }

@@ -1,8 +1,8 @@
-/** What documents say of the mesh as a whole, and of those that are in it no more. */
+/** JSON output schemas for the mesh as a whole, and for its former nodes. */
 import * as z from 'zod';
 import { aid, count, fingerprint, name, text, wall } from './shared.ts';
 
-/** An identity that may never come back. */
+/** A banned identity, which may never rejoin the mesh. */
 export const barred = z.strictObject({
   aid,
   fingerprint,
@@ -53,7 +53,7 @@ export const mesh = z.strictObject({
     .describe("the owner's pending step after a lost quorum"),
 });
 
-/** An identity that is used up. */
+/** A closed identity, which cannot be used again. */
 export const closed = z.strictObject({
   aid,
   fingerprint,

@@ -1,4 +1,4 @@
-/** A node in a document: what it has, how it is, and how far it is trusted. */
+/** JSON output schemas for a node: its capabilities, its condition and its trust. */
 import * as z from 'zod';
 import { DEVICE_KINDS, NODE_CLASSES, ORIGINS } from '#mesh/node/state/views.ts';
 import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
@@ -48,7 +48,7 @@ const condition = z.strictObject({
 });
 
 const position = z.strictObject({ incarnation: count, sequence: count.describe('frames') });
-/** One node's judgement of another. */
+/** One node's trust in another node. */
 export const trust = z.strictObject({
   score: z.number().describe('0 … 1'),
   level,

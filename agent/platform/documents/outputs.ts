@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Api, ApiMethod, Immutable, OutputOf } from '../contract/contract.ts';
 import { aid, fingerprint, name, text } from './shared.ts';
 
-/** Unlike `Immutable`, it also descends into tuples. */
+/** Makes a type read-only at every depth. Unlike `Immutable`, it also descends into tuples. */
 type DeepReadonly<Value> = Value extends object ? { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> } : Value;
 
 type Fitting<Schemas> = {
@@ -14,7 +14,9 @@ type Fitting<Schemas> = {
     : 'there is no such method';
 };
 
-/** It is a type error if a schema does not accept everything that its method may return. */
+/**
+ * Declares the output schemas of API methods. A schema that rejects a value that its method may return is a type error.
+ */
 export function defineOutputs<Schemas extends Readonly<Record<string, z.ZodType>>>(
   schemas: Schemas & NoInfer<Fitting<Schemas>>,
 ): Readonly<Record<string, z.ZodType>> {

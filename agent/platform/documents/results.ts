@@ -44,7 +44,7 @@ export const found = {
   silent: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
 };
 
-/** One node's part in a query. */
+/** One node's outcome in a query: its rows, or why it returned none. */
 export const queryOutcome = z.union([
   z.strictObject({
     kind: z.literal('answered'),

@@ -1,32 +1,34 @@
-/** Words that all documents have in common: one thing is called and described the same wherever it stands. */
+/** Field schemas that all JSON documents share, so that each field has the same description everywhere. */
 import * as z from 'zod';
 
 export const text = z.string();
 
-/** Yes or no. */
 export const flag = z.boolean();
 
-/** A whole number, or a measure. */
+/** A whole number or a measured value. */
 export const count = z.number();
 
 export const millis = z.number();
 
-/** Who it is. */
+/** A node's identity. */
 export const aid = text.describe('identity, `rn1…`');
 
-/** The same, as people compare it. */
+/** The short form of a node's identity, which people compare. */
 export const fingerprint = text.describe('`XXXX-XXXX-XXXX-XXXX`');
 
-/** What people call it. */
+/** A node's name. */
 export const name = text.describe('name in the mesh');
 
-/** When. */
+/** A wall-clock timestamp. */
 export const wall = millis.describe('milliseconds since 1970');
 
-/** How far it is trusted. */
+/** A node's trust level. */
 export const level = z.int().min(0).max(4).describe('0 stranger … 4 core');
 
-/** One document: `v` is 1, `type` its name. */
+/**
+ * Returns the schema of a JSON document with these fields, the format version `v` (1) and the document's name in
+ * `type`.
+ */
 export function documentOf<Shape extends z.ZodRawShape>(type: string, fields: Shape) {
   return z.strictObject({ v: z.literal(1), type: z.literal(type), ...fields });
 }

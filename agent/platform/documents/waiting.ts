@@ -1,9 +1,9 @@
-/** Who and what waits: machines that want in, and commands that take approval. */
+/** JSON output schemas for machines that wait to join, and for commands that wait for approval. */
 import * as z from 'zod';
 import { capabilities } from './node.ts';
 import { aid, count, fingerprint, flag, text, wall } from './shared.ts';
 
-/** A machine that wants to be let in. */
+/** A waiting machine's request to join the mesh. */
 export const request = z.strictObject({
   fingerprint,
   aid,
@@ -24,12 +24,12 @@ const phase = z
     'in order: awaiting approval; approved and rolling out; denied; not approved in time; done; not completed on every node',
   );
 
-/** What a command can do. */
+/** The risk class of a command. */
 export const risk = z
   .enum(['none', 'service', 'membership', 'policy', 'irreversible'])
   .describe("the command's risk class");
 
-/** A command that takes approval. */
+/** A command that needs approval, with the state of its approval and rollout. */
 export const command = z.strictObject({
   id: text.describe('32 hexadecimal digits; the first eight identify it'),
   operation: text.describe('`member-remove`, `reboot`, …: `robonet policy` lists them'),
@@ -74,7 +74,7 @@ export const command = z.strictObject({
   asksHere: z.array(text).nullable().describe('why manual approval is needed on this node; null if it is not'),
 });
 
-/** A board that has not asked yet. */
+/** A discovered machine that has not requested to join yet. */
 export const pending = z.strictObject({
   fingerprint,
   name: text.describe("the board's self-reported name"),

@@ -2,13 +2,17 @@
 import * as z from 'zod';
 
 /**
- * `stop`: it is off for a while and returns, as in a reboot. `drain`: it hands over its work, and may then be switched off.
- * `remove`: it leaves for good. `ban`: the same, and somebody else may have its disk. `readdress`: it gets a new IP address.
+ * The changes of a node whose consequences can be listed:
+ * - `stop`: the node is off for a while and returns, as in a reboot.
+ * - `drain`: it hands over its work, and may then be switched off.
+ * - `remove`: it leaves permanently.
+ * - `ban`: it leaves permanently, and somebody else may have its disk.
+ * - `readdress`: it gets a new IP address.
  */
 export const NODE_CHANGES = ['stop', 'drain', 'remove', 'ban', 'readdress'] as const;
 export type NodeChange = (typeof NODE_CHANGES)[number];
 
-/** Worst first. */
+/** The possible impacts of a node's change, worst first. */
 export const IMPACTS = ['loses', 'unknown', 'stops', 'degrades', 'moves'] as const;
 
 export const consequenceSchema = z.object({
@@ -33,7 +37,7 @@ export type Consequence = Readonly<z.output<typeof consequenceSchema>>;
 /** Whether the node never returns. */
 export const isPermanent = (change: NodeChange): boolean => change === 'remove' || change === 'ban';
 
-/** Stands in for an answer that is missing, so that a plan does not look harmless. */
+/** Returns a placeholder for consequences that could not be determined, so that a plan does not look harmless. */
 export function unknownConsequence(name: string, text: string, next: string): Consequence {
   return { kind: 'unknown', name, impact: 'unknown', text, next };
 }

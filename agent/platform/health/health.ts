@@ -10,7 +10,10 @@ import type { Advice } from './remedy.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
 
-/** A problem in the owner's words. Times are from `formatTimestamp`, so that each reader can make them local. */
+/**
+ * A problem described in non-technical words. Times are from `formatTimestamp`, so that each client can convert them to
+ * local time.
+ */
 export interface Plain {
   /** The cause, and what has stopped. */
   readonly headline: string;
@@ -20,72 +23,97 @@ export interface Plain {
   readonly step: string | null;
 }
 
-/** What could replace a service's volumes. A copy has the data of `at`, which is `behindMs` before the holder went offline. */
+/**
+ * The source from which a service's volumes could be recovered. A copy has the data as of the time `at`, which is
+ * `behindMs` before the node that wrote them went offline.
+ */
 export type Spare =
   | { readonly kind: 'copy'; readonly node: string; readonly at: Millis; readonly behindMs?: Millis | undefined }
   | { readonly kind: 'backup' | 'none' };
 
 /** Something a person should act on. A critical problem sends an alert. */
 export interface Problem extends Advice {
-  /** Stable, and explained under `events` in the feature's contract. */
+  /** A stable problem code, which is explained under `events` in the feature's contract. */
   readonly code: string;
   readonly severity: 'notice' | 'warning' | 'critical';
   /** The cause. The mesh-wide list adds the node's name. */
   readonly text: string;
   /** `mesh`: it concerns the whole mesh, so it is listed once and without a node, however many nodes report it. */
   readonly scope?: 'mesh' | undefined;
-  /** It follows from this node's wall clock, as an overdue backup does. The list leaves it out if that clock is wrong. */
+  /**
+   * True if the problem was derived from this node's wall clock, as an overdue backup is. It is not listed if that
+   * clock is wrong.
+   */
   readonly trustsClock?: boolean | undefined;
-  /** Tells apart problems with one code on one node, such as a service's name. A new subject is sent as news of the alert. */
+  /**
+   * Distinguishes problems with the same code on one node, such as a service's name. A new subject is sent as an update
+   * of the alert.
+   */
   readonly subject?: string | undefined;
-  /** The service that it concerns. */
+  /** The name of the affected service. */
   readonly service?: string | undefined;
-  /** Services with the same code and summary share a line: their names, a colon and this. */
+  /**
+   * A short text for grouping. Services with the same code and summary share one line: their names, a colon and the
+   * summary.
+   */
   readonly summary?: string | undefined;
-  /** The facts that it shows to be false. */
+  /** The facts (see `fact`) that this problem shows to be false. */
   readonly explains?: readonly string[] | undefined;
-  /** It is listed as a consequence of the problem that explains the first of these facts. */
+  /**
+   * The facts (see `fact`) whose failure can cause this problem. It is listed under the problem that explains the first
+   * of them.
+   */
   readonly dependsOn?: readonly string[] | undefined;
-  /** Its next step fails while a fact in `dependsOn` is false, and is left out until then. */
+  /** True if the next step would fail while a fact in `dependsOn` is false. The step is hidden until that is fixed. */
   readonly waitsForCause?: boolean | undefined;
-  /** What `robonet status accept CODE` records. The feature leaves out the risks that are accepted. */
+  /**
+   * The risks that `robonet status accept CODE` records as accepted. The feature leaves out those that are already
+   * accepted.
+   */
   readonly risks?: readonly string[] | undefined;
   /** `service` should run, and serves on no reachable node. */
   readonly isOutage?: boolean | undefined;
   /** `service`, or else the problem's node, cannot be reached, but may well be running. */
   readonly isUnreachable?: boolean | undefined;
-  /** Absent until the copies were compared. */
+  /** The source from which the service's volumes could be recovered. Absent until the copies have been compared. */
   readonly spare?: Spare | undefined;
-  /** What the owner calls its subject. */
+  /** The name by which the owner knows the problem's subject. */
   readonly title?: string | undefined;
   /** Replaces parts of its code's wording in `status/plain`. The headline has no full stop. */
   readonly plain?: { readonly [Part in keyof Plain]?: string | undefined } | undefined;
 }
 
 export interface LoopOptions {
-  /** Default: `warning`. */
+  /** The severity of the problem that a failing loop raises. Defaults to `warning`. */
   readonly severity?: Problem['severity'];
-  /** Default: the error's own next step, or the command that shows the log. */
+  /**
+   * The next step shown with that problem. Defaults to the error's own next step, or the command that shows the log.
+   */
   readonly next?: string;
-  /** How long failures must last to be a problem. Default: 30 s. With 0 the first failure is one. */
+  /**
+   * How long failures must last before they are reported as a problem. Defaults to 30 s; 0 reports the first failure.
+   */
   readonly graceMs?: Millis;
-  /** A round that takes longer is a problem until it ends. Default: 5 minutes. */
+  /** The longest time that a round may take before it is reported as stuck. Defaults to 5 minutes. */
   readonly roundMsMax?: Millis;
   readonly dependsOn?: Problem['dependsOn'];
-  /** For work that each service has, so that their failures share a line. */
+  /** Set for a loop that runs once per service, so that the failures of all services share one line. */
   readonly shared?: Pick<Problem, 'service' | 'summary'>;
 }
 
-/** For rounds whose time grows with the amount of data. */
+/** Loop options for rounds whose duration grows with the amount of data. */
 export const LONG_ROUNDS = { roundMsMax: 3 * DAY } as const satisfies LoopOptions;
 
-/** Background work that repeats. It is a problem from when it has failed for the grace period until it succeeds. */
+/**
+ * Tracks the health of repeating background work. A problem is listed once the work has failed for the grace period,
+ * until it succeeds.
+ */
 export interface Loop {
   succeeded(): void;
   failed(error: unknown): void;
   /** Runs one round and reports the outcome. Never rejects; resolves to undefined after a failure. */
   run<Result>(round: () => Promise<Result> | Result): Promise<Result | undefined>;
-  /** For a round that only an event starts. After a failure it is repeated, until it or a later round succeeds. */
+  /** Runs a round that an event triggered. After a failure it is retried until it or a later round succeeds. */
   runUntilDone(round: () => unknown): void;
 }
 
@@ -93,30 +121,36 @@ export interface Health {
   /** Lists the problem until `clear(key)` or the agent's restart. Raising a key again replaces its problem. Keys are private to the feature. */
   raise(key: string, problem: Problem): void;
   clear(key: string): void;
-  /** `activity` completes "… keeps failing", as in "pruning old metrics". Loops with the same activity share their state. */
+  /**
+   * Returns a tracker for repeating work. `activity` completes "… keeps failing", as in "pruning old metrics". Loops
+   * with the same activity share their state.
+   */
   loop(activity: string, options?: LoopOptions): Loop;
 }
 
 const GRACE_MS = 30_000;
 const RETRY_MS = 10_000;
 const ROUND_MS_MAX = 5 * MINUTE;
-/** Work that pauses between its retries has successful rounds. After this many relapses, only a quiet period clears it. */
+/**
+ * The number of renewed failures after which only a period without failures clears a loop's problem. Work that pauses
+ * between its retries would otherwise clear it with each idle round.
+ */
 const RELAPSES_MAX = 5;
 const QUIET_MS = 90_000;
 const NO_MESH = 'RN-MESH-005';
 const FAILED_SKILL = 'failed-feature=';
 
-/** What a node announces while the feature is not running because its start failed. */
+/** Returns the skill that a node announces while a feature is not running because its start failed. */
 export const failedFeatureSkill = (feature: string): string => FAILED_SKILL + feature;
 
-/** A node must get no work that needs a feature that failed to start there. */
+/** Whether a feature failed to start on the node, which must then get no work that needs the feature. */
 export function hasFailedFeature({ capabilities }: Pick<NodeView, 'capabilities'>, feature: string): boolean {
   return capabilities?.skills.includes(failedFeatureSkill(feature)) === true;
 }
 
 interface Entry {
   readonly problem: Problem;
-  /** Monotonic time from which it is listed. */
+  /** The monotonic time from which the problem is listed. */
   readonly from: Millis;
 }
 
@@ -129,7 +163,7 @@ interface Relapses extends Entry {
 interface Round {
   readonly activity: string;
   readonly options: LoopOptions;
-  /** By the system's clock, because tests do not speed up the work itself. */
+  /** When the round started, by the system's monotonic clock, because tests do not speed up the work itself. */
   readonly startedAt: Millis;
 }
 

@@ -4,8 +4,8 @@ import type { Millis } from '#core/time/time.ts';
 export type ObligationKind = 'serving' | 'storing' | 'copied' | 'reachable' | 'certified' | 'backed-up' | 'on-schedule';
 
 /**
- * Names something that should be true, so that problems can refer to each other and to obligations. The subject of
- * `online` and `disk` is a node's identity; `quorum` and `connected` have none.
+ * Returns the id of a condition that should hold, so that problems can refer to each other and to obligations. The
+ * subject of `online` and `disk` is a node's identity; `quorum` and `connected` have none.
  */
 export function fact(
   kind: ObligationKind | 'online' | 'disk' | 'mounted' | 'quorum' | 'connected',
@@ -18,20 +18,23 @@ export type Evidence =
   | { readonly state: 'met'; readonly ageMs: Millis }
   | { readonly state: 'pending'; readonly reason: string; readonly limitMs: Millis };
 
-/** `ageMs` is the time since the observation. Old evidence counts as none. */
+/** Returns evidence that an obligation is met, observed `ageMs` ago. Old evidence counts as none. */
 export const met = (ageMs: Millis = 0): Evidence => ({ state: 'met', ageMs });
 
-/** It fails `limitMs` after it was last met. */
+/** Returns evidence that an obligation is not met yet. The obligation fails `limitMs` after it was last met. */
 export const pending = (reason: string, limitMs: Millis): Evidence => ({ state: 'pending', reason, limitMs });
 
 export interface Obligation {
   readonly kind: ObligationKind;
   readonly subject: string;
   readonly service?: string | undefined;
-  /** The identity of the node that must confirm it. Without one, each node judges by its own evidence. */
+  /** The identity of the node that must confirm the obligation. If absent, each node uses its own evidence. */
   readonly witness?: string | undefined;
-  /** Ignored if another node is the witness. Without evidence, the obligation is unknown. */
+  /**
+   * This node's evidence, which is ignored if another node is the witness. Without evidence, the obligation's state is
+   * unknown.
+   */
   readonly evidence?: Evidence | undefined;
-  /** As in a problem. */
+  /** The facts (see `fact`) whose failure can cause this obligation to fail. */
   readonly dependsOn?: readonly string[];
 }

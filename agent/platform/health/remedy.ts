@@ -1,20 +1,26 @@
 /** A problem's next step as data. The terminal prints its command, and the web page calls its method. */
 import type { Api, InputOf } from '../contract/contract.ts';
 
-/** `dismisses` only ends the report. `discards` may give up a node, a definition or data. */
+/**
+ * What a remedy does. `dismisses` only clears the problem's report. `discards` may give up a node, a definition or
+ * data.
+ */
 export const REMEDY_EFFECTS = ['reads', 'repairs', 'dismisses', 'discards'] as const;
-/** The roles of API methods. With `admin-key`, access to a node's socket is not enough. */
+/**
+ * The roles that a remedy can require: those of API methods, and `admin-key`, for which access to a node's socket is
+ * not enough.
+ */
 export const REMEDY_ROLES = ['viewer', 'user', 'admin', 'admin-key', 'local'] as const;
 
 export interface Remedy {
-  /** Complete, without placeholders. */
+  /** The complete command line, without placeholders. */
   readonly command: string;
-  /** Null if only the command can do it. */
+  /** The API method that does the same as the command, or null if there is none. */
   readonly method: string | null;
   readonly input: Readonly<Record<string, unknown>>;
   readonly effect: (typeof REMEDY_EFFECTS)[number];
   readonly role: (typeof REMEDY_ROLES)[number];
-  /** The name of the node on which it must run. Null for any. */
+  /** The name of the node on which the remedy must run, or null for any node. */
   readonly node: string | null;
   /** Names of the nodes that the owner must first switch off, or know to be lost. */
   readonly assumesOff: readonly string[];
@@ -22,11 +28,14 @@ export interface Remedy {
 
 export interface Advice {
   readonly next: string;
-  /** The commands that `next` names, in its order: those that keep the most data first. */
+  /** The commands that `next` names, in the same order. Those that keep the most data come first. */
   readonly remedies?: readonly Remedy[] | undefined;
 }
 
-/** `words` follow `robonet`. By default it runs on any node, and needs the role `admin` unless it only reads. */
+/**
+ * Creates a remedy for the command `robonet WORDS`. By default it runs on any node, and needs the role `admin` unless
+ * it only reads.
+ */
 export function remedy<Method extends keyof Api>(
   effect: Remedy['effect'],
   words: string,

@@ -20,7 +20,7 @@ export interface Span {
 export class Spans {
   readonly #spans: Span[] = [];
 
-  /** `trace` is the id that the user knows, such as a task's. Returns the function that ends the span. */
+  /** Starts a span, and returns the function that ends it. `trace` is an id that the user knows, such as a task's. */
   begin(trace: string, name: string, peer: string | null = null): (outcome?: string) => void {
     const began = systemClock.mono();
     const span: Span = { trace, name, peer, at: systemClock.wall(), durationMs: null, outcome: null };

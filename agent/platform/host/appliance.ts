@@ -4,22 +4,28 @@ import { STATE_DIRECTORY } from './paths.ts';
 
 const MODEL = '/proc/device-tree/model';
 
-/** False for an agent that runs from another folder or without systemd, as in a test or in Docker. */
+/**
+ * Whether this agent is the machine's systemd service. False if it uses another state folder or runs without systemd,
+ * as in a test or in Docker.
+ */
 export function isSystemAgent(stateDirectory: string): boolean {
   return stateDirectory === STATE_DIRECTORY && existsSync('/run/systemd/system');
 }
 
-/** A container shares its clock and its drivers with its host. */
+/** Whether this is the system agent outside a container. A container shares its clock and its drivers with its host. */
 export function ownsKernel(stateDirectory: string): boolean {
   return isSystemAgent(stateDirectory) && !existsSync('/run/systemd/container');
 }
 
-/** A roboNet image or a Raspberry Pi. On other machines, the agent changes the system only when an admin asks. */
+/**
+ * Whether the agent administers a roboNet system image or a Raspberry Pi. On other machines, it changes the system only
+ * when an admin asks.
+ */
 export function isAppliance(stateDirectory: string): boolean {
   return ownsKernel(stateDirectory) && isApplianceSystem();
 }
 
-/** The same systems, also in a container, which has a network of its own. */
+/** Like `isAppliance`, but also true in a container, because a container has its own network. */
 export function hasApplianceNetwork(stateDirectory: string): boolean {
   return isSystemAgent(stateDirectory) && isApplianceSystem();
 }

@@ -14,7 +14,7 @@ import type {
 export class InstrumentedIo {
   /** Bytes on all mesh connections, without TCP and IP headers. */
   readonly traffic = { sent: 0, received: 0 };
-  /** Added to every flush of the mesh's state. */
+  /** A delay that is added to every flush of the mesh's state, to simulate a slow disk. */
   diskDelayMs = 0;
   readonly #connections = new Set<MeteredConnection>();
   #isIsolated = false;
@@ -55,7 +55,7 @@ export class InstrumentedIo {
     for (const connection of this.#connections) connection.isCut = true;
     return () => {
       this.#isIsolated = false;
-      // Their byte streams have holes.
+      // These connections lost bytes during the isolation, so they cannot continue.
       for (const connection of [...this.#connections]) connection.destroy();
     };
   }

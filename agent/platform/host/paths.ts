@@ -1,4 +1,4 @@
-/** Where everything of the agent lies on a node; the service files and the documentation say the same. */
+/** The paths of the agent's files on a node. The systemd units and the documentation must match them. */
 
 export const STATE_DIRECTORY = '/var/lib/robonet';
 export const RUN_DIRECTORY = '/run/robonet';
@@ -7,5 +7,7 @@ export const CONFIG_DIRECTORY = '/etc/robonet';
 export const SOCKET_NAME = 'agent.sock';
 export const UNIT_NAME = 'robonet.service';
 export const UNIT_PATH = '/etc/systemd/system/robonet.service';
-/** The image mounts its FAT partition, which any computer can read, at /boot/firmware. */
+/**
+ * The path of the seed file. The system image mounts its FAT partition, which any computer can read, at /boot/firmware.
+ */
 export const SEED_PATH = '/boot/firmware/robonet.yaml';

@@ -1,12 +1,15 @@
 /**
- * What became of the seed when the machine started, left for the agent, which runs with fewer rights and cannot read the card.
- * In memory (`/run`): each boot looks again.
+ * Passes the result of applying the seed file at boot to the agent, which has fewer rights and cannot read the SD card.
+ * The report is kept in memory (`/run`), so each boot writes a new one.
  */
 import { join } from 'node:path';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 
-/** Read and followed; wrong, with the reason for people; or not there. */
+/**
+ * The result of applying the seed file: it was applied (`followed`), or it is invalid or missing, with a reason for the
+ * user.
+ */
 export type SeedReport =
   | { readonly state: 'followed'; readonly warnings?: readonly string[] }
   | { readonly state: 'bad' | 'missing'; readonly reason: string };
@@ -24,7 +27,7 @@ export function leaveSeedReport(runDirectory: string, report: SeedReport): void 
   replaceFile(pathIn(runDirectory), utf8(JSON.stringify(report)), 0o640);
 }
 
-/** The word left; null on machines that have no seed and need none. */
+/** Reads this boot's seed report. Returns null on machines that have no seed file and need none. */
 export function seedReport(runDirectory: string): SeedReport | null {
   const bytes = readWholeFile(pathIn(runDirectory), REPORT_BYTES_MAX);
   if (bytes === undefined) return null;

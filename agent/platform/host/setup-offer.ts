@@ -1,14 +1,20 @@
-/** Marks a card whose seed names no mesh, from `seed apply` until it has an owner. Only such a machine can be claimed. */
+/**
+ * Marks a machine whose seed file names no mesh, from `seed apply` until it has an owner. Only such a machine can be
+ * claimed.
+ */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { readWholeFile, removeFile, replaceFile } from '#core/node/disk.ts';
 
-/** In place of the digest, so that a damaged file never stands for a card without a code. */
+/**
+ * Stored instead of a digest if there is no setup code, so that a damaged file is never mistaken for a machine without
+ * a code.
+ */
 export const NO_SETUP_CODE = 'none';
 
 const pathIn = (stateDirectory: string): string => join(stateDirectory, 'seed-setup');
 
-/** Ignores letter case, spaces and dashes. */
+/** Returns the SHA-256 digest of a setup code, ignoring letter case, spaces and dashes. */
 export function setupCodeDigest(code: string): string {
   return hash(
     'sha256',
@@ -23,7 +29,7 @@ export function offerSetup(stateDirectory: string, code: string | undefined): vo
   replaceFile(pathIn(stateDirectory), Buffer.from(code === undefined ? NO_SETUP_CODE : setupCodeDigest(code)));
 }
 
-/** The digest of the card's code, or `NO_SETUP_CODE`. Undefined if the machine cannot be claimed. */
+/** Returns the digest of the machine's setup code, or `NO_SETUP_CODE`. Undefined if the machine cannot be claimed. */
 export function setupOffer(stateDirectory: string): string | undefined {
   const bytes = readWholeFile(pathIn(stateDirectory), 4_096);
   return bytes && Buffer.from(bytes).toString();

@@ -16,8 +16,9 @@ const TAG = { integer: 0x02, bitString: 0x03, sequence: 0x30, attributes: 0xa0 }
 const AUTHORITY_MS = 3_650 * DAY;
 
 /**
- * The certificate and key in `file`, as one PEM text. Clients pin it, so it is replaced only when it has expired, is damaged
- * or lacks a `required` name. A new one also covers the `optional` names.
+ * Returns the certificate and key in `file` as one PEM text, and creates them if needed. Clients pin the certificate,
+ * so it is replaced only when it has expired, is damaged or lacks a `required` name. A new one also covers the
+ * `optional` names.
  */
 export function selfSignedCertificate(
   file: string,
@@ -82,8 +83,8 @@ export function constrainedAuthority(scope: readonly string[], now = systemClock
 }
 
 /**
- * A second certificate for the name and key of `authority`, with another scope. Clients that have the first are not
- * affected. Undefined if the first has that scope.
+ * Returns a second CA certificate with the name and key of `authority` but another scope, or undefined if it already
+ * has that scope. Clients that have the first certificate are not affected.
  */
 export function withScope(authority: string, scope: readonly string[]): string | undefined {
   const { raw } = new X509Certificate(authority);
@@ -96,7 +97,10 @@ export function withScope(authority: string, scope: readonly string[]): string |
   return signed(tbsCertificate, authority);
 }
 
-/** `authority` is the certificate and key of `constrainedAuthority`, as one PEM text. */
+/**
+ * Issues a server certificate for the hosts. `authority` is the certificate and key from `constrainedAuthority`, as one
+ * PEM text.
+ */
 export function issueCertificate(authority: string, hosts: readonly string[], now: number): Pair {
   return create(now, HTTP_LIMITS.certificateMs, serverExtensions(hosts), authority);
 }

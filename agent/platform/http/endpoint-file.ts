@@ -1,4 +1,4 @@
-/** Where an enabled endpoint is recorded. Light enough for `feature.ts`. */
+/** Locates the file that records an enabled endpoint. This module is small enough for a `feature.ts` to import. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -6,7 +6,10 @@ export function endpointFile(directory: string, name: string): string {
   return join(directory, `${name}.endpoint.json`);
 }
 
-/** For a feature's `background`: wake the service if this is true. */
+/**
+ * Whether the named HTTP endpoint is enabled. A feature's `background` function uses it to decide whether to start the
+ * service.
+ */
 export function isEndpointEnabled(directory: string, name: string): boolean {
   return existsSync(endpointFile(directory, name));
 }

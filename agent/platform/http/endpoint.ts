@@ -19,7 +19,7 @@ import { type EndpointStatus, listenSchema, type ListenSettings } from './settin
 import type { Consequence, NodeChange } from '../health/consequence.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-/** Without `authenticate`, requests need the endpoint's own bearer token. */
+/** The request handling of an endpoint. Without `authenticate`, requests need the endpoint's own bearer token. */
 export type EndpointApplication = Omit<HttpApplication, 'authenticate'> &
   Partial<Pick<HttpApplication, 'authenticate'>>;
 
@@ -39,7 +39,10 @@ interface Saved {
 const key = z.object({ user: z.string(), token: z.string().optional(), holders: z.array(authorSchema) });
 const savedSchema = z.object({ listen: listenSchema, token: z.string(), keys: z.array(key).default([]) });
 
-/** A service calls `restore` when it starts, and passes on `problems`, `consequences` and `stop`. */
+/**
+ * An HTTP endpoint whose settings persist across restarts. The owning service calls `restore` when it starts, and
+ * forwards `problems`, `consequences` and `stop`.
+ */
 export class HttpEndpoint {
   readonly #platform: Pick<Platform, 'authority' | 'directory' | 'state' | 'log'>;
   readonly #name: string;
@@ -63,13 +66,19 @@ export class HttpEndpoint {
     this.#load = load;
   }
 
-  /** The token of a user, or the endpoint's only one. Undefined while it is off, or if somebody who was given the token has lost their rights. */
+  /**
+   * Returns a user's token, or else the endpoint's shared token. Undefined while the endpoint is off, or if somebody
+   * who was given the token has lost their rights.
+   */
   tokenOf(user = ''): string | undefined {
     const found = this.#saved?.keys.find((each) => each.user === user);
     return found !== undefined && this.#endOf(found) !== null ? undefined : (found?.token ?? this.#saved?.token);
   }
 
-  /** The token to return from an admin method. Records who was given it, and replaces one that has ended. */
+  /**
+   * Returns the token for an admin method to hand out, and records the principal as a holder. A token that is no longer
+   * valid is replaced first.
+   */
   issue(principal: Principal, user = ''): string | undefined {
     const saved = this.#saved;
     if (saved === undefined) return undefined;
@@ -82,7 +91,9 @@ export class HttpEndpoint {
     return this.tokenOf(user);
   }
 
-  /** `next` is the command that issues a new key. */
+  /**
+   * Lists the tokens that stop working when the holder loses their rights. `next` is the command that issues a new one.
+   */
   dependants(holder: Holder, next: string): Dependant[] {
     const keys = (this.#saved?.keys ?? []).filter(
       ({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)),
@@ -90,7 +101,10 @@ export class HttpEndpoint {
     return keys.map(({ user }) => ({ what: `the ${this.#subjectOf(user)}`, ends: true, next }));
   }
 
-  /** Never throws: a failure becomes a problem in `status`, and a busy address is retried. */
+  /**
+   * Starts the endpoint from its saved settings. Never throws: a failure becomes a problem in `status`, and a busy
+   * address is retried.
+   */
   restore(): Promise<void> {
     return this.#serially(async () => {
       try {
@@ -142,7 +156,10 @@ export class HttpEndpoint {
     };
   }
 
-  /** Only the node that serves the endpoint knows of it. */
+  /**
+   * Returns how a change of the node affects the endpoint's clients. Empty for other nodes, because only the serving
+   * node knows of the endpoint.
+   */
   consequences(node: NodeView, change: NodeChange): readonly Consequence[] {
     if (!node.self || this.#saved === undefined) return [];
     const fate = change === 'readdress' ? 'need its new address, unless they use a name' : 'cannot reach it';

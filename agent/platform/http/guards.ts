@@ -16,7 +16,7 @@ export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | 
   return /^Bearer +(\S+)$/i.exec(authorization)?.[1];
 }
 
-/** Compares in constant time. */
+/** Whether the request carries this bearer token. The comparison takes constant time. */
 export function hasToken(headers: IncomingHttpHeaders, token: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   const given = bearerOf(headers);

@@ -14,7 +14,10 @@ import { HTTP_LIMITS } from './limits.ts';
 import { LOOPBACK } from './loopback.ts';
 import type { ListenerInfo, ListenSettings } from './settings.ts';
 
-/** `new Hono<HttpEnv>()`: `c.env.incoming` and `c.env.outgoing` are Node's objects, and `c.req.raw.signal` aborts on disconnect. */
+/**
+ * The hono environment, for `new Hono<HttpEnv>()`. `c.env.incoming` and `c.env.outgoing` are Node's objects, and
+ * `c.req.raw.signal` aborts on disconnect.
+ */
 export interface HttpEnv {
   readonly Bindings: HttpBindings;
 }
@@ -24,13 +27,15 @@ export type RawHandler = (request: IncomingMessage, response: ServerResponse) =>
 export interface HttpApplication {
   /** A raw handler bypasses hono, gets its body as a stream of any size, and enforces its own limits. */
   readonly handler: Hono<HttpEnv> | RawHandler;
-  /** False answers 401. `'handler'` leaves authentication to the handler. */
+  /**
+   * Checks a request's credentials; a false result sends status 401. `'handler'` leaves authentication to the handler.
+   */
   readonly authenticate: ((request: IncomingMessage) => Promise<boolean> | boolean) | 'handler';
   /** Lets requests from other sites' pages reach the handler, which must implement CORS and need no cookie or other ambient credential. */
   readonly allowsOtherOrigins?: boolean;
-  /** For hono handlers; 1 MiB by default. */
+  /** The largest request body for a hono handler. Defaults to 1 MiB. */
   readonly bodyBytesMax?: number;
-  /** The body of an error of this layer in the protocol's own format; plain text by default. */
+  /** Formats the body of this layer's error responses in the protocol's own format. Defaults to plain text. */
   readonly formatError?: (refusal: Refusal) => { readonly type: string; readonly body: string };
 }
 
@@ -44,7 +49,7 @@ export interface HttpOptions extends HttpApplication {
 export interface HttpListener {
   readonly info: ListenerInfo;
   readonly port: number;
-  /** Also ends open connections. */
+  /** Stops listening, and closes all open connections. */
   close(): Promise<void>;
 }
 
@@ -112,7 +117,10 @@ async function selfSigned(
   return { cert: pem, key: pem };
 }
 
-/** Wraps the handler in the checks, also for a socket that the caller has opened. */
+/**
+ * Wraps the handler in the host, origin, authentication and size checks. It also works for a server that the caller has
+ * opened.
+ */
 export function guarded(
   options: Omit<HttpOptions, 'withCertificateFile'>,
 ): (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) => void {

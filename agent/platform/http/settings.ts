@@ -13,7 +13,7 @@ export const listenSchema = z.object({
   allowedHosts: z.array(hostName).max(32).default([]),
 });
 
-/** For a plan, which needs to know only whether TLS is on. */
+/** Returns the listen settings without the TLS private key, for a plan, which needs to know only whether TLS is on. */
 export function withoutPrivateKey(listen: z.input<typeof listenSchema>): z.input<typeof listenSchema> {
   return typeof listen.tls === 'object' ? { ...listen, tls: 'self-signed' } : listen;
 }
@@ -26,11 +26,11 @@ export interface ListenSettings {
 }
 
 export const listenerSchema = z.object({
-  /** One for each address that the listener answers on, without a trailing slash. */
+  /** One URL for each address that the listener serves, without a trailing slash. */
   urls: z.array(z.string()),
   /** SHA-256 of the certificate, as browsers show it; null without TLS. */
   fingerprint: z.string().nullable(),
-  /** PEM, for a client's CA file. */
+  /** The certificate as PEM, for a client's CA file. Null without TLS. */
   certificate: z.string().nullable(),
 });
 

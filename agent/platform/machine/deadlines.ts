@@ -1,7 +1,7 @@
 import { type Millis, SECOND } from '#core/time/time.ts';
 import { systemClock } from '../time/clock.ts';
 
-/** One for each method that returns a promise, and for each item of a method that returns a stream. */
+/** A timeout for each method that returns a promise. For a method that returns a stream, it applies to each item. */
 export type Deadlines<Calls> = {
   readonly [Name in keyof Calls as Calls[Name] extends Waiting ? Name : never]: Millis;
 };
@@ -9,7 +9,10 @@ export type Deadlines<Calls> = {
 type Waiting = (...input: never[]) => Promise<unknown> | AsyncIterable<unknown>;
 type Method = (...input: unknown[]) => unknown;
 
-/** The call may still take effect later. A port must keep calls that conflict in their order. */
+/**
+ * Thrown when a call of a machine port times out. The call may still take effect later, so a port must keep conflicting
+ * calls in their order.
+ */
 export class DeadlineExceeded extends Error {
   constructor(port: string, method: string, deadlineMs: Millis) {
     super(`${port} did not respond within ${String(deadlineMs / SECOND)} s (${method})`);

@@ -6,7 +6,10 @@ export interface MachineFolders {
   readonly runDirectory: string;
 }
 
-/** `Calls` has methods only. An agent loads a port with the first module that imports it. */
+/**
+ * An interface to one part of the operating system, which the simulator can replace. `Calls` has only methods. A port
+ * is loaded with the first module that imports it.
+ */
 export interface Port<Calls extends object> {
   /** The subject of a timeout's message, such as "the volume disk". */
   readonly name: string;
@@ -15,7 +18,7 @@ export interface Port<Calls extends object> {
 }
 
 export interface Machine {
-  /** The same object for as long as the agent runs. */
+  /** Returns the port's implementation, which is the same object for as long as the agent runs. */
   use<Calls extends object>(port: Port<Calls>): Calls;
 }
 

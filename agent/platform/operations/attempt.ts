@@ -26,9 +26,9 @@ export interface RunnerParts {
   readonly platform: Platform;
   readonly records: Records;
   readonly mandates: Mandates;
-  /** The fault of a high-risk request that was denied, has expired or has failed. */
+  /** Returns the fault for a high-risk request that was denied, has expired or has failed. */
   readonly failureOf: (view: CommandView) => Fault;
-  /** What such a request waits for. */
+  /** Describes what a pending high-risk request is waiting for. */
   readonly progressOf: (view: CommandView) => string;
 }
 
@@ -51,9 +51,12 @@ export class Attempt {
   #revocation: Fault | undefined;
   #patienceMs: Millis = LIMITS.patienceMs;
   #progressedAt = systemClock.mono();
-  /** The text of the step that finished last. Repeating it is no progress. */
+  /** The text of the step that finished last. Repeating that step does not count as progress. */
   #lastStep: string | undefined;
-  /** While that step is retried, the record keeps the reason. */
+  /**
+   * The text of the step that began last. While that step is retried, the record keeps showing the reason for the
+   * retry.
+   */
   #lastBegun: string | undefined;
   #endsOnFailure = false;
   #privateData: unknown;
@@ -70,7 +73,10 @@ export class Attempt {
     this.#aborting.abort();
   }
 
-  /** Rejects if the outcome cannot be recorded. The next attempt then finds it again. */
+  /**
+   * Runs the operation until it ends or the attempt is aborted. Rejects if the outcome cannot be recorded; the next
+   * attempt then reaches that outcome again.
+   */
   async run(): Promise<void> {
     try {
       while (!(await this.#advanceOrWait()));
@@ -88,14 +94,17 @@ export class Attempt {
     }
   }
 
-  /** Called every few seconds, so that a step that hangs is reported too. */
+  /**
+   * Records whether the operation is stuck, and why. Called every few seconds, so that a step that hangs is reported
+   * too.
+   */
   async reportStall(): Promise<void> {
     const obstacle = this.#obstacle.textAt(systemClock.mono());
     const isNews = obstacle !== (this.#current().progress.obstacle ?? null);
     await this.#write({ isStuck: this.#isStuck(), ...(isNews && { obstacle }) });
   }
 
-  /** Resolves to true at the end. */
+  /** Advances the operation once, or waits after a transient error. Resolves to true when the operation is done. */
   async #advanceOrWait(): Promise<boolean> {
     this.#signal.throwIfAborted();
     try {
@@ -145,7 +154,7 @@ export class Attempt {
     }
   }
 
-  /** Not private, because the simulator cuts the power here. */
+  /** Runs one step and records its progress. It is public because the simulator injects power cuts here. */
   async perform(text: string, step: () => Promise<unknown>): Promise<void> {
     this.#obstacle.clearWait();
     if (text === this.#lastStep) await this.#sleep();
@@ -204,7 +213,10 @@ export class Attempt {
     else this.#parts.records.keep(this.#id, { ...own, checkpoint });
   }
 
-  /** The voters find the request in the progress, and so does the next attempt. */
+  /**
+   * Records a high-risk request in the operation's progress, where the voters and the next attempt find it, and waits
+   * until it is done.
+   */
   async #approved(id: string, origin: Call, checkpoint?: unknown): Promise<void> {
     const isSmall = JSON.stringify(origin).length <= LIMITS.progressCharactersMax;
     const input = isSmall ? (JSON.parse(JSON.stringify(origin.input)) as Call['input']) : {};
@@ -270,7 +282,9 @@ export class Attempt {
     });
   }
 
-  /** Ends the attempt unless the operation is running on this node. */
+  /**
+   * Returns the operation's current record. Aborts the attempt and throws unless the operation is running on this node.
+   */
   #current(): Operation {
     const { records, platform } = this.#parts;
     const operation = records.get(this.#id);
@@ -282,7 +296,10 @@ export class Attempt {
   }
 }
 
-/** Undefined if the log has forgotten the request. The next observation then shows whether it took effect. */
+/**
+ * Returns the state of a high-risk request, or undefined if the mesh log no longer has it. The next observation then
+ * shows whether it took effect.
+ */
 export function requestView({ node }: Platform, request: string): CommandView | undefined {
   try {
     return node.highRiskRequest(request);

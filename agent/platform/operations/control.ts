@@ -18,7 +18,7 @@ import { isOpen, type OperationRequest, type Signature, type Ticket } from './vi
 export interface Start extends OperationRequest {
   readonly signature?: Signature | undefined;
   readonly privateData?: unknown;
-  /** For an operation that an earlier release began. */
+  /** The initial checkpoint, for continuing work that an earlier release began. */
   readonly checkpoint?: unknown;
 }
 
@@ -38,7 +38,9 @@ export class Control {
     return this.#parts.records.prepare(newId());
   }
 
-  /** Returns the id. If the same operation is running already, it returns that one's. */
+  /**
+   * Starts an operation and returns its id. If an identical operation is already running, returns that operation's id.
+   */
   async start(start: Start, caller: Principal): Promise<string> {
     const { platform, records, mandates } = this.#parts;
     const { signature, checkpoint } = start;
@@ -139,7 +141,7 @@ export class Control {
     this.#runner.reconcile();
   }
 
-  /** Its finished steps stay. */
+  /** Cancels an operation and the operations that it started. Finished steps are not undone. */
   async cancel(id: string): Promise<void> {
     const { records, platform } = this.#parts;
     for (;;) {
@@ -190,7 +192,7 @@ function isRunningTwin({ progress, intent: running }: Operation, { kind, input, 
   return progress.state === 'running' && running?.kind === kind && running.input === input && acceptsSame;
 }
 
-/** Resuming it would undo or repeat the newer one's work. */
+/** Whether a stopped operation is replaced by a newer one, whose work it would undo or repeat if it were resumed. */
 function isSuperseded({ progress }: Operation, newer: Progress): boolean {
   const isWider = progress.locks.some((lock) => lock.endsWith('*') && !newer.locks.includes(lock));
   return (

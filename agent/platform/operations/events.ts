@@ -3,14 +3,14 @@ import { randomUUID } from 'node:crypto';
 import type { OperationEvent } from '../contract/operation.ts';
 import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 
-/** The last event that a follower has. */
+/** A position in an operation's event log: the last event that a client has received. */
 export interface Cursor {
   readonly log: string;
   readonly after: number;
 }
 
 export class EventLog {
-  /** A restart or a failover begins another log. */
+  /** Identifies this event log. A restart or a failover begins a new log with another id. */
   readonly #id = randomUUID();
   readonly #events: { readonly number: number; readonly event: OperationEvent }[] = [];
   #count = 0;
@@ -22,7 +22,7 @@ export class EventLog {
     if (this.#events.length > LIMITS.eventsMax) this.#events.shift();
   }
 
-  /** As many as fit one response, and at least one if there is any. */
+  /** Returns the events after the cursor: as many as fit one response, and at least one if there is any. */
   after(cursor: Cursor | null): { readonly events: OperationEvent[]; readonly cursor: Cursor } {
     let after = cursor?.log === this.#id ? cursor.after : 0;
     const events: OperationEvent[] = [];

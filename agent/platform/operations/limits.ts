@@ -8,11 +8,11 @@ export const OPERATION_LIMITS = {
   progressCharactersMax: 16_384,
   /** Bytes of an operation's private data as JSON; more is refused. */
   privateBytesMax: 384 * 1024 * 1024,
-  /** Voters that get a copy of the private data. */
+  /** The most voters that get a copy of an operation's private data. */
   standbysMax: 2,
-  /** Bytes of that copy; with more, the operation stays on its node. */
+  /** The most bytes of private data that are copied to voters; with more, the operation stays on its node. */
   standbyBytesMax: 16 * 1024 * 1024,
-  /** Time for a voter to store it. */
+  /** The time that a voter has to store a copy of an operation's private data. */
   standbyMs: 20 * SECOND,
   /** Characters of a title or of a step's text; a longer one is cut. */
   textCharactersMax: 500,
@@ -26,15 +26,15 @@ export const OPERATION_LIMITS = {
   patienceMs: 5 * MINUTE,
   /** Time after which a call that keeps failing, or a wait for something that is missing, is a problem. */
   obstacleMs: 20 * SECOND,
-  /** That problem ends if the step runs for this long without failing again. */
+  /** The time without another failure after which a step's failing call is no longer reported as a problem. */
   obstacleValidMs: 2 * MINUTE,
-  /** Shortest time between two changes of that problem's text. */
+  /** The shortest time between two changes of the text that says why an operation cannot continue. */
   obstacleTextMs: 5 * MINUTE,
-  /** Shortest delay before a step is repeated, or a wait looks again. */
+  /** The shortest delay before a step is retried, or a waiting operation checks again. */
   retryMsMin: 200,
-  /** Longest such delay until the operation is stuck. */
+  /** The longest delay between retries of an operation that is not stuck. */
   retryMsMax: 2 * SECOND,
-  /** That delay while it is stuck. */
+  /** The delay between retries of a stuck operation. */
   stuckRetryMs: 30 * SECOND,
   /** Interval at which a node looks for operations to continue. */
   reviewMs: 5 * SECOND,
@@ -46,6 +46,6 @@ export const OPERATION_LIMITS = {
   eventCharactersMax: 24_000,
   /** Time for which a node keeps the events of an operation that has ended. */
   eventsMs: 10 * MINUTE,
-  /** Time for which a follower's request waits for news. */
+  /** The longest time that a request to follow an operation waits for new events. */
   pollMs: 5 * SECOND,
 } as const;

@@ -1,4 +1,7 @@
-/** On whose authority an operation acts. Each node decides this for itself, from the signature or from its own private record. */
+/**
+ * Determines whose rights an operation acts with. Each node decides this for itself, from the signature or from its own
+ * private record.
+ */
 import { Fault, ignoreFault } from '#core/errors/fault.ts';
 import { validate } from '../codec/validate.ts';
 import type { Call } from '../contract/operation.ts';
@@ -15,7 +18,7 @@ export interface Declared {
   readonly steps: OperationSteps;
 }
 
-/** What an operation may do, and as whom. */
+/** An operation's authorization: its definition, its verified input, and the principal that it acts as. */
 export interface Mandate extends Declared {
   readonly input: unknown;
   readonly acceptLosses: readonly string[];
@@ -45,7 +48,10 @@ export class Mandates {
     });
   }
 
-  /** Throws unless an admin has signed exactly this, for this record of the store. */
+  /**
+   * Returns the principal of the admin who signed the intent. Throws unless a current admin signed exactly this intent,
+   * for this record of the store.
+   */
   signerOf(intent: Intent, ticket: Ticket): Principal {
     const { signature } = intent;
     if (signature === undefined) throw refusal('it is not signed, and this node has no record of it');
@@ -67,7 +73,7 @@ export class Mandates {
     };
   }
 
-  /** Throws if the operation may not act now. */
+  /** Returns the operation's authorization. Throws if the operation may not act now. */
   async of({ id, intent: shared, created, own }: Operation): Promise<Mandate> {
     if (shared === undefined) throw refusal('it has ended');
     const isUnsigned = own !== undefined && own.intent.signature === undefined;
@@ -95,14 +101,17 @@ export class Mandates {
     return { ...mandate, principal: { ...by, operation: { ...by.operation, isAdmitted: false } } };
   }
 
-  /** Undefined unless the operation is running, and signed by an admin. */
+  /** Returns the authorization of a running operation that an admin signed, and otherwise undefined. */
   async signed(id: string): Promise<Mandate | undefined> {
     const operation = this.#records.get(id);
     if (operation?.progress.state !== 'running') return undefined;
     return this.of({ ...operation, own: undefined }).catch(ignoreFault);
   }
 
-  /** Undefined unless the operation's kind needs no rights. Any member can store an intent, so no other kind runs without proof. */
+  /**
+   * Returns the authorization of an operation whose kind needs no rights, and otherwise undefined. Any node can store
+   * an intent, so no other kind runs without proof.
+   */
   async ofAgent({ intent }: Operation): Promise<Mandate | undefined> {
     const declared = intent && (await this.declared(intent.kind).catch(ignoreFault));
     if (intent === undefined || declared?.steps.kind.needsNoRights !== true) return undefined;
@@ -133,7 +142,10 @@ export class Mandates {
     return isApi ? { ...member, role: 'viewer', via: `operation ${id}` } : member;
   }
 
-  /** A node that has lost the operation to a standby loses its rights too. */
+  /**
+   * Whether `node` may make calls in the operation's name. A node loses that right when another voter takes the
+   * operation over.
+   */
   async #mayCall(node: string, id: string, { steps: { kind }, input }: Mandate): Promise<boolean> {
     const isFirstNode = (kind.runsOn?.(input) ?? node) === node;
     if (kind.privateDigest?.(input) === undefined) return isFirstNode;

@@ -4,18 +4,23 @@ import { OPERATION_LIMITS as LIMITS } from './limits.ts';
 
 interface Sighting {
   readonly text: string;
-  /** A wait has ended when a step begins. A failing call has ended only when its step finishes. */
+  /**
+   * True for a wait, which ends when a step begins. False for a failing call, which ends only when its step finishes.
+   */
   readonly isWait: boolean;
   readonly firstAt: Millis;
   readonly lastAt: Millis;
-  /** When `text` was taken. */
+  /** When `text` was last replaced. */
   readonly wordedAt: Millis;
 }
 
 export class Obstacle {
   #sighting: Sighting | undefined;
 
-  /** Keeps the earlier text for a while, because each new one is written to the store. */
+  /**
+   * Records why the operation cannot continue. The earlier text is kept for a while, because each new text is written
+   * to the store.
+   */
   note(text: string, isWait: boolean, now: Millis): void {
     const earlier = this.#current(now);
     const keepsText = earlier?.isWait === isWait && now - earlier.wordedAt < LIMITS.obstacleTextMs;
@@ -32,13 +37,16 @@ export class Obstacle {
     if (this.#sighting?.isWait === true) this.clear();
   }
 
-  /** Null unless it has lasted long enough to be reported. */
+  /** Returns why the operation cannot continue, or null unless the cause has lasted long enough to be reported. */
   textAt(now: Millis): string | null {
     const sighting = this.#current(now);
     return sighting !== undefined && sighting.lastAt - sighting.firstAt >= LIMITS.obstacleMs ? sighting.text : null;
   }
 
-  /** A step that has not failed again for a while is working, although it has not finished. */
+  /**
+   * Returns the latest obstacle, unless it has expired: a step that has not failed again for a while is working,
+   * although it has not finished.
+   */
   #current(now: Millis): Sighting | undefined {
     const sighting = this.#sighting;
     return sighting !== undefined && now - sighting.lastAt < LIMITS.obstacleValidMs ? sighting : undefined;

@@ -16,12 +16,12 @@ import { call, failure, isOpen, type OperationRequest, operationView, signature,
 
 export const INTENT_KEYS = 'trusted/intents/';
 export const PROGRESS_KEYS = 'trusted/progress/';
-/** Every start writes it, so two nodes cannot take the same lock at once. */
+/** A key that every start of an operation writes, so that two nodes cannot take the same lock at once. */
 const SEQUENCE_KEY = 'trusted/sequence';
 
 const intent = z.object({
   kind: z.string(),
-  /** JSON, as it was signed. */
+  /** The operation's input as JSON, exactly as it was signed. */
   input: z.string(),
   acceptLosses: z.array(z.string()),
   signature: signature.optional(),
@@ -32,19 +32,19 @@ const progress = operationView
   .pick({ kind: true, title: true, author: true, state: true, node: true, canMove: true, activity: true })
   .extend({
     locks: z.array(z.string()),
-    /** The operation whose step started it. It has that one's rights and locks. */
+    /** The id of the operation whose step started this one, or null. A child has its parent's rights and locks. */
     parent: z.string().nullable(),
-    /** The node whose user started it without a key, and may cancel it. */
+    /** The node whose user started the operation without a key, and may cancel it. Otherwise null. */
     byNode: z.string().nullable(),
     reportsItself: z.boolean(),
     isStuck: z.boolean(),
-    /** Why it cannot go on now. Absent up to release 0.5. */
+    /** Why the operation cannot continue now. Absent up to release 0.5. */
     obstacle: z.string().nullish(),
     steps: z.int(),
     startedAt: z.number(),
     endedAt: z.number().nullable(),
     request: z.object({ id: z.string().max(32), origin: call, checkpoint: z.string().optional() }).nullable(),
-    /** JSON, as is `result`. Only an operation that can move has its checkpoint here. */
+    /** The checkpoint as JSON text, like `result`. Only an operation that can move between nodes stores it here. */
     checkpoint: z.string().nullable(),
     result: z.string().nullable(),
     error: failure.nullable(),
@@ -56,10 +56,10 @@ export interface OwnRecord {
   readonly by: Principal;
   /** The log's commit index at the start. */
   readonly index: number;
-  /** It is in a file of its own. */
+  /** True if the operation has private data, which is stored in a separate file. */
   readonly hasPrivateData?: boolean;
   readonly checkpoint?: unknown;
-  /** Only for a local operation. */
+  /** The progress of a local operation, which is not in the replicated store. Absent for other operations. */
   readonly local?: { readonly progress: Progress; readonly revision: number };
   /** A local operation has ended, and was cleaned up. */
   readonly isReleased?: true;
@@ -69,7 +69,7 @@ export interface Operation {
   readonly id: string;
   readonly progress: Progress;
   readonly revision: number;
-  /** Undefined once it has ended. */
+  /** What was requested. Undefined once the operation has ended. */
   readonly intent: Intent | undefined;
   /** The revision that created the intent. */
   readonly created: number;
@@ -106,7 +106,7 @@ export class Records {
     this.#own = this.#file.readJson((json) => new Map(json as [string, OwnRecord][])).value ?? new Map();
   }
 
-  /** From this node's copy, oldest first. */
+  /** Lists the operations in this node's copy of the store and its private records, oldest first. */
   list(): Operation[] {
     const shared = this.#progress.local.list('').entries.map(({ key }) => key);
     return [...new Set([...shared, ...this.#own.keys()])]
@@ -151,7 +151,7 @@ export class Records {
     return { ...this.ticket(id, revision), nodes: runners.map(({ aid }) => aid) };
   }
 
-  /** It can still be started. */
+  /** Whether the operation is prepared for signing and can still be started. */
   isPrepared(id: string): boolean {
     return this.#intents.local.list(id).entries.some(({ key, lease }) => key === id && lease !== 0);
   }
@@ -160,7 +160,10 @@ export class Records {
     return { id, mesh: this.#platform.node.credentials.meshId(), created };
   }
 
-  /** False if `unchanged` no longer holds. The private record comes first, so that no node sees an operation without it. */
+  /**
+   * Stores a new operation. Returns false if the check `unchanged` no longer holds. The private record is written
+   * first, so that no node sees an operation without it.
+   */
   async create(id: string, own: OwnRecord, initial: Progress, unchanged: Check | undefined): Promise<boolean> {
     if (unchanged === undefined) {
       this.keep(id, { ...own, local: { progress: initial, revision: 1 } });
@@ -178,7 +181,10 @@ export class Records {
     return succeeded;
   }
 
-  /** Undefined if the operation has changed meanwhile. `unchanged` is for a change that takes locks. */
+  /**
+   * Changes an operation's progress, or returns undefined if it has changed meanwhile. Pass `unchanged` for a change
+   * that takes locks.
+   */
   async update(operation: Operation, change: Partial<Progress>, unchanged?: Check): Promise<Operation | undefined> {
     const { id, revision } = operation;
     const next = { ...operation.progress, ...change };
@@ -200,7 +206,7 @@ export class Records {
     return succeeded ? { ...operation, progress: next, revision: written } : undefined;
   }
 
-  /** Durable. Undefined deletes the private record. */
+  /** Durably saves this node's private record of an operation. Passing undefined deletes it. */
   keep(id: string, own: OwnRecord | undefined): void {
     const next = new Map(this.#own);
     if (own === undefined) next.delete(id);
@@ -214,7 +220,10 @@ export class Records {
     return [...this.#own.keys()];
   }
 
-  /** Deletes the oldest of those that have ended, and each intent without an open operation, whose signature would otherwise stay valid. */
+  /**
+   * Deletes the oldest ended operations, and each intent without an open operation, whose signature would otherwise
+   * stay valid.
+   */
   async prune(): Promise<void> {
     const { store } = this.#platform;
     const ended = this.list().filter((operation) => !isOpen(operation.progress));

@@ -4,10 +4,10 @@ import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { Call, OperationKind } from '../contract/operation.ts';
 
-/** Long enough for a restarted agent to reach its peers, and to find out which have failed. */
+/** The time that a restarted agent needs to reach its peers, and to find out which have failed. */
 export const SETTLE_MS = 30 * SECOND;
 
-/** A node did not answer, or there is no quorum. */
+/** The error codes that mean that a node did not respond, or that there is no quorum. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   ERROR_CODE.agentNotRunning,
   ERROR_CODE.agentTimeout,
@@ -25,14 +25,14 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 
 export const isTransient = (error: unknown): boolean => isFault(error) && TRANSIENT_CODES.has(error.code);
 
-/** A lock that ends in `*` covers all that begin as it does. */
+/** Whether two sets of locks conflict. A lock that ends in `*` covers all locks with that prefix. */
 export function overlap(ours: readonly string[], theirs: readonly string[]): boolean {
   const covers = (wide: string, other: string): boolean =>
     wide === other || (wide.endsWith('*') && other.startsWith(wide.slice(0, -1)));
   return ours.some((one) => theirs.some((other) => covers(one, other) || covers(other, one)));
 }
 
-/** Whether the call follows from what the author signed. */
+/** Whether the operation's signed input permits the call, and the call accepts no further losses. */
 export function follows<Input>(
   kind: OperationKind<Input>,
   signed: { readonly input: Input; readonly acceptLosses: readonly string[] },

@@ -26,7 +26,7 @@ export class Runner {
   readonly #events = new Map<string, EventLog>();
   /** Operations whose private record is written, and whose start is not in the store yet. */
   readonly starting = new Set<string>();
-  /** Those that began before this agent did. */
+  /** The ids of the operations that began before this agent started. */
   readonly #inherited: ReadonlySet<string>;
   readonly #createdAt = systemClock.mono();
 
@@ -80,7 +80,10 @@ export class Runner {
       });
   }
 
-  /** Several voters may try at once. The store lets one succeed. */
+  /**
+   * Takes over an operation whose node is away, if this node can run it. Several voters may try at once; the store lets
+   * one succeed.
+   */
   async #takeOver(operation: Operation): Promise<void> {
     const { records, platform, mandates } = this.#parts;
     const { members } = platform;

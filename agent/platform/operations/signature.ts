@@ -9,7 +9,10 @@ import type { OperationRequest, Signature, Ticket } from './view.ts';
 
 export const digestOf = (json: unknown): string => hash('sha256', canonicalJson(json ?? null));
 
-/** Private data whose digest every member can read. The salt keeps them from testing guesses of a password. */
+/**
+ * Private data with a random salt. Every node can read its digest, and the salt prevents testing guesses of a password
+ * against that digest.
+ */
 export interface Salted<Value> {
   readonly salt: string;
   readonly value: Value;
@@ -23,7 +26,7 @@ export async function signOperation(signer: Signer, ticket: Ticket, request: Ope
   return { id, key: hex(signer.publicKey), nodes, value: Buffer.from(value).toString('base64url') };
 }
 
-/** The caller checks that the key is an admin's. */
+/** Whether the signature is valid for this ticket and request. The caller must check that the key is an admin's. */
 export function isSignatureOf(signature: Signature, ticket: Ticket, request: OperationRequest): boolean {
   return isDelegationBy(signature.key, ticket.mesh, delegationOf(signature, ticket, request));
 }

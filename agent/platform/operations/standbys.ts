@@ -15,7 +15,10 @@ import { request, signature } from './view.ts';
 const copySchema = request.extend({ signature, privateData: z.unknown() });
 type Copy = z.output<typeof copySchema>;
 
-/** The voters that could also be named as the readers of a secret. */
+/**
+ * Returns the other online voters that may hold an operation's private data: those that could also be readers of a
+ * secret.
+ */
 export function possibleStandbys({ members, node }: Platform): string[] {
   const isStrict = node.policy().rights === 'strict';
   const mayReadSecrets = ({ access }: NodeView): boolean =>
@@ -26,7 +29,10 @@ export function possibleStandbys({ members, node }: Platform): string[] {
     .map(({ aid }) => aid);
 }
 
-/** Returns whether one of the nodes has stored it. An older agent, or one with a full disk, does not. */
+/**
+ * Sends an operation's private data to the nodes, and returns whether at least one stored it. An older agent, or one
+ * with a full disk, does not.
+ */
 export async function copyToStandbys({ streams }: Platform, nodes: readonly string[], copy: Copy): Promise<boolean> {
   if (nodes.length === 0) return false;
   const bytes = Buffer.from(JSON.stringify(copy));
@@ -43,7 +49,7 @@ export function requireSignedData(privateData: unknown, digest: string | undefin
     throw new Fault(errors['RN-OPERATION-003'], 'its private data is not what was signed');
 }
 
-/** The other end of `copyToStandbys`. */
+/** Receives, verifies and stores the private data that `copyToStandbys` sends. */
 export async function standBy(
   { platform, records, mandates }: RunnerParts,
   upload: AsyncIterable<Uint8Array>,

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { FeatureStore } from '../store/store.ts';
 
 export class StepLocks {
-  /** The id of each lock's holder. It counts only while that operation runs. */
+  /** The id of the operation that holds each lock. An entry counts only while that operation runs. */
   readonly #holders: FeatureStore<string>;
   readonly #isRunning: (id: string) => boolean;
 
@@ -22,7 +22,7 @@ export class StepLocks {
     }
   }
 
-  /** Does nothing unless this operation has the lock. */
+  /** Releases the lock, if the operation with this id holds it. */
   async release(lock: string, id: string): Promise<void> {
     const entry = this.#holders.local.get(lock);
     if (entry?.value !== id) return;

@@ -60,7 +60,7 @@ export const followed = z.union([
 ]);
 export type Followed = z.output<typeof followed>;
 
-/** What the author asks for, and signs. */
+/** The request to start an operation, which its author signs. */
 export const request = z.object({
   kind: z.string().max(100),
   input: z.unknown(),

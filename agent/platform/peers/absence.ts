@@ -6,10 +6,13 @@ import { unpack } from '../codec/payload.ts';
 import type { Members } from './members.ts';
 import { classOf } from './node-class.ts';
 
-/** In the status feature, followed by the node's identity. */
+/** The key prefix, within the status feature, of each node's allowed time offline. The node's identity follows it. */
 export const ABSENCE_KEYS = 'approved/absences/';
 
-/** An edge node drives out of range or is switched off for a moment. `robonet node away` replaces this time. */
+/**
+ * The default time that an edge node may be offline, as when it is out of range or briefly switched off. `robonet node
+ * away` replaces it.
+ */
 const EDGE_ABSENCE_MS = 10 * MINUTE;
 
 interface Source {
@@ -17,7 +20,7 @@ interface Source {
   readonly store: { readonly raw: Pick<Store, 'local'> };
 }
 
-/** 0 for most nodes, and for every voter. */
+/** Returns how long a node may be offline before that is reported. It is 0 for most nodes, and for every voter. */
 export function allowedAbsenceOf({ store, members }: Source, node: string): Millis {
   const entry = store.raw.local.get(`status/${ABSENCE_KEYS}${node}`);
   const forMs = entry && unpack(entry.value);

@@ -8,7 +8,7 @@ import type { EffectiveSettings } from '../config/load-config.ts';
 import { failedFeatureSkill } from '../health/health.ts';
 
 export interface Announcement {
-  /** The machine itself. Nothing is announced until a feature has given it. */
+  /** The machine's capabilities. Nothing is announced until a feature has supplied them. */
   readonly capabilities?: Capabilities;
   readonly conditions?: readonly Condition[];
   /** What `--needs` can ask for, such as `ai-inference` or `skill=shrink`. */
@@ -24,7 +24,7 @@ const INFERENCE_SKILL = new RegExp(
   'i',
 );
 
-/** A skill or label such as `skill=ai-inference`, `role=ai` or `ai=true`. */
+/** Whether a skill or label marks the node for AI inference, such as `skill=ai-inference`, `role=ai` or `ai=true`. */
 const isForInference = (skill: string): boolean => INFERENCE_SKILL.test(skill);
 
 /** Applies the setting `class`, which overrules what the hardware suggests. */
@@ -48,7 +48,10 @@ export class Announcer {
     });
   }
 
-  /** Announcing waits for all background services, so that a draining node never appears to be in service. */
+  /**
+   * Sends the first announcement. Call it after all background services have started, so that a draining node never
+   * appears to be in service.
+   */
   start(): void {
     this.#isStarted = true;
     this.#send();

@@ -3,7 +3,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 export const COLONIZE = 'colonize';
 
-/** Whether a node's latest capabilities include the role. */
+/** Whether a node announces that it is a provisioning node (`colonize on`). */
 export function colonizes({ capabilities }: Pick<NodeView, 'capabilities'>): boolean {
   return capabilities?.skills.includes(COLONIZE) === true;
 }

@@ -5,13 +5,19 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { isRemote } from './remote.ts';
 import { findMember, membersOf } from './selection.ts';
 
-/** Capabilities and trust change without an event, so the cache also expires. */
+/** How long the member list is cached. It must expire because capabilities and trust change without an event. */
 const CACHE_MS = 250;
-/** A remote device has no link to other devices and gets none of their facts, so their views rarely change. */
+/**
+ * How long a remote device caches its view of other remote devices. It has no link to them, so that view rarely
+ * changes.
+ */
 const OTHER_DEVICES_CACHE_MS = 10_000;
-/** A node that has started hears of every running member within this time. */
+/** The time within which a newly started node discovers every running node. */
 const DISCOVERY_MS = 10_000;
-/** The last two replace the log, and the voters with it. Rights depend on who is the only voter. */
+/**
+ * The events that invalidate the cached member list. The last two replace the mesh log and with it the voters, and
+ * rights depend on who is the only voter.
+ */
 const MEMBERSHIP_EVENT =
   /^(?:MEMBER_|IDENTITY_|LEFT|JOINED$|MESH_FOUNDED$|LEADER_CHANGED$|VOTERS_CHANGED$|QUORUM_REPAIRED$|LEDGER_FOLLOWED$)/;
 
@@ -29,9 +35,9 @@ type Source = Pick<MeshNode, 'status' | 'ownStatus' | 'memberView' | 'onEvent'>;
 export class Members {
   readonly #node: Source;
   #snapshot: Snapshot | null = null;
-  /** Only on a remote device: the last list that was read whole. No membership event has come since. */
+  /** The last complete member list, cached only on a remote device. A membership event clears it. */
   #wholeList: { readonly at: number; readonly all: readonly NodeView[] } | null = null;
-  /** This node's present incarnation. */
+  /** This node's current incarnation, when it began, and the nodes seen alive since then. */
   #run = { incarnation: null as number | null, since: 0, heardOf: new Set<string>() };
 
   constructor(node: Source) {
@@ -39,7 +45,7 @@ export class Members {
     this.onChange(() => this.refresh());
   }
 
-  /** The next read sees every change so far, also one that had no event. */
+  /** Drops the cache, so that the next read sees every change, even one that had no event. */
   refresh(): void {
     this.#snapshot = null;
     this.#wholeList = null;
@@ -49,7 +55,7 @@ export class Members {
     return this.#current().self;
   }
 
-  /** The mesh refuses this node, as after a ban, so what it knows of the mesh is outdated. */
+  /** Whether the mesh refuses this node, as after a ban. Its view of the mesh is then outdated. */
   isRefused(): boolean {
     return this.#current().isRefused;
   }
@@ -69,8 +75,8 @@ export class Members {
   }
 
   /**
-   * Whether the failure detector has found the member down. After this node's start or a jump of its clock, `liveness` is also `down`
-   * for members that it has not heard of yet, so only this may cause a failover.
+   * Whether the failure detector has found the node down. Base a failover only on this: after this node's start or a
+   * jump of its clock, `liveness` is also `down` for nodes that it has not discovered yet.
    */
   hasFailed(aid: string): boolean {
     return (
@@ -79,12 +85,12 @@ export class Members {
     );
   }
 
-  /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
+  /** Returns the node with this name, fingerprint or identity. Throws with a suggestion if there is none. */
   find(reference: string): NodeView {
     return this.get(reference) ?? findMember(this.list(), reference);
   }
 
-  /** Undefined for an identity that is no member. */
+  /** Returns the node with this identity, or undefined if it is not in the mesh. */
   get(aid: string): NodeView | undefined {
     const snapshot = this.#current();
     const known = snapshot.byAid.get(aid);

@@ -6,7 +6,10 @@ import type { NodeFacts } from '#mesh/routing/node-facts.ts';
 import { parseTerms, RESOURCES, type Term } from '#mesh/routing/terms.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 
-/** A node that announces it gives up its workloads as in a drain, but keeps its vote and its stored files. */
+/**
+ * The skill that marks a node as in maintenance. The node gives up its workloads as in a drain, but keeps its vote and
+ * its stored files.
+ */
 export const MAINTENANCE_SKILL = 'in-maintenance';
 
 /** All members, or just this node if it has no mesh. */
@@ -30,7 +33,7 @@ export function findMember(members: readonly NodeView[], typed: string): NodeVie
 
 const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });
 
-/** Whatever the node's present state. */
+/** Whether a node meets the `--needs` expression, ignoring whether it is currently online, trusted or healthy. */
 export function meetsNeeds(node: NodeView, needs: string): boolean {
   const terms = parseTerms(needs);
   return terms.kind === 'value' && missesOf(asIfWell(node), terms.value).length === 0;

@@ -1,4 +1,4 @@
-/** Judges what a call would lose. Pure. */
+/** Checks whether a call's data losses were accepted. Pure. */
 import type { LossRule } from '../contract/effects.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { DataLoss } from '#core/errors/loss.ts';
@@ -10,7 +10,10 @@ export function acceptsEveryLoss({ acceptedBy }: LossRule, input: Input): boolea
   return acceptedBy !== undefined && (acceptedBy === 'call' || input[acceptedBy] === true);
 }
 
-/** Undefined if the input accepts each loss. The refusal lists them all, so that its ids make the next call pass. */
+/**
+ * Returns the fault that refuses a call, or undefined if the input accepts each loss. The fault lists all losses, so
+ * that a retry with their ids passes.
+ */
 export function lossRefusal(rule: LossRule, input: Input, losses: readonly DataLoss[]): Fault | undefined {
   const accepted = (input['acceptLosses'] ?? []) as readonly string[];
   const unaccepted = losses.filter(({ id }) => !accepted.includes(id));

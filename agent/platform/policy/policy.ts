@@ -10,7 +10,10 @@ export class Policy {
     this.#facts = facts;
   }
 
-  /** Throws the first refusal. The dispatcher calls it; a handler does so only for what it finds while it works. */
+  /**
+   * Throws unless the principal may use all these resources. The dispatcher calls it; a handler does so only for
+   * resources that it discovers while it works.
+   */
   check(by: Principal, touches: readonly Touch[]): void {
     for (const touch of touches) {
       const refusal = refusalOf(by, touch, this.#facts);
@@ -18,7 +21,7 @@ export class Policy {
     }
   }
 
-  /** For a handler that leaves out of its work what the caller may not touch. */
+  /** Whether the principal may use the resource. Use it in a handler that skips what the caller may not touch. */
   allows(by: Principal, touch: Touch): boolean {
     return refusalOf(by, touch, this.#facts) === undefined;
   }
@@ -27,7 +30,10 @@ export class Policy {
     return this.#facts.actsAsAdmin(by);
   }
 
-  /** A request from another node does not carry `isManager`, so this node looks the device up. */
+  /**
+   * Sets `isManager` if the principal is a browser paired as a manager. A request from another node does not carry that
+   * flag.
+   */
   withManagerRights(by: Principal): Principal {
     return this.#facts.isPairedManager(by) ? { ...by, isManager: true } : by;
   }

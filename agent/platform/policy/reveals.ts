@@ -1,4 +1,4 @@
-/** Judges what a call has revealed. Pure. */
+/** Determines whether a call has returned a secret. Pure. */
 import type { RevealRule } from '../contract/effects.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

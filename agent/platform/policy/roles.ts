@@ -1,4 +1,4 @@
-/** Judges what a method declares about its callers. Pure. */
+/** Checks a caller's role against a method's declaration. Pure. */
 import type { ApiMethodSpec, Role } from '#agent/platform/contract/contract.ts';
 import { describePrincipal, type Principal } from '#agent/platform/contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -7,13 +7,19 @@ const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, loc
 
 type Declaration = Partial<Pick<ApiMethodSpec, 'risk' | 'role' | 'safeguard' | 'timeline' | 'touches'>>;
 
-/** Every method says what it touches. One of the API that changes something also has a safeguard and a timeline entry. */
+/**
+ * Whether a method's declaration is complete. Every method needs `touches`. An API method that changes something also
+ * needs `safeguard` and `timeline`.
+ */
 export function isDeclared({ touches, role, risk, safeguard, timeline }: Declaration): boolean {
   if (touches === undefined) return false;
   return role === undefined || risk === 'read' || (safeguard !== undefined && timeline !== undefined);
 }
 
-/** The principal with which a method runs. A device's own methods raise it by one role. */
+/**
+ * Returns the principal with which a method runs. A paired browser gets a higher role for the methods in its
+ * `deviceMethods`.
+ */
 export function principalFor(principal: Principal, method: string): Principal {
   if (principal.isManager === true || principal.deviceMethods?.includes(method) !== true) return principal;
   return principal.role === 'user' ? { ...principal, role: 'admin', isManager: true } : { ...principal, role: 'local' };

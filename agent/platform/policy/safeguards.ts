@@ -4,7 +4,10 @@ import type { Safeguard } from '../contract/contract.ts';
 
 interface WorkKeys {
   readonly keys: RegExp;
-  /** The only methods that may write them. Without it, other features reach them too, through the feature's interface. */
+  /**
+   * Matches the only methods that may write these keys. If absent, other features may write them too, through the
+   * owning feature's interface.
+   */
   readonly methods?: RegExp;
 }
 
@@ -30,13 +33,13 @@ const WORK_KEYS: readonly WorkKeys[] = [
   { keys: /^services\/trusted\/(?:active-approvals|deployments|disk-stops|first-labels|placements)\// },
   { keys: /^ui\/pairings\//, methods: /^ui\./ },
   { keys: /^voice\/(?:audit|spoken)\//, methods: /^voice\./ },
-  // Its holder and its standbys, which a takeover or a recovery changes.
+  // This record has a volume's holder and standbys, which a takeover or a recovery changes.
   { keys: /^volumes\/trusted\/sets\// },
   // A run keeps its own copy of the definition, so only the list of saved workflows defines anything.
   { keys: /^workflows\/trusted\/(?!saved\/)/ },
 ];
 
-/** These revert their keys with a method `FEATURE.revert-node`, instead of declaring them `undoable`. */
+/** The features that revert their keys with a method `FEATURE.revert-node`, instead of declaring them `undoable`. */
 export const SELF_REVERTING_FEATURES: readonly string[] = ['alerts', 'kv', 'services', 'workflows'];
 
 export interface GuardedCall {
@@ -48,7 +51,10 @@ export interface GuardedCall {
   hasUndo(feature: string): boolean;
 }
 
-/** For a caller who is no admin. Undefined if the handler may write the key without an approval. */
+/**
+ * Returns the fault that refuses a non-admin's write of this key, or undefined if the handler may write it without an
+ * approval.
+ */
 export function refusalOfWrite(call: GuardedCall, key: string): Fault | undefined {
   const { method, safeguard, self } = call;
   if (typeof safeguard === 'object') return undefined;

@@ -1,4 +1,4 @@
-/** Judges what a call touches. Pure. */
+/** Checks a caller's rights to the protected resources that a call uses. Pure. */
 import type { Touch, TouchRule } from '../contract/effects.ts';
 import { describePrincipal, type Principal } from '../contract/principal.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -6,7 +6,7 @@ import { Fault } from '#core/errors/fault.ts';
 export const USE_ADMIN_KEY =
   "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
 
-/** What the judging node knows. */
+/** The lookups that the policy check needs from the node that runs it. */
 export interface Facts {
   /** The principal has an admin's key, is a manager, or came through the only voter. */
   actsAsAdmin(principal: Principal): boolean;
@@ -18,7 +18,10 @@ export interface Facts {
   findNode(reference: string): { readonly aid: string; readonly name: string };
 }
 
-/** `self` is the judging node. */
+/**
+ * Returns the protected resource that a call with this input uses under a declared rule. `self` is the node that checks
+ * the call.
+ */
 export function touchOf(
   rule: Exclude<TouchRule, string>,
   input: Readonly<Record<string, unknown>>,
@@ -32,7 +35,10 @@ export function touchOf(
   return { kind: 'node', node: typeof node === 'string' ? node : self, action };
 }
 
-/** Undefined if the principal may. A feature doing its own work may touch everything. */
+/**
+ * Returns the fault that refuses the principal this resource, or undefined if it is allowed. A feature doing its own
+ * work passes most checks.
+ */
 export function refusalOf(by: Principal, touch: Touch, facts: Facts): Fault | undefined {
   if (touch.kind === 'operator') {
     const isOwner = by.key !== undefined && by.name === touch.name;

@@ -62,5 +62,8 @@ export function unwritableFolder({ user, write = [] }: Grant): string | undefine
   });
 }
 
-/** The command itself reports a missing path: the agent cannot see all of them. */
+/**
+ * Returns a path's file status, or undefined on an error. The agent cannot see every path, so the sandboxed command
+ * itself reports a missing one.
+ */
 const statOf = (path: string): Stats | undefined => trySystemCall(() => statSync(path));

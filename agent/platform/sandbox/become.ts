@@ -48,7 +48,10 @@ export function withUserName(uid: number, home: string, file: string): readonly 
   return refusal === undefined ? [...WITH_PASSWD, file] : [];
 }
 
-/** Follows the change of user, so that variables such as LD_PRELOAD reach no privileged program. */
+/**
+ * Returns a command prefix that sets environment variables. Put it after the change of user, so that variables such as
+ * LD_PRELOAD reach no privileged program.
+ */
 export function withVariables(environment: Readonly<Record<string, string>>): readonly string[] {
   return ['env', ...Object.entries(environment).map(([name, value]) => `${name}=${value}`)];
 }

@@ -6,7 +6,10 @@ import { memoryOf, type Sandbox } from './sandbox.ts';
 
 const PREFIX = 'robonet-task';
 
-/** `inner` drops the privileges and stops the processes. */
+/**
+ * Wraps a sandbox so that each command runs in its own control group. `inner` still drops the privileges and stops the
+ * processes.
+ */
 export function cgroupSandbox(inner: Sandbox, places: readonly GroupPlace[]): Sandbox {
   if (places.length === 0) return inner;
   prepareGroups(places, PREFIX);

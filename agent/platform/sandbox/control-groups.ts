@@ -7,7 +7,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, refusalOf } from './group-places.ts';
 
 const RETRY_MS = 200;
-/** Runs as root before the command does. Without privileges, the command cannot leave the group. */
+/**
+ * A shell script that enters the control groups as root, and then runs the command. Without privileges, the command
+ * cannot leave them.
+ */
 const ENTER =
   'while [ "$1" != -- ]; do echo 0 > "$1/cgroup.procs" || { echo "the command was not started: it cannot enter its control group" >&2; exit 126; }; shift; done; shift; exec "$@"';
 
@@ -38,7 +41,7 @@ export function prepareGroups(places: readonly GroupPlace[], prefix: string): vo
   }
 }
 
-/** One group in each hierarchy. */
+/** A command's control group, with one folder in each cgroup hierarchy. */
 export class ControlGroup {
   readonly #folders: readonly string[];
 
@@ -74,7 +77,10 @@ export class ControlGroup {
       });
   }
 
-  /** Returns whether it was removed now. A busy group is removed when its last process has exited. */
+  /**
+   * Removes the group, and returns whether that succeeded now. A busy group is removed when its last process has
+   * exited.
+   */
   remove(): boolean {
     return this.#folders.map(remove).every(Boolean);
   }

@@ -6,7 +6,7 @@ const O_CLOEXEC = 0o2_000_000;
 
 let replacements: readonly ('ignore' | number)[] | undefined;
 
-/** The entries of `stdio` from index 3 on, which replace each of them with /dev/null. */
+/** Returns the entries of `stdio` from index 3 on, which replace each inherited file descriptor with /dev/null. */
 export function inheritedDescriptorMask(): readonly ('ignore' | number)[] {
   if (replacements !== undefined) return replacements;
   const inherited: number[] = [];

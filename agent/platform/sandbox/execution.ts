@@ -16,14 +16,14 @@ export interface Execution {
   readonly stderr: Readable;
   /** Resolves with the exit code once both outputs have been read to their end. Rejects if the program could not be started. */
   readonly exited: Promise<number | null>;
-  /** SIGTERM, then SIGKILL, to everything that it started. */
+  /** Sends SIGTERM, then SIGKILL, to every process that the command started. */
   stop(): void;
 }
 
 export interface Spawned extends Execution {
-  /** 0 if it did not start. */
+  /** The process id, or 0 if the process did not start. */
   readonly pid: number;
-  /** After the exit: such as "exited with code 1". */
+  /** Describes how the process ended, such as "exited with code 1". Call it only after the exit. */
   describeExit(): string;
   killedBy(): NodeJS.Signals | null;
 }
@@ -88,7 +88,7 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
 }
 
 export interface ProgramOutput {
-  /** Null if it did not start, or was killed. `stderr` then has the cause. */
+  /** The exit code, or null if the program did not start or was killed. `stderr` then has the cause. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;

@@ -2,11 +2,14 @@
 import * as z from 'zod';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 
-/** The excluded characters have a meaning in systemd's properties. */
+/** Matches an absolute path without the characters that have a special meaning in systemd's properties. */
 const PLAIN_PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u;
 const PATH_ERROR = 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %';
 
-/** udev's links may have colons. Their folders hold only links, so a sandbox can show the whole folder. */
+/**
+ * Matches udev's device links, which may contain colons. Their folders hold only links, so a sandbox can expose the
+ * whole folder.
+ */
 const UDEV_LINK = /^\/dev\/(?:disk|dri|input|serial|snd|v4l)\/by-(?:id|path)\/\w[\w#+.:=@-]*$/;
 
 const anyPath = z
@@ -30,7 +33,7 @@ export const grantSchema = z.strictObject({
 
 export type Grant = Readonly<z.infer<typeof grantSchema>>;
 
-/** For example "user pi, device /dev/video0". */
+/** Describes a grant for the user, such as "user pi, device /dev/video0". */
 export function describeGrant(
   { user, devices = [], write = [], workdir }: Grant = {},
   secrets: Readonly<Record<string, string>> = {},

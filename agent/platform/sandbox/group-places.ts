@@ -15,7 +15,7 @@ export interface GroupPlace {
   readonly controllers: readonly string[];
 }
 
-/** One for each hierarchy that can be written; `self` is this process in /proc. */
+/** Returns a parent control group for each writable cgroup hierarchy. `self` is this process's folder in /proc. */
 export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
   const mounts = [...textOf(self, 'mountinfo').matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .*- (cgroup2?) \S+ (\S+)$/gm)];
   return [...textOf(self, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, names = '', path = '']) => {
@@ -36,7 +36,10 @@ export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
   });
 }
 
-/** In cgroup v2, only the root or a group without processes can delegate controllers. Take the nearest, preferring one with `memory`. */
+/**
+ * Returns the nearest cgroup v2 group at or above `folder` that can delegate controllers, preferring one with `memory`.
+ * Only the root or a group without processes can.
+ */
 function delegatingGroup(folder: string, top: string): GroupPlace | undefined {
   const mayHandDown = !existsSync(join(folder, 'cgroup.type')) || textOf(folder, 'cgroup.procs') === '';
   const offered = textOf(folder, 'cgroup.controllers').split(' ');
@@ -57,12 +60,14 @@ function isWritable(folder: string): boolean {
   );
 }
 
-/** Empty where the kernel has no such file, or does not show it. */
+/** Reads a kernel file, or returns an empty string if it is missing or unreadable. */
 function textOf(folder: string, file: string): string {
   return trySystemCall(() => readFileSync(join(folder, file), 'utf8').trim()) ?? '';
 }
 
-/** The kernel's error code, such as `EROFS` or `EBUSY`, if it refuses. */
+/**
+ * Runs `call`, and returns the error code of a failed system call, such as `EROFS` or `EBUSY`. Undefined on success.
+ */
 export function refusalOf(call: () => void): string | undefined {
   try {
     call();

@@ -2,7 +2,7 @@
 import { withVariables } from './become.ts';
 import type { TransientUnit } from './systemd-run.ts';
 
-/** A prefix that needs CAP_SYS_ADMIN. The name resolves on every machine. */
+/** A command prefix that sets the host name to `localhost`, which resolves on every machine. It needs CAP_SYS_ADMIN. */
 export const WITH_GUEST_NAME: readonly string[] = [
   'unshare',
   '--uts',
@@ -21,7 +21,10 @@ export const GUEST_HOSTS = '127.0.0.1 localhost\n::1 localhost\n';
 
 type Unit = Pick<TransientUnit, 'properties' | 'variables' | 'command'>;
 
-/** The task's variables are set after the capabilities are dropped, so that its PATH and LD_PRELOAD gain nothing. */
+/**
+ * Changes a systemd unit so that its task cannot learn the machine's name. The task's variables are set after the
+ * capabilities are dropped, so that its PATH and LD_PRELOAD gain nothing.
+ */
 export function guestUnit(
   { properties = [], variables = {}, command }: Unit,
   hostsFile: string,

@@ -10,17 +10,20 @@ export interface SandboxCommand {
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  /** Null for the default share of the machine's memory. */
+  /** The memory limit, or null for the default share of the machine's memory. */
   readonly memoryBytes: number | null;
-  /** Read from the start of standard input into the working directory. */
+  /** Files to create in the working directory. Their contents are read from the start of standard input. */
   readonly files?:
     | readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[]
     | undefined;
-  /** It runs for a federated mesh, which must not learn the machine's name. */
+  /** True if the command runs for a federated mesh, which must not learn the machine's name. */
   readonly isGuest?: boolean | undefined;
-  /** The caller has checked that it is approved. */
+  /** Permissions beyond the default sandbox. The caller must have checked that they are approved. */
   readonly grant?: Grant | undefined;
-  /** Runs it in this loaded image, without a grant or secrets. `needsFolder` gives it an empty working directory. */
+  /**
+   * Runs the command in this loaded container image, without a grant or secrets. `needsFolder` gives it an empty
+   * working directory.
+   */
   readonly container?: { readonly digest: string; readonly needsFolder: boolean } | undefined;
   /** Approved environment variables that must not appear in any argument list. */
   readonly secrets?: Readonly<Record<string, string>> | undefined;
@@ -31,9 +34,9 @@ export interface Confined {
   readonly argv: readonly string[];
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Its process group is killed when the process that started it ends. */
+  /** If true, the command's process group is killed when the process that started it ends. */
   readonly diesWithParent?: boolean;
-  /** The process that is started only waits for the command, which keeps running if that process is killed. */
+  /** True if the spawned process only waits for the command, which keeps running if that process is killed. */
   readonly outlivesLauncher?: boolean;
   /** Call with the id of the process that was started. */
   started?(group: number): void;
@@ -48,13 +51,19 @@ export type Sandbox = (order: SandboxCommand) => Confined;
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** A shell wraps each command, so that a signal or a missing program gives the usual exit code. It does not interpret the command's arguments. */
 const SHELL: readonly string[] = ['/bin/sh', '-c', '"$@"; exit $?', 'sh'];
-/** Reads exactly the announced bytes from standard input into files in the working directory. The command gets the rest of the input. */
+/**
+ * A shell script that reads exactly the announced bytes from standard input into files in the working directory. The
+ * command gets the rest of the input.
+ */
 const TAKE_FILES = `while [ "$1" != -- ]; do
   head -c "$1" > "./$2" && [ "$(wc -c < "./$2")" -eq "$1" ] || { echo "the file $2 arrived incomplete: the command was not started" >&2; exit 74; }
   chmod "$3" "./$2"; shift 3
 done; shift; exec "$@"`;
 
-/** Runs inside the sandbox, because only there are the command's permissions known. */
+/**
+ * A shell script that checks access to the granted paths. It runs inside the sandbox, because only there are the
+ * command's permissions known.
+ */
 const CHECK_GRANT = `fail() { echo "robonet: $1" >&2; exit 77; }
 while [ "$1" != -- ]; do
   [ -e "$2" ] || fail "$2 does not exist on this node, or only another --user can reach it"

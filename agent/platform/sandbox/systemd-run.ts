@@ -26,23 +26,30 @@ const RETRY_MS = 200;
 const LEFTOVER_POLLS_MAX = 25;
 
 export interface TransientUnit {
-  /** systemd chooses one if it is absent. */
+  /** The unit's name. systemd chooses one if it is absent. */
   readonly name?: string;
   readonly description: string;
   /**
-   * `attached` and `detached` units run once: systemd refuses to restart them, as needrestart would, and so also to stop them. Use
-   * `unitKiller`. An `attached` unit has the caller's standard streams and exit code, which needs D-Bus.
+   * How the unit runs. `attached` and `detached` units run once: systemd refuses to restart them (as needrestart would)
+   * and so also to stop them, so use `unitKiller`. An `attached` unit has the caller's standard streams and exit code,
+   * which needs D-Bus.
    */
   readonly mode: 'attached' | 'detached' | 'supervised';
   readonly properties?: readonly string[];
   readonly variables?: Readonly<Record<string, string>>;
-  /** In a `supervised` unit it must contain no `$`, because `daemon-reload` escapes that a second time. */
+  /**
+   * The program and its arguments. In a `supervised` unit they must contain no `$`, because `daemon-reload` escapes
+   * that a second time.
+   */
   readonly command: readonly string[];
 }
 
 let installedVersion: number | undefined;
 
-/** Infinity if systemctl does not tell, so that no protection is dropped by mistake. */
+/**
+ * Returns the installed systemd version. Returns Infinity if systemctl reports none, so that no protection is dropped
+ * by mistake.
+ */
 export function systemdVersion(): number {
   if (installedVersion !== undefined) return installedVersion;
   const { stdout } = spawnSync('systemctl', ['--version'], { encoding: 'utf8', env: { PATH }, timeout: 10_000 });
@@ -80,7 +87,10 @@ export function systemdRun(
   ];
 }
 
-/** Sends SIGTERM to `whom`, and after the grace period SIGKILL to all processes, until `hasEnded`. */
+/**
+ * Returns a function that stops a unit. It sends SIGTERM to `whom`, and after the grace period SIGKILL to all
+ * processes, until `hasEnded` returns true.
+ */
 export function unitKiller(name: string, whom: 'all' | 'main', graceMs: number, hasEnded: () => boolean): () => void {
   const kill = (): void => {
     if (!hasEnded()) carryOut(['systemctl', 'kill', '--signal=KILL', name], () => systemClock.after(RETRY_MS, kill));

@@ -13,7 +13,7 @@ import { GUEST_HOSTS, guestUnit } from './guest.ts';
 import { killLeftovers, systemdRun, type TransientUnit, unitKiller } from './systemd-run.ts';
 import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 
-/** Private to each unit, and removed with it. */
+/** The home folder of a sandboxed command. It is private to each unit, and removed with it. */
 const HOME = '/tmp';
 const PASSWD_FILE = 'task-passwd';
 const HOSTS_FILE = 'guest-hosts';
@@ -25,10 +25,10 @@ const PROPERTIES = [
   `TimeoutStopSec=${String(LIMITS.graceMs)}ms`,
 ];
 
-/** Resolves once the commands that an earlier agent left have ended. */
+/** Opens the systemd sandbox, after ending the commands that an earlier agent left. */
 export async function openSystemdSandbox(runDirectory: string, hasMemoryController: boolean): Promise<Sandbox> {
   await killLeftovers('robonet-task-*.service');
-  // Commands run without it, too.
+  // A failure is ignored, because commands also run without this file.
   refusalOf(() => writePasswd(join(runDirectory, PASSWD_FILE), HOME));
   refusalOf(() => {
     writeFileSync(join(runDirectory, HOSTS_FILE), GUEST_HOSTS);
@@ -37,7 +37,7 @@ export async function openSystemdSandbox(runDirectory: string, hasMemoryControll
   return (order) => systemdSandbox(order, runDirectory, hasMemoryController);
 }
 
-/** Exported for its test. */
+/** Prepares a command to run as a transient systemd service. Exported for its test. */
 export function systemdSandbox(
   order: SandboxCommand,
   runDirectory: string,
@@ -62,7 +62,10 @@ export function systemdSandbox(
   return attachedUnit({ ...wrapped, name: unit, description: 'a command of the mesh' }, order.secrets && secretsFile);
 }
 
-/** The command must begin with the shell of `wordsOf`: when that exits, systemd stops the other processes. */
+/**
+ * Prepares a unit that runs with the caller's standard streams. Its command must begin with the shell of `wordsOf`:
+ * when that exits, systemd stops the other processes.
+ */
 export function attachedUnit(
   unit: Omit<TransientUnit, 'mode'> & { readonly name: string },
   secretsFile: string | undefined,

@@ -39,7 +39,10 @@ interface Unit extends Pick<SandboxCommand, 'environment' | 'grant' | 'memoryByt
   /** The sandbox user's home folder, and the file from `writePasswd` that names it. */
   readonly home: string;
   readonly passwdFile: string;
-  /** Written if there are secrets; the caller removes it. Any user can read a unit's own variables. */
+  /**
+   * The environment file for the secrets, because any user can read a unit's own variables. It is written only if there
+   * are secrets; the caller removes it.
+   */
   readonly secretsFile: string;
   readonly hasMemoryController: boolean;
   readonly properties: readonly string[];
@@ -47,7 +50,10 @@ interface Unit extends Pick<SandboxCommand, 'environment' | 'grant' | 'memoryByt
   readonly aliasOf?: (folder: string) => string;
 }
 
-/** A granted account keeps the resource limits, but is not isolated. */
+/**
+ * Returns the systemd properties and variables of a sandboxed unit. A command under a granted account keeps the
+ * resource limits, but is not isolated.
+ */
 export function sandboxedUnit(unit: Unit): Pick<TransientUnit, 'properties' | 'variables'> {
   const { grant = {}, secrets = {}, home, aliasOf = String } = unit;
   const account = grant.user === undefined ? undefined : findAccount(grant.user);
@@ -84,14 +90,20 @@ function isolation({ grant = {}, passwdFile, aliasOf = String }: Unit): readonly
   ];
 }
 
-/** A colon separates the fields of `BindPaths`. A link with one therefore appears with its folder, and its target beside it. */
+/**
+ * Returns the systemd properties that expose a device. A colon separates the fields of `BindPaths`, so for a link with
+ * a colon, its folder and its target are mounted instead.
+ */
 export function deviceBindings(path: string): readonly string[] {
   if (!path.includes(':')) return [`BindPaths=-${path}`];
   if (!existsSync(path)) return [];
   return [`BindReadOnlyPaths=-${dirname(path)}`, `BindPaths=-${realpathSync(path)}`];
 }
 
-/** Names every uid that systemd may choose. Without libnss-systemd, a dynamic user has no name. */
+/**
+ * Writes a passwd file that names every uid that systemd may choose. Without libnss-systemd, a dynamic user has no
+ * name.
+ */
 export function writePasswd(file: string, home: string): void {
   const uids = Array.from(
     { length: DYNAMIC_UIDS.last - DYNAMIC_UIDS.first + 1 },

@@ -11,10 +11,10 @@ import { SYSTEMD_VERSION_MIN, systemdVersion } from './systemd-run.ts';
 
 const CAP_SETUID = 1n << 7n;
 
-/** One per process, because opening it kills leftover commands. */
+/** The sandbox without systemd. It is opened once per process, because opening it kills leftover commands. */
 let ownUserSandbox: Promise<Sandbox> | undefined;
 
-/** The kinds of sandbox. */
+/** The sandbox mechanism that this machine offers, or why it has none. */
 export type Confinement =
   | { readonly kind: 'systemd'; readonly version: number; readonly hasMemoryController: boolean }
   | { readonly kind: 'own-user'; readonly places: readonly GroupPlace[] }
@@ -47,7 +47,7 @@ export function confinementHere(): Confinement {
   return { kind: 'none', why: `there is no systemd, and ${why}` };
 }
 
-/** The sandbox of this machine; a fault where there is none. */
+/** Opens this machine's sandbox. Throws if it has none. */
 export async function openSandbox(runDirectory: string): Promise<Sandbox> {
   const here = confinementHere();
   // The remedy is part of the message, because a refusal reaches the submitting node without its next step.
@@ -74,7 +74,10 @@ export function hasProgram(name: string): boolean {
   return PATH.split(':').some((folder) => existsSync(join(folder, name)));
 }
 
-/** systemd silently ignores a limit whose controller is missing. Raspberry Pi OS boots without `memory`. */
+/**
+ * Whether a cgroup controller is available. systemd silently ignores a limit whose controller is missing, and Raspberry
+ * Pi OS boots without `memory`.
+ */
 export function systemdHasController(name: 'cpu' | 'memory' | 'pids'): boolean {
   const unified = '/sys/fs/cgroup/cgroup.controllers';
   if (existsSync(unified)) return readFileSync(unified, 'utf8').trim().split(' ').includes(name);

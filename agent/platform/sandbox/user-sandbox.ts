@@ -12,14 +12,19 @@ import { WITH_GUEST_NAME } from './guest.ts';
 import { SANDBOX_LIMITS as LIMITS } from './limits.ts';
 import { carryOut, memoryOf, PATH, type Sandbox, wordsOf } from './sandbox.ts';
 
-/** Each agent process on a machine takes one range of users, so that none ends the commands of another. */
+/**
+ * The number of uid ranges. Each agent process on a machine claims one, so that no agent kills the commands of another.
+ */
 const RANGES = 8;
 const USERS = 256;
 const RETRY_MS = 50;
-/** Runs as the folder's owner: a command may have removed its own permissions, or left symbolic links that root must not follow. */
+/**
+ * A shell script that deletes a command's folder. It runs as the folder's owner: a command may have removed its own
+ * permissions, or left symbolic links that root must not follow.
+ */
 const CLEAR = 'chmod -R u+rwx "$1"; rm -rf -- "$1"';
 
-/** Resolves once the commands that an earlier agent left have ended. */
+/** Opens the sandbox that gives each command its own uid, after killing the commands that an earlier agent left. */
 export async function openUserSandbox(): Promise<Sandbox> {
   let range = 0;
   while (range < RANGES - 1 && !(await claim(range))) range += 1;
@@ -28,14 +33,20 @@ export async function openUserSandbox(): Promise<Sandbox> {
   return userSandbox(first);
 }
 
-/** Tests move the ranges: a claim holds in one network namespace, but a kill also reaches the tasks of agents in containers. */
+/**
+ * Returns the first uid for tasks. Tests override it, because a claim on a range holds in one network namespace, but a
+ * kill also reaches the tasks of agents in containers.
+ */
 function firstUid(): number {
   const first = Number(process.env['ROBONET_FIRST_TASK_UID'] ?? DYNAMIC_UIDS.first);
   if (Number.isInteger(first) && first >= DYNAMIC_UIDS.first && first < 2 ** 31) return first;
   throw new Error(`ROBONET_FIRST_TASK_UID must be a uid from ${String(DYNAMIC_UIDS.first)}; unset it`);
 }
 
-/** The kernel frees an abstract socket when its process ends, however it ends. */
+/**
+ * Claims a uid range by binding an abstract socket, which the kernel frees however the process ends. Resolves to false
+ * if the range is taken.
+ */
 function claim(range: number): Promise<boolean> {
   return new Promise((resolve) => {
     const lock = createServer((socket) => socket.destroy()).on('error', () => resolve(false));
@@ -49,7 +60,7 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
     try {
-      // Not the owner of the folder: a process can make that root.
+      // The uid comes from the status file, because a process can make root the owner of its /proc folder.
       const [, state, user] =
         /^State:\s+(\S)[^]*^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${name}/status`, 'latin1')) ?? [];
       if (state === 'Z' || !isMeant(Number(user))) continue;
@@ -62,7 +73,10 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
   return found;
 }
 
-/** Exported for its test, which passes another `first` uid so that it kills no real command. */
+/**
+ * Returns a sandbox that assigns uids from `first` upward. Exported for its test, which passes another range so that it
+ * kills no real command.
+ */
 export function userSandbox(first: number): Sandbox {
   const taken = new Set<number>();
   return (order) => {

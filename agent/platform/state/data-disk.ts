@@ -10,55 +10,75 @@ import type { FeatureState } from './state.ts';
 import type { StateFile } from './state-file.ts';
 import { trySystemCall } from '#core/node/try-system-call.ts';
 
-/** A node with a data disk announces this, followed by the start of its UUID, or by `mounted` if the owner mounts it. */
+/**
+ * The prefix of the skill that a node with a data disk announces. The start of the disk's UUID follows, or `mounted` if
+ * the owner mounts it.
+ */
 export const DATA_DISK_SKILL = 'data-disk=';
 
 const MARKER = 'data-disk';
-/** The ID is the name of an empty folder beside the marker, so that checking it reads no file. */
+/**
+ * The prefix of an empty folder beside the marker, whose name holds the disk's ID, so that checking the ID reads no
+ * file.
+ */
 const ID_PREFIX = 'id-';
-/** Begins the ID that is added to a marker without one, which thus still matches a choice without one. */
+/**
+ * The prefix of an ID that was added later to a marker without one. Such a marker still matches a recorded choice that
+ * has no ID.
+ */
 const ADDED_ID = 'added';
 
 export interface ChosenDisk {
   readonly path: string;
-  /** This node's folder on it. */
+  /** This node's folder on the disk. */
   readonly root: string;
-  /** Also on the disk. A disk that was chosen up to release 0.3 has none, and the volumes may then be elsewhere. */
+  /**
+   * The disk's ID, which is also stored on the disk. A disk that was chosen up to release 0.3 has none, and the volumes
+   * may then be elsewhere.
+   */
   readonly id?: string | undefined;
-  /** Set if the agent mounts it: the file system's UUID, and the disk's model and size. */
+  /** The file system's UUID, and the disk's model and size. Set only if the agent mounts the disk. */
   readonly device?: { readonly uuid: string; readonly name: string } | undefined;
   readonly hasImages?: boolean | undefined;
 }
 
-/** Null is the system disk. */
+/** The disk chosen for bulk data. Null means the system disk. */
 export type Choice = ChosenDisk | null;
 
 export interface DiskMove {
   readonly id: string;
-  /** Undefined if the record of the choice was lost. */
+  /** The disk that the data moves from. Undefined if the record of the choice was lost. */
   readonly from?: Choice | undefined;
   readonly to: Choice;
-  /** `replace` and `adopt` go on without the former disk; with `adopt`, `to` is that disk at another path. */
+  /**
+   * How the data moves. `replace` and `adopt` continue without the former disk; with `adopt`, `to` is that disk at
+   * another path.
+   */
   readonly kind: 'copy' | 'replace' | 'adopt';
   /** The missing folder of volumes that the owner has given up. */
   readonly abandoned?: string | undefined;
   readonly bytes: number;
-  /** On the new disk, at the start. */
+  /** The free space on the new disk when the move started. */
   readonly freeBytes: number;
-  /** Why release 0.4 has stopped it. The former disk is still in use. */
+  /** Why release 0.4 stopped the move. The former disk is still in use. */
   readonly failure?: string | undefined;
-  /** The folders to delete. The write that sets this is the switch: from then on, `to` is the data disk. */
+  /**
+   * The former folders, which are to be deleted. Writing this field commits the move: from then on, `to` is the data
+   * disk.
+   */
   readonly vacated?: readonly string[] | undefined;
 }
 
 export interface MoveRequest {
-  /** Null for the system disk. */
+  /** The path of the target disk, or null for the system disk. */
   readonly path: string | null;
   readonly replace: boolean;
 }
 
 export interface DataMover {
-  /** Reports until the move has ended. `signal` ends only the reports. */
+  /**
+   * Moves the data, and yields its progress until the move has ended. Aborting `signal` ends only the progress reports.
+   */
   move(request: MoveRequest, signal: AbortSignal): AsyncIterable<{ readonly copiedBytes: number }>;
 }
 
@@ -74,9 +94,9 @@ export class DataDisk {
   readonly #file: StateFile;
   readonly #moveFile: StateFile;
   readonly #nodeId: () => string;
-  /** Undefined until it has been read, and while it is lost. */
+  /** The cached choice of disk. Undefined until it has been read, and while its record is lost. */
   #choice: Choice | undefined;
-  /** Undefined until it has been read. */
+  /** The cached move in progress, or null if there is none. Undefined until it has been read. */
   #move: DiskMove | null | undefined;
 
   constructor(stateDirectory: string, state: FeatureState, nodeId: () => string) {
@@ -90,7 +110,7 @@ export class DataDisk {
     this.#nodeId = nodeId;
   }
 
-  /** Undefined while the record is lost. */
+  /** The chosen data disk: null for the system disk, and undefined while the record of the choice is lost. */
   get choice(): Choice | undefined {
     if (this.move?.vacated !== undefined) return this.move.to;
     if (this.#choice !== undefined) return this.#choice;
@@ -105,12 +125,12 @@ export class DataDisk {
     return this.#move;
   }
 
-  /** The volumes are on the data disk, whatever their own record says. */
+  /** Whether the volumes are on the data disk, regardless of their own record. */
   get hasVolumes(): boolean {
     return this.choice?.id !== undefined || this.move?.vacated !== undefined;
   }
 
-  /** Looks at the disk now. */
+  /** Checks whether the data disk is present now. */
   status(): DataDiskStatus {
     const { choice } = this;
     if (choice === undefined) return { kind: 'unknown' };
@@ -160,7 +180,7 @@ export class DataDisk {
     return { path, root, id };
   }
 
-  /** Atomic and durable. */
+  /** Saves the state of a disk move, atomically and durably. */
   saveMove(move: DiskMove): void {
     // A write that fails may have taken effect.
     this.#move = undefined;
@@ -180,14 +200,17 @@ export class DataDisk {
     this.#choice = choice;
   }
 
-  /** Several nodes may share a disk. A node keeps its folder when it gets a new identity. */
+  /**
+   * Returns this node's folder on the disk at `path`. Several nodes may share a disk, and a node keeps its folder when
+   * it gets a new identity.
+   */
   #rootOn(path: string): string {
     const known = [this.choice, this.move?.to].find((disk) => disk?.path === path);
     return known?.root ?? join(path, 'robonet', this.#nodeId().slice(-12));
   }
 }
 
-/** Such as "the data disk Samsung T7 (932 GiB)" or "the data disk at /mnt/usb". */
+/** Names a disk for the user, such as "the data disk Samsung T7 (932 GiB)" or "the data disk at /mnt/usb". */
 export function describeDisk(disk: Choice | undefined): string {
   if (disk === null) return 'the system disk';
   return disk === undefined ? 'the data disk' : `the data disk ${disk.device?.name ?? `at ${disk.path}`}`;

@@ -9,17 +9,29 @@ import { type Condition, DamageError, type StateFile } from './state-file.ts';
 import { isWritable } from '#core/node/try-system-call.ts';
 
 const SQLITE = { readOnly: 8, ioError: 10, corrupt: 11, full: 13, cannotOpen: 14, notADatabase: 26 } as const;
-/** SQLite maps its shared-memory file, and a write to a mapping on a full disk can end the process with SIGBUS. */
+/**
+ * The least free disk space with which SQLite's shared-memory file is used. SQLite maps that file, and a write to a
+ * mapping on a full disk can end the process with SIGBUS.
+ */
 const SHARED_MEMORY_FREE_BYTES_MIN = 16 * 1_024 * 1_024;
-/** By default the write-ahead log grows to 4 MB, however small the database is. */
+/** Pragmas that keep the write-ahead log small. By default it grows to 4 MB, however small the database is. */
 const SMALL_LOG = 'PRAGMA wal_autocheckpoint = 128; PRAGMA journal_size_limit = 1048576';
 
 export interface DatabaseOptions {
-  /** They may only add, because a rolled-back agent opens the newer file as it is. */
+  /**
+   * The SQL of each schema migration, in order. Migrations may only add, because a rolled-back agent opens the newer
+   * file as it is.
+   */
   readonly migrations: readonly string[];
-  /** Run on every connection. A power cut can lose the last commits; set `PRAGMA synchronous = FULL` where a commit is a promise. */
+  /**
+   * Pragmas to run on every connection. By default a power cut can lose the last commits; set `PRAGMA synchronous =
+   * FULL` where a commit must be durable.
+   */
   readonly pragmas?: string;
-  /** Skips reading the whole file when it is opened. Damage is then found when a statement meets it. */
+  /**
+   * Skips the integrity check, which reads the whole file when it is opened. Damage is then found only when a statement
+   * encounters it.
+   */
   readonly skipsCheck?: boolean;
   /** Copies the rows that can still be read from a damaged file into the new one. */
   readonly salvages?: boolean;
@@ -78,7 +90,7 @@ export class StateDatabase extends DatabaseSync {
     }
   }
 
-  /** Returns whether the file was created. */
+  /** Connects, checks the file's integrity and applies missing migrations. Returns whether the file was created. */
   #load(): boolean {
     const { path, isExpected } = this.file;
     const existed = existsSync(path);
@@ -103,7 +115,10 @@ export class StateDatabase extends DatabaseSync {
     }
   }
 
-  /** Returns the number of migrations applied. An exclusive lock makes the shared-memory file unnecessary. */
+  /**
+   * Opens the connection, and returns the number of migrations applied so far. An exclusive lock makes the
+   * shared-memory file unnecessary.
+   */
   #connect(lockingMode: 'EXCLUSIVE' | 'NORMAL'): number {
     super.open();
     try {
@@ -170,7 +185,10 @@ export class StateDatabase extends DatabaseSync {
     }
   }
 
-  /** Waits for the caller's stack to unwind, so that the rest of its transaction cannot reach the new file. */
+  /**
+   * Closes the connection and replaces a damaged file. It first waits for the caller's stack to unwind, so that the
+   * rest of its transaction cannot reach the new file.
+   */
   #reset(damage: string | undefined): void {
     if (this.#isResetting) return;
     this.#isResetting = true;

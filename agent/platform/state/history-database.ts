@@ -7,7 +7,7 @@ import { DATABASE_NAME, type FeatureState } from './state.ts';
 
 const PAGE_BYTES = 4_096;
 const PAGES_MIN = 64;
-/** Left for the mesh's own state. */
+/** The free disk space below which a history database stops growing, to leave room for the mesh's own state. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
 const SQLITE_FULL = 13;
 const ATTEMPTS_MAX = 8;
@@ -30,12 +30,12 @@ export class HistoryDatabase {
     this.#options = options;
   }
 
-  /** For reading. Undefined while nothing has been written. */
+  /** Returns the database for reading, or undefined if nothing has been written yet. */
   async existing(): Promise<DatabaseSync | undefined> {
     return this.#opening !== undefined || this.#state.file({ name: DATABASE_NAME }).isInUse ? this.#open() : undefined;
   }
 
-  /** A failure is tried again on the next use. */
+  /** Opens the database once. After a failure, the next use tries again. */
   #open(): Promise<StateDatabase> {
     this.#opening ??= this.#state
       .database({ migrations: this.#options.migrations, pragmas: PRAGMAS, skipsCheck: true })
@@ -46,7 +46,7 @@ export class HistoryDatabase {
     return this.#opening;
   }
 
-  /** Runs `write` in one transaction, again after each time that room was made. */
+  /** Runs `write` in one transaction. If the database is full, drops the oldest rows and tries again. */
   async write(write: (database: DatabaseSync) => void): Promise<void> {
     const database = await this.#open();
     const { bavail, bsize } = statfsSync(dirname(database.file.path));

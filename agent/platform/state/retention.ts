@@ -10,9 +10,11 @@ export interface RetentionRecord {
 }
 
 const PERIODS_MAX = 200;
-/** A smaller change of the wall clock is drift. */
+/** The smallest change of the wall clock that counts as a jump. Smaller changes are drift. */
 const STEP_MS_MIN = MINUTE;
-/** A crash loses this much of the count at most, which only delays deletions. */
+/**
+ * The interval at which the running time is saved. A crash loses at most this much of it, which only delays deletions.
+ */
 const SAVE_MS = HOUR;
 
 export class Retention {
@@ -46,14 +48,17 @@ export class Retention {
     return elapsed;
   }
 
-  /** For a record that another node dated `at`, and that this node first saw when `elapsed()` was `seenAt`. Both counts must agree. */
+  /**
+   * Whether a record from another node is older than `keptMs`, both by its wall time `at` and by this node's running
+   * time. `seenAt` is the value of `elapsed()` when this node first saw it.
+   */
   hasExpired({ at, seenAt }: { readonly at: number; readonly seenAt: Millis }, keptMs: Millis): boolean {
     return this.elapsed() - seenAt >= keptMs && this.#clock.now().wall - at >= keptMs;
   }
 
   /**
-   * For records that this node dated: those before the returned wall time have expired. It is the lowest reading of the wall clock in
-   * the last `keptMs` of running time, and at least `keptMs` ago. 0 while the node has not run that long.
+   * Returns the wall time before which records that this node dated have expired. It is the lowest reading of the wall
+   * clock in the last `keptMs` of running time, and at least `keptMs` ago. 0 while the node has not run that long.
    */
   cutoff(keptMs: Millis): number {
     const start = this.elapsed() - keptMs;
@@ -73,7 +78,10 @@ export class Retention {
     this.#save({ elapsed, periods: this.#periods });
   }
 
-  /** Beyond the limit, the two neighbours that span the least time become one with the lower offset. */
+  /**
+   * Records a jump of the wall clock. Beyond the limit, the two neighbouring periods that span the least time merge,
+   * keeping the lower offset.
+   */
   #addPeriod(period: Period): void {
     const periods = this.#periods;
     if (periods.push(period) <= PERIODS_MAX) return;

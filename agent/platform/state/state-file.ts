@@ -23,16 +23,25 @@ export const MARKERS_FOLDER = 'markers';
 const JSON_BYTES_MAX = 16 * 1024 * 1024;
 const SQLITE_SUFFIXES = ['-wal', '-shm'];
 
-/** `absent`: the file existed once, and nobody removed it through `StateFile.remove`. */
+/**
+ * The state in which a file was found. `absent` means that it existed once, and nobody removed it through
+ * `StateFile.remove`.
+ */
 export type Condition = 'new' | 'intact' | 'damaged' | 'absent';
 
 export interface FileSpec {
-  /** Unique within the feature, and the path within its folder unless `path` is given. */
+  /**
+   * The file's name, unique within the feature. It is also the path within the feature's folder, unless `path` is
+   * given.
+   */
   readonly name: string;
   readonly path?: string;
-  /** The feature refills the file and then calls `recovered`. Until then every `open` returns the loss, also after a restart. */
+  /**
+   * True if the feature refills a lost file and then calls `recovered`. Until then every `open` reports the loss, even
+   * after a restart.
+   */
   readonly isRebuilt?: boolean;
-  /** Everything in it can be derived again, so its loss is logged but is no problem. */
+  /** True if the file's contents can be derived again, so its loss is logged but not reported as a problem. */
   readonly isCache?: boolean;
 }
 
@@ -41,14 +50,17 @@ export interface Opened<Value> {
   readonly value: Value;
 }
 
-/** Thrown by a `load` function for contents that are wrong, as opposed to a disk that does not answer. */
+/** Thrown by a `load` function if the file's contents are invalid, as opposed to an I/O error. */
 export class DamageError extends Error {}
 
 export class StateFile {
   readonly path: string;
   readonly #isRebuilt: boolean;
   readonly #isCache: boolean;
-  /** The agent looks for files marked `exists` when it starts. Only their feature knows the place and meaning of those marked `known`. */
+  /**
+   * The suffix of the marker that records that the file exists. The agent checks files marked `exists` when it starts.
+   * Only their feature can locate and interpret those marked `known`.
+   */
   readonly #existence: 'exists' | 'known';
   readonly #marker: string;
   readonly #log: Log;
@@ -75,14 +87,14 @@ export class StateFile {
     return this.isExpected || existsSync(this.path);
   }
 
-  /** The loss that `recovered` has not ended yet. */
+  /** How the file was lost, or undefined if it was not lost or `recovered` has been called since. */
   get loss(): 'damaged' | 'absent' | undefined {
     return (['damaged', 'absent'] as const).find((kind) => this.#has(this.#lossMarker(kind)));
   }
 
   /**
-   * `load` opens the file, or starts empty if there is none. If it throws a `DamageError`, the file is set aside and `load` runs again.
-   * Any other error is passed on and changes nothing.
+   * Opens the file with `load`, which must start empty if there is none. If `load` throws a `DamageError`, the file is
+   * set aside and `load` runs again. Any other error is passed on and changes nothing.
    */
   open<Value>(load: (path: string) => Value): Opened<Value> {
     let condition: Condition = existsSync(this.path) ? 'intact' : this.isExpected ? 'absent' : 'new';
@@ -100,7 +112,10 @@ export class StateFile {
     return { condition: (this.#isRebuilt ? this.loss : undefined) ?? condition, value };
   }
 
-  /** The value is undefined without a readable file. `parse` throws for a value of the wrong form. */
+  /**
+   * Reads the file as JSON. The value is undefined if the file is missing or damaged. `parse` must throw for a value of
+   * the wrong form.
+   */
   readJson<Value>(parse: (json: unknown) => Value, bytesMax: number = JSON_BYTES_MAX): Opened<Value | undefined> {
     return this.open((path) => {
       try {
@@ -112,14 +127,17 @@ export class StateFile {
     });
   }
 
-  /** Atomic and durable. */
+  /** Replaces the file with this value as JSON, atomically and durably. */
   writeJson(value: unknown): void {
     ensureDirectory(dirname(this.path));
     replaceFile(this.path, utf8(JSON.stringify(value)));
     this.created();
   }
 
-  /** Call after creating the file outside `open` and `writeJson`, once it is durable. */
+  /**
+   * Records that the file exists. Call it after creating the file outside `open` and `writeJson`, once the file is
+   * durable.
+   */
   created(): void {
     if (existsSync(this.path)) this.#mark(this.#existence);
   }
@@ -141,12 +159,12 @@ export class StateFile {
     return count === 0 ? undefined : `${this.path}.damaged-${String(count)}`;
   }
 
-  /** The contents are complete again. Clears the problem. */
+  /** Records that a lost file's contents are complete again, which clears the problem. */
   recovered(): void {
     for (const kind of ['damaged', 'absent'] as const) this.#unmark(this.#lossMarker(kind));
   }
 
-  /** Deletes the file on purpose. */
+  /** Deletes the file and its markers, so that it is not reported as lost. */
   remove(): void {
     this.#unmark(this.#existence);
     this.recovered();

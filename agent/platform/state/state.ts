@@ -45,7 +45,9 @@ export class StateRegistry {
     this.#log = log;
   }
 
-  /** Call once the agent holds the lock on the state folder. */
+  /**
+   * Checks for lost files, and starts counting running time. Call it once the agent holds the lock on the state folder.
+   */
   start(): void {
     const tick = (): void => {
       this.#openRetention().elapsed();
@@ -130,7 +132,7 @@ export class StateRegistry {
     ];
   }
 
-  /** Losing the count only delays deletions, so it is not reported. */
+  /** Loads the count of running time. Its loss only delays deletions, so it is not reported. */
   #openRetention(): Retention {
     if (this.#retention !== undefined) return this.#retention;
     const file = this.forFeature('agent').file({
@@ -146,7 +148,10 @@ export class StateRegistry {
     return this.#retention;
   }
 
-  /** A disk that refuses writes is a problem of its own. */
+  /**
+   * Runs a write and returns whether it succeeded. A failure is only logged, because a disk that refuses writes is
+   * reported separately.
+   */
   #tryWrite(write: () => void): boolean {
     try {
       write();

@@ -10,7 +10,7 @@ import type { Check } from '#mesh/store/types.ts';
 import { validateMutation } from '#mesh/store/validate.ts';
 import type { Health } from '../health/health.ts';
 
-/** Outlasts an election of the log's leader on SD cards. */
+/** The default time to live of a leader's lease. It outlasts an election of the mesh log's leader on SD cards. */
 const DEFAULT_TTL_MS = 15_000;
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
@@ -23,18 +23,24 @@ export interface Leadership {
   readonly signal: AbortSignal;
   /** Fencing token: greater than that of every earlier leader. */
   readonly token: number;
-  /** Add it to a transaction's checks, and the transaction fails once this leadership has ended. */
+  /** A check to add to a transaction, so that the transaction fails once this leadership has ended. */
   readonly fence: Check;
   /** Keys written with this lease are deleted when the leadership ends. */
   readonly lease: number;
 }
 
-/** Returning keeps the leadership. Throwing gives it up, and this node runs for it again later. */
+/**
+ * The function that runs on the elected node. If it returns, the node stays leader. If it throws, the node resigns and
+ * stands for election again later.
+ */
 type Lead = (leadership: Leadership) => Promise<void> | void;
 
 /** Elections by name within one feature. Only members that may start work can lead. */
 export interface Leader {
-  /** Runs for leader until the returned function is called or the agent stops. `ttlMs` is how long a dead leader keeps the role. */
+  /**
+   * Stands for election until the returned function is called or the agent stops, and calls `lead` when elected.
+   * `ttlMs` is how long a dead leader keeps the role.
+   */
   run(name: string, lead: Lead, options?: { readonly ttlMs?: Millis }): () => Promise<void>;
   /** The id of the leading node according to the local copy of the store. */
   current(name: string): string | null;
@@ -56,7 +62,10 @@ interface Campaign extends Candidate {
   readonly lead: Lead;
 }
 
-/** Deleting this key deposes the leader. That is safe only if its writes also check that the key was created at its `token`. */
+/**
+ * Returns the store key that names an election's leader. Deleting it deposes the leader, which is safe only if the
+ * leader's writes also check that the key was created at its `token`.
+ */
 export const leaderKey = (name: string): string => `trusted/leader/${name}`;
 
 export function createLeader(candidate: Candidate): Leader {
@@ -140,7 +149,7 @@ async function leadIfElected({ store, key, lead, signal: stopped }: Campaign, id
   }
 }
 
-/** Waiting candidates hold no lease and send nothing. */
+/** Waits until the election has no leader. A waiting candidate holds no lease and sends nothing. */
 async function untilVacant({ store, key, signal }: Campaign): Promise<void> {
   while (!signal.aborted && store.local.get(key) !== undefined)
     await new Promise<void>((resolve) => {

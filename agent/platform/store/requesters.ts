@@ -1,4 +1,4 @@
-/** Says who asked for a transaction. The store itself knows only the member that sent it. */
+/** Records who requested a transaction. The store itself records only the node that sent it. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { OPERATOR_NAME } from '#mesh/approvals/operators.ts';
@@ -12,24 +12,27 @@ import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { requestingAs } from '#mesh/driver/requester.ts';
 import { pack } from '../codec/payload.ts';
 
-/** In place of an operator's name, followed by the time. Older agents ignore it. */
+/** Recorded instead of an operator's name for a caller without a key, followed by the time. Older agents ignore it. */
 const WITHOUT_KEY = '-';
 
 export interface Requester {
-  /** Of the operator. Null for a caller without a key. */
+  /** The operator's name, or null for a caller without a key. */
   readonly name: string | null;
   /** False if the signature was missing or had expired when this node saw it. */
   readonly isVerified: boolean;
-  /** When a caller without a key asked, by the writer's clock. */
+  /** When a caller without a key made the request, by the writing node's clock. */
   readonly at?: Millis;
 }
 
-/** Names only an operator, so that other writes cost nothing extra. */
+/** Runs a transaction, and records the requester only if it is an operator, so that other writes cost nothing extra. */
 export function transactAs(store: Store, by: Principal, transaction: Transaction): Promise<Committed> {
   return by.kind === 'operator' ? transactFor(store, by, transaction) : store.transact(transaction);
 }
 
-/** Also tells a caller without a key from the agent's own work. */
+/**
+ * Runs a transaction and records its requester: an operator, or a caller without a key. The agent's own work is not
+ * recorded.
+ */
 export async function transactFor(store: Store, by: Principal, transaction: Transaction): Promise<Committed> {
   if (by.kind === 'agent' || transaction.dryRun === true) return store.transact(transaction);
   const requester = by.kind === 'operator' ? `${by.name} ${by.proof ?? ''}` : `${WITHOUT_KEY} ${systemClock.wall()}`;
@@ -45,7 +48,10 @@ export async function transactFor(store: Store, by: Principal, transaction: Tran
   }
 }
 
-/** A manager's request is nobody's approval. It publishes the device's session token, with which each voter checks it. */
+/**
+ * Requests approval of a transaction for a principal. A manager's request does not count as an approval; its session
+ * token is published so that each voter can check the request.
+ */
 export async function requestFor(
   store: Store,
   by: Principal,

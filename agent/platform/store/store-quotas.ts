@@ -16,10 +16,13 @@ import { refuseInDryRun } from '../control/dry-run.ts';
 
 const KIB = 1_024;
 
-/** Its advice says how a person frees space. */
+/** A feature's share of the replicated store, with advice on how a person can free space. */
 interface Quota extends Partial<Advice> {
   readonly reservedBytes: number;
-  /** Kept free above its use, for a feature that must write before it can delete its oldest data. */
+  /**
+   * Space kept free above the feature's current use, for a feature that must write before it can delete its oldest
+   * data.
+   */
   readonly headroomBytes?: number;
 }
 
@@ -48,16 +51,31 @@ export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
   metrics: { reservedBytes: 16 * KIB },
 };
 
-/** For elections, writes that wait for approval, and writes that several nodes submit at the same time. */
+/**
+ * The store space that no feature may borrow. It is for elections, writes that wait for approval, and writes that
+ * several nodes submit at the same time.
+ */
 export const UNASSIGNED_BYTES = 256 * KIB;
-/** Names who asked for the transaction that wrote it (requesters.ts). It is outside of every quota, so that a full kv still records them. */
+/**
+ * The key that records who requested the transaction that wrote it (requesters.ts). It is outside every quota, so that
+ * requesters are recorded even when kv is full.
+ */
 export const KV_OPERATOR_KEY = 'kv-operator/last';
-/** A leased key up to this size is never refused here: a feature must be able to elect the node that deletes its old data. */
+/**
+ * The largest leased value that is exempt from quotas, because a full feature must still be able to elect the node that
+ * deletes its old data.
+ */
 const LEASED_BYTES_MAX = KIB;
-/** Its writer stays within `budget` by deleting results, and cannot go on after a refusal. */
+/**
+ * A key prefix that is exempt from quotas. Its writer stays within `budget` by deleting results, and could not continue
+ * after a refusal.
+ */
 const POOL_JOURNAL = 'pools/trusted/journal/';
 
-/** `used` gives the bytes under a first key segment, or of the whole store for ''. */
+/**
+ * Returns the most bytes that a feature may use now. `used` gives the bytes under a first key segment, or of the whole
+ * store for ''.
+ */
 export function limitOf(feature: string, used: (prefix: string) => number): number {
   const own = used(`${feature}/`);
   const free = STORE_LIMITS.totalBytesMax - used('');
@@ -87,7 +105,7 @@ export class StoreQuotas {
     this.#health = health;
   }
 
-  /** The store as one feature uses it. Keys are not changed. */
+  /** Returns a view of the store that enforces this feature's quota. Keys are not prefixed. */
   for(feature: string): QuotaStore {
     const store = this.#store;
     return {
@@ -124,7 +142,10 @@ export class StoreQuotas {
     return this.#limit(feature) - this.#store.used(`${feature}/`);
   }
 
-  /** Unlike a request for approval, this takes effect at once, so the present call's safeguard must permit it. */
+  /**
+   * Submits a direct write. Unlike a request for approval it takes effect at once, so the current call's safeguard must
+   * permit it.
+   */
   async #write<Result>(feature: string, transaction: Transaction, submit: () => Promise<Result>): Promise<Result> {
     if (transaction.dryRun !== true)
       for (const write of transaction.writes) guardWrite('key' in write ? write.key : write.prefix);
@@ -169,7 +190,7 @@ export class StoreQuotas {
     return bytes;
   }
 
-  /** The feature that borrows the most is the one to shrink. */
+  /** Returns advice on freeing space, aimed at the feature that most exceeds its reserve. */
   #advice(feature: string): Advice {
     const borrowed = (name: string): number => this.#store.used(`${name}/`) - (STORE_QUOTAS[name]?.reservedBytes ?? 0);
     const largest = Object.keys(STORE_QUOTAS).reduce(
@@ -180,7 +201,7 @@ export class StoreQuotas {
     return { next: largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`, remedies };
   }
 
-  /** The problem lasts until the refused write would fit. */
+  /** Raises the problem that a feature's quota is full, and clears it once the refused write would fit. */
   #report(feature: string, bytes: number, { message }: Fault): void {
     const hasRoom = (): boolean => this.#room(feature) >= bytes;
     if (hasRoom()) return;

@@ -33,13 +33,17 @@ interface AttributedWrites<Value> {
   transact(transaction: Transaction<Value>): Promise<Committed>;
   put(key: string, value: Value, options?: Pick<PutOptions, 'ifRevision'>): Promise<Committed>;
   delete(key: string): Promise<Committed>;
-  /** `others` are qualified writes of another feature, which the same approval then covers. */
+  /**
+   * Requests approval of a transaction. `others` are another feature's writes, with full keys, which the same approval
+   * then covers.
+   */
   requestApproval(transaction: Transaction<Value>, reason: string, others?: readonly Write[]): Promise<PendingWrite>;
 }
 
 /**
- * Keys are relative to the feature's name. Any member that holds data can write them, except under `trusted/` (members that may
- * start work), `voters/`, `nodes/NODE_ID/` (that node) and `approved/` (only through `requestApproval`). Every member can read all keys.
+ * One feature's part of the replicated store. Keys are relative to the feature's name, and every node can read them.
+ * Any node that holds data can write them, except under `trusted/` (nodes that may start work), `voters/`,
+ * `nodes/NODE_ID/` (that node) and `approved/` (only through `requestApproval`).
  */
 export class FeatureStore<Value = unknown> implements Store<Value> {
   readonly #store: QuotaStore;
@@ -82,7 +86,10 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     return new FeatureStore(this.#store, this.#prefix + prefix, this.#log, schema);
   }
 
-  /** Writes that tell the other nodes who asked for them. Use it for the feature's `undoable` keys, and for managers' requests. */
+  /**
+   * Returns write methods that record this principal as the requester. Use it for the feature's `undoable` keys, and
+   * for managers' requests.
+   */
   as(principal: Principal): AttributedWrites<Value> {
     const transact = async (transaction: Transaction<Value>): Promise<Committed> =>
       transactFor(this.#store, principal, this.qualify(transaction));
@@ -106,7 +113,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     return this;
   }
 
-  /** Full keys and plain bytes, within the feature's quota. */
+  /** The underlying store, with full keys and undecoded values. The feature's quota still applies. */
   get raw(): QuotaStore {
     return this.#store;
   }
@@ -162,7 +169,7 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
     }
   }
 
-  /** With full keys and plain bytes. */
+  /** Converts a transaction to full keys and encoded values. */
   qualify({ checks = [], writes, dryRun = false }: Transaction<Value>): Transaction {
     return {
       dryRun,
@@ -215,7 +222,10 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
   }
 }
 
-/** For background work. A lost quorum is already in the list of problems. */
+/**
+ * Ignores an error caused by a lost quorum, and rethrows any other. Use it in background work: a lost quorum is already
+ * reported as a problem.
+ */
 export function ignoreLostQuorum(error: unknown): void {
   if (!isFault(error, STORE_ERRORS.unavailable) && !isFault(error, STORE_ERRORS.unknownOutcome)) throw error;
 }

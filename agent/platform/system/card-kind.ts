@@ -1,9 +1,9 @@
-/** Recognises the systems that roboNet looks after. */
+/** Detects whether this machine runs an operating system that roboNet maintains. */
 import { existsSync } from 'node:fs';
 import { ownsKernel } from '../host/appliance.ts';
 import type { MachineFolders } from '../machine/machine.ts';
 
-/** `pc` and `pi` are our images. */
+/** The kind of operating system: a roboNet system image (`pc` or `pi`), Raspberry Pi OS (`pi-os`), or any other. */
 export type CardKind = 'pc' | 'pi' | 'pi-os' | 'other';
 
 export function cardKind({ stateDirectory }: MachineFolders): CardKind {

@@ -6,8 +6,14 @@ export const SYSTEM_LIMITS = {
   stepMsMax: 2 * HOUR,
   /** Time for apt to count the outdated packages. */
   countMsMax: 45 * SECOND,
-  /** A card reboots unless its agent has judged an update this long after the installation or the boot. */
+  /**
+   * The time after an installation or a boot within which the agent must confirm a package update. Otherwise a roboNet
+   * system image or Raspberry Pi OS reboots.
+   */
   verdictMsMax: 30 * MINUTE,
-  /** A card restarts once systemd has not responded for this time. A busy SD card can stall it for minutes. */
+  /**
+   * The time without a response from systemd after which the hardware watchdog restarts the machine. A busy SD card can
+   * stall systemd for minutes.
+   */
   watchdogMs: 5 * MINUTE,
 } as const;

@@ -14,9 +14,9 @@ import { SYSTEM_SCRIPT } from './shell/scripts.ts';
 import { UpgradeJob } from './upgrade-job.ts';
 
 export interface Download {
-  /** The packages that the update replaces. */
+  /** The number of packages that the update replaces. */
   readonly count: number;
-  /** Their updates would remove another package. */
+  /** The packages that are not updated, because that would remove another package. */
   readonly keptBack: readonly string[];
   /** An earlier installation could not be finished. */
   readonly isUnfinished: boolean;
@@ -26,33 +26,42 @@ export interface Download {
   readonly digest: string;
 }
 
-/** For updates, no names mean all packages. */
+/** Installs and updates packages with apt. In the update methods, an empty list of names means all packages. */
 export interface Packages {
   hasApt(): boolean;
-  /** Those that are neither installed nor provided by an installed package. */
+  /** Returns the given packages that are neither installed nor provided by an installed package. */
   missing(names: readonly string[]): Promise<string[]>;
-  /** Removes no package. With `asConfigured`, the system's settings decide about recommended packages. */
+  /**
+   * Installs packages without removing any. With `asConfigured`, the system's settings decide about recommended
+   * packages.
+   */
   install(names: readonly string[], options?: { readonly asConfigured: boolean }): Promise<void>;
   repair(): Promise<void>;
-  /** By the present package lists. Null if they cannot tell. */
+  /** Counts the available updates according to the current package lists. Null if that cannot be determined. */
   countUpdates(names: readonly string[]): Promise<number | null>;
   outdated(): Promise<Outdated>;
-  /** Fails if no package list can be refreshed. */
+  /** Refreshes the package lists and downloads the updates. Fails if no list can be refreshed. */
   download(names: readonly string[]): Promise<Download>;
   /**
-   * Removes old kernels, and installs. It outlives the agent: until the next `download` or boot, another call reports
-   * on the same run. A card needs `SystemUndo.save` first. Returns the packages that refused this machine, and were left out.
+   * Removes old kernels and installs the downloaded updates. Returns the packages that refused this machine and were
+   * left out.
+   * The installation outlives the agent: until the next `download` or boot, another call reports on the same run. On a
+   * system that can undo updates, call `SystemUndo.save` first.
    */
   upgrade(names: readonly string[]): Promise<readonly string[]>;
   isUpgrading(): boolean;
   needsReboot(): boolean;
 }
 
-/** A plain upgrade leaves out a new kernel, which is a new package. */
+/**
+ * Returns the apt-get arguments for an update. A plain upgrade would leave out a new kernel, which is a new package.
+ */
 const upgradeArguments = (names: readonly string[]): readonly string[] =>
   names.length === 0 ? ['upgrade', '--with-new-pkgs'] : ['install', '--only-upgrade', '--no-remove', '--', ...names];
 
-/** Reads the lines such as `lamp (1 => 2)` of apt's list of new and upgraded packages, and leaves out the installed versions. */
+/**
+ * Hashes the names and new versions in apt's lists of new and upgraded packages, whose lines look like `lamp (1 => 2)`.
+ */
 function digestOf(log: string): string {
   const lists =
     log.match(/(?<=^The following (?:NEW packages will be installed|packages will be upgraded):\n)(?: .*\n)+/gm) ?? [];
@@ -75,7 +84,10 @@ function aptError(code: number | null, log: string): Error {
   return new Error(isOffline ? `it cannot reach its package server, and may have no internet (${text})` : text);
 }
 
-/** `variables` have the form NAME=VALUE. With `APT_CONFIG` and its like, apt works on another tree. */
+/**
+ * Implements `Packages` with apt. `variables` are environment variables as NAME=VALUE; `APT_CONFIG` and similar ones
+ * make apt work on another tree.
+ */
 export function aptPackages(folders: MachineFolders, variables: readonly string[] = []): Packages {
   const kind = cardKind(folders);
   const job = new UpgradeJob(join(folders.runDirectory, 'packages'));

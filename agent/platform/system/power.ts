@@ -9,12 +9,12 @@ import { hasSystemd, scriptError } from '../workloads/root-unit.ts';
 export type PowerAction = 'reboot' | 'poweroff';
 
 export interface Power {
-  /** Differs after each boot. */
+  /** Returns an id that differs after each boot. */
   bootId(): string;
   uptimeMs(): Millis;
-  /** The name of the program that the action lacks. */
+  /** Returns the name of a program that the action needs and this machine lacks, or undefined. */
   missingProgram(action: PowerAction): Promise<string | undefined>;
-  /** Resolves once the system has accepted it. */
+  /** Requests the reboot or power-off. Resolves once the system has accepted it. */
   request(action: PowerAction): Promise<void>;
 }
 

@@ -1,4 +1,7 @@
-/** The port that undoes a card's package update (docs/internals/system-updates.md). */
+/**
+ * The port that undoes a package update on a roboNet system image or Raspberry Pi OS
+ * (docs/internals/system-updates.md).
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { MachineFolders, Port } from '../machine/machine.ts';
@@ -21,14 +24,20 @@ const STATES = [
 ] as const;
 export type UndoState = (typeof STATES)[number];
 
-/** `bootable`: everything, provided that the new kernel starts. `programs`: all but the kernel and the boot files. */
+/**
+ * How much of a package update can be undone. `bootable`: everything, provided that the new kernel starts. `programs`:
+ * all but the kernel and the boot files.
+ */
 export type Protection = 'full' | 'bootable' | 'programs' | 'none';
 const PROTECTIONS = { pc: 'full', pi: 'bootable', 'pi-os': 'programs', other: 'none' } as const;
 
 export const SYSTEM_PARTS = ['address', 'router', 'dns', 'containers'] as const;
 export type SystemPart = (typeof SYSTEM_PARTS)[number];
 
-/** Without protection, only `protection` and `state` may be called. */
+/**
+ * Saves a copy of the system before a package update, and restores it on request. If the protection is `none`, only
+ * `protection` and `state` may be called.
+ */
 export interface SystemUndo {
   protection(): Protection;
   state(): UndoState;
@@ -37,14 +46,17 @@ export interface SystemUndo {
   /** Copies the system, without `dataPaths`. A boot is a trial only while the file `judge` exists. Returns the protection that it achieved. */
   save(judge: string, dataPaths: readonly string[]): Promise<Protection>;
   works(part: SystemPart): Promise<boolean>;
-  /** Ends the deadline for a verdict. The next boot is still a trial. */
+  /** Cancels the deadline for confirming the update. The next boot is still a trial. */
   postpone(): Promise<void>;
   keep(): Promise<void>;
-  /** The next boot restores the copy. */
+  /** Makes the next boot restore the saved copy of the system. */
   undo(): Promise<void>;
 }
 
-/** rsync reads a backslash as an escape only in a pattern that has a wildcard. */
+/**
+ * Escapes a path for use as an rsync pattern. rsync reads a backslash as an escape only in a pattern that has a
+ * wildcard.
+ */
 const asPattern = (path: string): string => (/[*?[]/.test(path) ? path.replaceAll(/[*?[\\]/g, String.raw`\$&`) : path);
 
 function linux(folders: MachineFolders): SystemUndo {

@@ -15,7 +15,7 @@ const SCRIPT = 'cd "$1" && echo $$ >pid && sh command >log 2>&1 </dev/null; echo
 const pause = (): Promise<unknown> => systemClock.sleep(POLL_MS, { ref: false });
 
 export class UpgradeJob {
-  /** A boot clears it. */
+  /** The folder for the job's command, log and exit code. A boot clears it. */
   readonly #folder: string;
 
   constructor(folder: string) {

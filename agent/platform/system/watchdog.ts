@@ -4,14 +4,20 @@ import type { Port } from '../machine/machine.ts';
 import { cardKind } from './card-kind.ts';
 import { SYSTEM_LIMITS as LIMITS } from './limits.ts';
 
-/** `unknown`: a power cut, or a reset that the hardware does not report. */
+/** The causes of an unplanned restart. `unknown` is a power cut, or a reset that the hardware does not report. */
 export const RESTART_CAUSES = ['panic', 'watchdog', 'unknown'] as const;
 export type RestartCause = (typeof RESTART_CAUSES)[number];
 
 export interface Watchdog {
-  /** Whether this machine is a card. roboNet leaves the watchdog of any other system alone. */
+  /**
+   * Whether this machine runs a roboNet system image or Raspberry Pi OS. roboNet leaves the watchdog of any other
+   * system alone.
+   */
   isManaged(): boolean;
-  /** Returns what ended the previous boot, unless that was a shutdown. */
+  /**
+   * Enables the hardware watchdog on a managed system. Returns what ended the previous boot, or undefined after a clean
+   * shutdown.
+   */
   enable(): Promise<RestartCause | undefined>;
   /** Adds the watchdog's driver to the initramfs of a Raspberry Pi image that lacks it. Waits for a running package update. */
   ensureRestartDriver(): Promise<void>;

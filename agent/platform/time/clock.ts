@@ -3,18 +3,23 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Instant, Millis } from '#core/time/time.ts';
 import type { DriverClock } from '#mesh/driver/clock.ts';
 
-/** Cancel it with `clearTimeout`. */
+/** A running timer, which `clearTimeout` cancels. */
 export type Timer = NodeJS.Timeout;
 
 export interface Clock extends DriverClock {
-  /** For durations and deadlines. It never goes back. */
+  /** Returns the monotonic time, which never goes back. Use it for durations and deadlines. */
   mono(this: void): Millis;
-  /** Since 1970 according to this machine, which may be wrong by years and may jump. */
+  /** Returns this machine's time in milliseconds since 1970, which may be wrong by years and may jump. */
   wall(this: void): Millis;
   after(delayMs: Millis, callback: () => void): Timer;
-  /** For work that cannot fail. Other work belongs in `platform.loop`, which reports failures. */
+  /**
+   * Calls `callback` at an interval. Use it only for work that cannot fail; other work belongs in `platform.loop`,
+   * which reports failures.
+   */
   every(intervalMs: Millis, callback: () => void): Timer;
-  /** Rejects when `signal` aborts. With `ref: false` it does not keep the process alive. */
+  /**
+   * Resolves after the delay, or rejects when `signal` aborts. With `ref: false` it does not keep the process alive.
+   */
   sleep(
     this: void,
     delayMs: Millis,
@@ -45,7 +50,7 @@ export function createClock(source: DriverClock): Clock {
 const mono = (): Millis => performance.now();
 const wall = (): Millis => Date.now();
 
-/** Ignores `clock_rate`: for commands, and for waiting on processes, disks and the network. */
+/** The real clock, which ignores `clock_rate`. Use it in commands, and to wait for processes, disks and the network. */
 export const systemClock: Clock = {
   ...createClock({ rate: 1, now: () => ({ mono: mono(), wall: wall() }), realDelay: (span) => span }),
   mono,

@@ -5,10 +5,13 @@ import { type HealthCheck, type LoadedImage, localImage } from './containers.ts'
 import type { Resolve } from './container-fingerprint.ts';
 import { type ContainerSpec, unapprovedUlimits } from './container-spec.ts';
 
-/** Docker's defaults. */
+/** Docker's default timing of a health check. */
 const CHECK = { intervalMs: 30 * SECOND, timeoutMs: 30 * SECOND, startPeriodMs: 0, retries: 3 };
 
-/** Podman would otherwise act on what an image says, or pass the host's proxy settings on. */
+/**
+ * Options of every container, which keep Podman from acting on an image's metadata and from passing on the host's proxy
+ * settings.
+ */
 export const RUN_OPTIONS = [
   '--replace',
   '--pull=never',
@@ -23,7 +26,10 @@ const DOCKER_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.p
 const DOCKER_CAPABILITIES =
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT';
 
-/** Docker's defaults that Podman takes only from a file. `--cap-add` would give the capabilities to every user. */
+/**
+ * A containers.conf with the Docker defaults that Podman takes only from a file. `--cap-add` would give the
+ * capabilities to every user in the container.
+ */
 export const DOCKER_SETTINGS = `[containers]
 default_capabilities = ${JSON.stringify(DOCKER_CAPABILITIES.split(' '))}
 default_sysctls = []
@@ -31,7 +37,7 @@ shm_size = "67108864"
 env = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 `;
 
-/** A service's name has no dot. */
+/** Returns a container's name in Podman. The dot is a safe separator, because a service's name has none. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
 export const quoted = (words: readonly string[]): string =>
   words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
@@ -58,7 +64,10 @@ export function resolverOf(secrets: Readonly<Record<string, string>>): Resolve {
   };
 }
 
-/** The parser's message would quote the secret. */
+/**
+ * Returns a string field of a JSON secret, or undefined. Parse errors are discarded, because their message would quote
+ * the secret.
+ */
 function fieldOf(json: string, key: string): string | undefined {
   try {
     const field = (JSON.parse(json) as Record<string, unknown>)[key];
@@ -68,7 +77,10 @@ function fieldOf(json: string, key: string): string | undefined {
   }
 }
 
-/** The container's own settings, then the image's. */
+/**
+ * Returns a container's health check, or undefined if it has none. Its own settings override the image's, which
+ * override Docker's defaults.
+ */
 export function healthCheckOf(
   { healthCheck: own = {} }: ContainerSpec,
   { healthCheck: given = {} }: LoadedImage,
@@ -89,11 +101,14 @@ export function healthCheckOf(
 
 interface Placement {
   readonly service: string;
-  /** Without the controller, the runtime refuses a memory limit. */
+  /** Whether the node has the cgroup memory controller, without which the runtime refuses a memory limit. */
   readonly hasMemoryController: boolean;
 }
 
-/** All but the mounts, the environment and its place on the network. The image and the command come last. */
+/**
+ * Returns a container's arguments for `podman run`, except its mounts, environment, aliases and published ports. The
+ * image and the command come last.
+ */
 export function containerArguments(
   spec: ContainerSpec,
   digest: string,
@@ -164,14 +179,15 @@ export function containerArguments(
   ];
 }
 
-/** Unlike `--volume`, this option takes paths with colons. */
+/** Returns a `--mount` option for a bind mount. Unlike `--volume`, it accepts paths with colons. */
 export function bindArgument(source: string, target: string, ...options: readonly string[]): string {
   return `--mount=${['type=bind', `source=${source}`, `target=${target}`, ...options].join()}`;
 }
 
 /**
- * `--device` takes no target with a colon, and Podman 4 ignores it for a privileged container. Such a device is bound
- * at its target instead. A container that mounts the node's /dev sees the node's own files there, as under Docker.
+ * Returns the options that give a container its hardware devices. `--device` takes no target with a colon, and Podman 4
+ * ignores it for a privileged container, so such a device is bind-mounted instead. A container that mounts the node's
+ * /dev sees the node's own files there, as under Docker.
  */
 function deviceArguments({ devices = [], mounts = [], privileged = false }: ContainerSpec): readonly string[] {
   return devices.flatMap(({ source, target = source, permissions = 'rwm' }, index) => {
@@ -205,7 +221,9 @@ export function namesOf(service: string, name: string, { aliases = [] }: Contain
   return [...new Set([name, `${service}-${name}-1`, ...aliases])];
 }
 
-/** Its names and published ports, which a one-off container does not get. */
+/**
+ * Returns the options for a container's network aliases and published ports, which a one-off container does not get.
+ */
 export function endpointArguments(service: string, name: string, spec: ContainerSpec): readonly string[] {
   const { network, ports = [] } = spec;
   if (network !== undefined) return [];

@@ -18,7 +18,10 @@ type State = 'starting' | 'healthy' | 'unhealthy';
 const FIRST_CHECKS_MS = 2 * SECOND;
 const DNS_TIMING: Timing = { intervalMs: 10 * SECOND, timeoutMs: 10 * SECOND, startPeriodMs: 0, retries: 3 };
 
-/** A check runs up to this many commands, which limit their own time. It also fails if no shell runs them. */
+/**
+ * The most commands that one health check runs. Each limits its own time, and the check also fails if no shell runs
+ * them in time.
+ */
 const COMMANDS_MAX = 3;
 const SHELL_MS_MAX = 60 * SECOND;
 
@@ -26,7 +29,7 @@ const RESPONSE_BYTES = 1_500;
 const CHECKS = ['bash', '-c', CHECKS_SCRIPT, 'bash'];
 
 export interface MonitorHost {
-  /** Reports the end of a start, and each new result of a check. */
+  /** Called when a service's start has ended, and when the result of a check changes. */
   onChange(service: string): void;
   /** Whether the fence has paused the service at any time in the last `ms`. */
   wasFrozenWithin(service: string, ms: number): boolean;
@@ -36,7 +39,7 @@ interface Progress {
   /** Identifies the processes that are checked. The checks start over when it changes. */
   readonly instance: string;
   readonly since: number;
-  /** Infinity while a check runs. */
+  /** The monotonic time at which the next check is due. Infinity while a check runs. */
   dueAt: number;
   failures: number;
   state: State;
@@ -50,13 +53,16 @@ const succeeds = (command: readonly string[]): Promise<boolean> =>
     () => false,
   );
 
-/** Undefined if release 0.3 or an earlier one wrote the folder. */
+/** Reads the command of a container's health check. Undefined if release 0.3 or earlier wrote the folder. */
 function commandOf(folder: ServiceFolder, container: string): readonly string[] | undefined {
   const json = folder.read(`${container}.check`);
   return json === undefined ? undefined : (JSON.parse(json) as readonly string[]);
 }
 
-/** Each method starts a check that is due, and returns the result of the earlier ones. */
+/**
+ * Runs the checks of one service's containers. Each method starts a check if one is due, and returns the state from
+ * earlier checks.
+ */
 export class ContainerChecks {
   readonly #folder: ServiceFolder;
   readonly #progress = new Map<string, Progress>();
@@ -70,8 +76,9 @@ export class ContainerChecks {
   }
 
   /**
-   * Podman takes several times as long as its OCI runtime, and writes each command to its database and the journal. So the
-   * runtime checks a healthy container, and Podman decides whenever that fails.
+   * Returns a container's health, and starts a check if one is due. Podman takes several times as long as its OCI
+   * runtime, and logs each command to its database and the journal. So the runtime checks a healthy container, and
+   * Podman decides whenever that fails.
    */
   health(container: string, pid: string, timing: Timing): State {
     return this.#poll(`health of ${container}`, pid, timing, async (progress) => {
@@ -83,7 +90,10 @@ export class ContainerChecks {
     });
   }
 
-  /** The command gets the user, capabilities and environment of the container's main process, as under Docker. */
+  /**
+   * Builds a command that runs the health check through the OCI runtime, without Podman. The check gets the user,
+   * capabilities and environment of the container's main process, as under Docker.
+   */
   async #prepareDirect(container: string, { timeoutMs }: Timing): Promise<readonly string[] | null> {
     const folder = this.#folder;
     const args = commandOf(folder, container);
@@ -97,7 +107,10 @@ export class ContainerChecks {
     return [...CHECKS, 'run_directly', seconds(timeoutMs), runtime, id, join(folder.path, file)];
   }
 
-  /** Asks from inside a container's network namespace, so that the node's firewall counts too. */
+  /**
+   * Checks that the containers can resolve each other's names. The queries come from inside a container's network
+   * namespace, so that the node's firewall is tested too.
+   */
   names(running: readonly PlannedContainer[]): State {
     const members = running.filter(({ hostNumber }) => hostNumber !== undefined);
     const asker = members.find(({ hasOwnFirewall }) => hasOwnFirewall !== true);
@@ -124,7 +137,10 @@ export class ContainerChecks {
     });
   }
 
-  /** A check that throws has failed. One that times out while an image loads, or fails during a pause, does not count. */
+  /**
+   * Starts a check if it is due, and returns the current state. A check that throws has failed. A timeout while an
+   * image loads, or a failure while the service is paused, does not count.
+   */
   #poll(key: string, instance: string, timing: Timing, check: (progress: Progress) => Promise<boolean>): State {
     const now = systemClock.mono();
     const known = this.#progress.get(key);

@@ -1,4 +1,4 @@
-/** Which containers of a service a missing device concerns. Pure. */
+/** Finds the containers of a service that a missing hardware device affects. Pure. */
 import { type Containers, type ContainerSpec, namespaceOwnersOf, neededBy, startOrder } from './container-spec.ts';
 
 /** A container that is not started until a device is plugged in. The device may be that of a container that it needs. */
@@ -10,7 +10,10 @@ export interface WithheldContainer {
 const firstUsed = ({ devices = [] }: ContainerSpec, wanted: readonly string[]): string | undefined =>
   devices.find(({ source }) => wanted.includes(source))?.source;
 
-/** The containers that must stop when these devices come or go: their users, and those that restart with a user. */
+/**
+ * Returns the containers that must stop when these hardware devices appear or disappear: those that use one, and those
+ * that restart with such a container.
+ */
 export function containersUsing(containers: Containers, devices: readonly string[]): readonly string[] {
   const found: string[] = [];
   for (const name of startOrder(containers)) {
@@ -21,7 +24,10 @@ export function containersUsing(containers: Containers, devices: readonly string
   return found;
 }
 
-/** As under Docker, a container that is `running` goes on without a container that it depends on. */
+/**
+ * Returns the containers that cannot start because a hardware device is missing. As under Docker, a `running` container
+ * continues without a container that it depends on.
+ */
 export function withheldContainers(
   containers: Containers,
   missingDevices: readonly string[] = [],

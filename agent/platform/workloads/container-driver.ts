@@ -54,14 +54,17 @@ import type { MonitorHost } from './container-checks.ts';
 const UNFINISHED = 'unfinished';
 const digestOf = (peers: readonly Peer[] = []): string => hash('sha256', JSON.stringify(peers));
 
-/** Every step can be interrupted: while the file `waiting` exists and no starter runs, the next `start` continues. */
+/**
+ * Starts, inspects and stops the containers of services. Every step can be interrupted: while the file `waiting` exists
+ * and no starter runs, the next `start` continues.
+ */
 export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
   readonly nameServers: NameServers;
   readonly #root: string;
   readonly #host: MonitorHost;
-  /** By service. */
+  /** The monitor of each service, by service name. */
   readonly #monitors = new Map<string, ContainerMonitor>();
-  /** By service, what `removeLeftovers` is doing. A start waits for it. */
+  /** The removals that `removeLeftovers` has in progress, by service name. A start waits for its service's removal. */
   readonly #removals = new Map<string, Promise<unknown>>();
   #oneOffs = randomInt(ONE_OFF_HOSTS.count);
 
@@ -110,7 +113,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     await launch(starterUnit(name), `roboNet start of service ${name}`, up, bindTo(unitOf(name)));
   }
 
-  /** Also starts the health checks that are due. Throws, once, if a container could not be started. */
+  /**
+   * Returns the service's state, and starts the health checks that are due. Throws, once, if a container could not be
+   * started.
+   */
   async inspect(service: string): Promise<ProcessState | undefined> {
     const folder = this.#folderOf(service);
     const state = await this.#monitorOf(service).observe();
@@ -192,14 +198,14 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
         await runAsRoot('update of a firewall', ['/bin/sh', '-c', networkScript(service, 'add_sandbox_chain')]);
   }
 
-  /** In the container that starts last. */
+  /** Runs a command in the service's container that starts last. */
   exec({ name }: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {
     const child = this.attach(name, this.#folderOf(name).readPlan().containers.at(-1)?.name, command);
     child.stdin?.end();
     return resultOf(child, timeoutMs);
   }
 
-  /** Podman holds a published port. */
+  /** Always true, because Podman itself binds a published port. */
   ownsPort(): Promise<boolean> {
     return Promise.resolve(true);
   }
@@ -273,7 +279,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
     return spawnConfined(temporaryContainer(container, unit), true);
   }
 
-  /** A container that is stopped for an update must not write while its volumes are saved. */
+  /**
+   * Throws if the container waits for a hardware device or is stopped for an update. It must not write while its
+   * volumes are saved.
+   */
   #requireStarted(service: string, name: string): void {
     const { version, containers, withheld = [] } = this.#folderOf(service).readPlan();
     const device = withheld.find(({ container }) => container === name)?.device;
@@ -282,7 +291,10 @@ export class ContainerDriver implements Pick<Driver, 'exec' | 'inspect' | 'ownsP
       throw new Error(`container ${name} is about to start again already`);
   }
 
-  /** The containers that need no start. As under Compose, a new version runs those again that have exited. */
+  /**
+   * Returns the containers of the previous plan that need no new start. As under Compose, a new version runs exited
+   * containers again.
+   */
   async #takeOver(next: ServiceWorkload, previous: Plan): Promise<readonly string[]> {
     const folder = this.#folderOf(next.name);
     const kept = previous.containers.filter((each) => isKept(each, next));

@@ -10,7 +10,7 @@ import { containerFiles } from './container-script.ts';
 import type { BundledFile } from './containers.ts';
 import { SERVICE_SCRIPT } from './shell/scripts.ts';
 
-/** Paths are relative to the service's folder. */
+/** Returns all scripts and files of a service, with paths relative to the service's folder. */
 export function serviceFiles(context: ServiceContext): readonly BundledFile[] {
   const { service, group, plan } = context;
   return [

@@ -12,7 +12,10 @@ import {
 /** Gives the text that a value stands for. */
 export type Resolve = (value: ContainerValue) => string;
 
-/** Changes whenever the container must be created again. The order of keys does not count. */
+/**
+ * Returns a hash of a container's settings, which changes whenever the container must be created again. The order of
+ * keys does not matter.
+ */
 export function fingerprintOf(spec: ContainerSpec, resolve: Resolve, context: unknown): string {
   const settings = {
     ...spec,
@@ -32,7 +35,10 @@ export function fingerprintOf(spec: ContainerSpec, resolve: Resolve, context: un
   return hash('sha256', canonicalJson([settings, context]));
 }
 
-/** By container. Each includes the fingerprints of the containers with which it must restart. */
+/**
+ * Returns each container's fingerprint by name. It includes the fingerprints of the containers with which that
+ * container must restart.
+ */
 export function fingerprintsOf(
   containers: Containers,
   resolve: Resolve,

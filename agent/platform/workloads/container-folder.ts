@@ -44,7 +44,7 @@ export class ServiceFolder {
     this.write([file(name, text)]);
   }
 
-  /** Replaces each file in one step, because a script may be reading it. */
+  /** Writes files into the folder. Each is replaced atomically, because a script may be reading it. */
   write(files: readonly BundledFile[]): void {
     const temporary = join(this.path, '.new');
     mkdirSync(this.path, { recursive: true, mode: 0o700 });
@@ -77,7 +77,7 @@ export class ServiceFolder {
     for (const name of names) rmSync(join(this.path, name), { recursive: true, force: true });
   }
 
-  /** The plan goes first, so that it never refers to a missing script. */
+  /** Deletes the folder. The plan is deleted first, so that it never refers to a missing script. */
   delete(): void {
     this.remove(['plan.json', '.']);
   }

@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { quoted } from './container-arguments.ts';
 import type { ContainerSpec } from './container-spec.ts';
 
-/** Holds a folder SERVICE.CONTAINER for each running container. */
+/** The folder that holds a lock folder named SERVICE.CONTAINER for each running container. */
 export const CONTAINER_LOCKS = '/run/robonet-locks';
-/** balena mounts one folder at both paths. The second is that of its early releases. */
+/** The two paths at which balena mounts its lock folder. The second is from its early releases. */
 const BALENA_FOLDERS = ['/tmp/balena', '/tmp/resin'];
 const MOUNT_POINT = '/.robonet-locks';
 const PATH_VARIABLE = 'BALENA_APP_LOCK_PATH';
-/** A container must not be able to fill /run. */
+/** The mount options of a lock folder. They limit its size, so that a container cannot fill /run. */
 const TMPFS_OPTIONS = 'noexec,mode=1777,size=64k,nr_inodes=64';
 
 interface LockFolder {
-  /** Of `podman create`. */
+  /** The options to add to `podman create`. */
   readonly options: readonly string[];
-  /** For shell/container.sh. */
+  /** The variables that shell/container.sh reads. */
   readonly variables: { readonly LOCK_FOLDER: string; readonly LOCK_LINKS: string };
   /** The shell commands that create the empty folder before each start, and remove it after each exit. */
   readonly step: string;
@@ -23,8 +23,9 @@ interface LockFolder {
 }
 
 /**
- * balena's paths are links where possible, because a mount point would make an entry point's `rm -rf /tmp/*` fail.
- * A file system on /tmp would hide the links, so there they are mounts. A path that the app mounts stays the app's.
+ * Returns the settings that give a container its folder for update locks. balena's paths are links where possible,
+ * because a mount point would make an entry point's `rm -rf /tmp/*` fail. A file system on /tmp would hide the links,
+ * so there they are mounts. A path that the app mounts is left alone.
  */
 export function lockFolderOf(service: string, container: string, spec: ContainerSpec): LockFolder {
   const { mounts = [], readOnly, environment = {} } = spec;

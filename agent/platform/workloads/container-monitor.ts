@@ -21,14 +21,23 @@ import type { Exit } from './exit.ts';
 import { usageOf } from './container-usage.ts';
 import { systemClock } from '../time/clock.ts';
 
-/** A container that exits at once never counts as running. */
+/** The time that a container must be up before it counts as running, so that one that exits at once never does. */
 const UPTIME_MS_MIN = 2 * SECOND;
-/** How long systemd's last response stands while nothing shows a change, and the same while the starter runs. */
+/**
+ * How long systemd's last response is cached while no file shows a change. `STARTING_MS` applies instead while the
+ * starter runs.
+ */
 const SETTLED_MS = 5 * MINUTE;
 const STARTING_MS = 3 * SECOND;
-/** The same while it waits for nothing but Podman. When many apps start at once, each question delays them all. */
+/**
+ * How long systemd's response is cached while the starter waits only for Podman. When many apps start at once, each
+ * query delays them all.
+ */
 const LAUNCHING_MS = 30 * SECOND;
-/** A new connection can hide a closed listener from the counts for this long. */
+/**
+ * How long a container's listening state is cached while its socket counts are unchanged. A new connection can hide a
+ * closed listener for this long.
+ */
 const LISTENING_MS = 30 * SECOND;
 
 const NAME_PROBLEMS = {
@@ -61,7 +70,7 @@ export class ContainerMonitor {
     this.#checks = new ContainerChecks(service, folder, host);
   }
 
-  /** Call it before the starter runs. */
+  /** Watches the service's folder, and reports when the start ends or fails. Call it before the starter runs. */
   watchStart(): void {
     this.close();
     try {
@@ -84,7 +93,9 @@ export class ContainerMonitor {
     clearTimeout(this.#uptimeTimer);
   }
 
-  /** Also starts the checks that are due. Undefined if the service's unit is gone. */
+  /**
+   * Returns the service's current state, and starts the checks that are due. Undefined if the service's unit is gone.
+   */
   async observe(): Promise<ProcessState | undefined> {
     const service = this.#service;
     const plan = this.#folder.readPlan();
@@ -147,7 +158,10 @@ export class ContainerMonitor {
     };
   }
 
-  /** The service's unit, the starter and the containers. It asks systemd only if their files show a change. */
+  /**
+   * Returns the systemd state of the service's unit, its starter and its containers. The result is cached until their
+   * files show a change, or it expires.
+   */
   async #unitsOf({ containers }: Plan): Promise<readonly Unit[]> {
     const service = this.#service;
     const folder = this.#folder;
@@ -179,7 +193,10 @@ export class ContainerMonitor {
     return units;
   }
 
-  /** The unit's main process, conmon, outlives the container while Podman cleans up. */
+  /**
+   * Whether the container's own process exists. The unit's state is not enough: its main process, conmon, outlives the
+   * container while Podman cleans up.
+   */
   isAlive(name: string): boolean {
     return existsSync(`/proc/${this.#pidOf(name)}`);
   }
@@ -204,7 +221,10 @@ export class ContainerMonitor {
     return state;
   }
 
-  /** Podman accepts a published port whether or not the container uses it. */
+  /**
+   * Returns why the container cannot be reached on its published ports, or undefined. Podman publishes a port whether
+   * or not the container listens on it.
+   */
   #whyNotListening({ name, published = [] }: PlannedContainer): string | undefined {
     if (published.length === 0) return undefined;
     const pid = this.#pidOf(name);
@@ -217,7 +237,9 @@ export class ContainerMonitor {
     return why;
   }
 
-  /** Since the last start of the service, through which the container may have kept running. */
+  /**
+   * Returns a container's restarts since the service's last start, through which the container may have kept running.
+   */
   #restartsOf({ name, unit }: Observed): number {
     return Math.max(0, Number(unit['NRestarts'] ?? 0) - Number(this.#folder.read(`${name}.restarts`) ?? 0));
   }

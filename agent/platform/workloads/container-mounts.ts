@@ -12,21 +12,30 @@ export const file = (path: string, content: string, mode = 0o600): BundledFile =
   mode,
   content: Buffer.from(content).toString('base64'),
 });
-/** Holds bind mounts of volumes' folders, so nothing may delete it recursively. */
+/** The folder that holds bind mounts of volumes' subfolders. Nothing may delete it recursively. */
 const SUBPATHS = '/run/robonet-subpaths';
 
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
-/** Docker would create a folder under these names, on which the node's own programs then fail. Debian 13 has no /etc/timezone. */
+/**
+ * Host paths that get a placeholder if they are missing. Docker would create a folder there, on which the node's own
+ * programs then fail. Debian 13 has no /etc/timezone.
+ */
 export const STAND_INS: readonly string[] = ['/etc/timezone', '/run/docker.sock', '/var/run/docker.sock'];
 
-/** Sockets, and the folders of a user's session, which their programs create during a boot. */
+/**
+ * Matches host paths that roboNet must not create: sockets and the folders of a user's session, which their programs
+ * create during a boot.
+ */
 const CREATED_BY_OWNER = /[._]sock(?:et)?$|\/\.X11-unix\/.|^(?:\/var)?\/run\/user\/./;
 
-/** An empty file for each host path that was not a folder at the last start of a container. */
+/** A folder with an empty marker file for each host path that was not a folder at the last start of a container. */
 const HOST_FILES = join(CONTAINER_DATA, '.host-files');
 
-/** A folder in the place of a missing socket or file would keep the node's own program from creating it. */
+/**
+ * Returns the shell command that prepares a mount's host path. It creates no folder in place of a missing socket or
+ * file, which would keep the node's own program from creating it.
+ */
 function hostSourceStep({ source, mustExist = false }: Extract<ContainerMount, { type: 'host' }>): string {
   if (mustExist || CREATED_BY_OWNER.test(source)) return `existing_path ${quoted([source])}`;
   return `host_source ${quoted([source, join(HOST_FILES, hash('sha256', source))])}`;
@@ -38,12 +47,15 @@ interface Mounted {
   readonly option: string;
   /** Shell commands that prepare the source. */
   readonly steps: readonly string[];
-  /** Runs when the container has exited. */
+  /** A shell command to run when the container has exited. */
   readonly cleanUp?: string;
   readonly files?: readonly BundledFile[];
 }
 
-/** No source lies inside another, so a container cannot replace one with a link. */
+/**
+ * Returns the option and the preparation steps of each mount of a container. No source lies inside another, so a
+ * container cannot replace one with a link.
+ */
 export function mountsOf(
   service: ServiceWorkload,
   { name, spec: { mounts = [], user = '' }, image }: Named,

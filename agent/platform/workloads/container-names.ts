@@ -25,11 +25,14 @@ const RESOLV_CONF = '/etc/resolv.conf';
 const hasMount = ({ mounts = [] }: ContainerSpec, path: string): boolean =>
   mounts.some(({ target }) => target === path);
 
-/** Otherwise its resolv.conf is Podman's, or its own. */
+/** Whether the container gets a Docker-style resolv.conf. Otherwise it uses Podman's, or one that it mounts. */
 const usesDockerDns = (spec: ContainerSpec): boolean =>
   spec.network === undefined && (spec.dns ?? []).length === 0 && !hasMount(spec, RESOLV_CONF);
 
-/** For shell/routes.sh. `print_hosts` needs the container's `$id`. */
+/**
+ * Returns the options and shell definitions with which shell/routes.sh sets up a container's name resolution.
+ * `print_hosts` needs the container's `$id`.
+ */
 export function nameResolutionOf(
   context: ServiceContext,
   { name, hasOwnFirewall }: PlannedContainer,

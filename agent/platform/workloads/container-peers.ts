@@ -10,15 +10,21 @@ import { hostName } from './container-spec.ts';
 import { peerZoneRules } from './container-udp.ts';
 import type { BundledFile, Peer } from './containers.ts';
 
-/** The last two bytes in 198.19.0.0/16, which is reserved for benchmarks (RFC 2544) and so not routed. */
+/**
+ * The range of the last two bytes of a peer's virtual address in 198.19.0.0/16, which is reserved for benchmarks (RFC
+ * 2544) and so not routed.
+ */
 const VIRTUAL_HOSTS = { first: 1, count: 65_534 };
 /** Marks the lines of a hosts file that shell/routes.sh keeps current. */
 const MARK = '# roboNet';
-/** Configuration files for nginx and HAProxy name Docker's DNS server by its address. */
+/** The address of Docker's DNS server, which configuration files for nginx and HAProxy name directly. */
 export const DOCKER_DNS = '127.0.0.11';
 export const PODMAN_DOMAIN = 'dns.podman';
 
-/** `peers.direct` has the nodes' own addresses, for containers that get no rules. */
+/**
+ * Returns the hosts entries, DNS records and nftables rules with which containers reach these peers. `peers.direct` has
+ * the nodes' own addresses, for containers that get no rules.
+ */
 export function peerFiles(peers: readonly Peer[]): readonly BundledFile[] {
   const taken = new Set<number>();
   const routes = peers.flatMap(({ names: given, address, ports, isDirect }) => {

@@ -25,18 +25,23 @@ export interface PlannedContainer {
   readonly published?: readonly PortRange[];
   /** Absent once the driver has begun to stop the container. */
   readonly fingerprint?: string | undefined;
-  /** The last byte of its address on the service's network. It stays the same through restarts and updates. */
+  /**
+   * The last byte of the container's address on the service's network. It stays the same through restarts and updates.
+   */
   readonly hostNumber?: number | undefined;
-  /** systemd gives up on it after `restartsMax`, and so does the agent. */
+  /** True if systemd and the agent stop restarting the container after `restartsMax` restarts. */
   readonly hasRestartLimit?: boolean;
-  /** It may block DNS on purpose, as a VPN client does. */
+  /** True if the container can change its firewall, and so may block DNS on purpose, as a VPN client does. */
   readonly hasOwnFirewall?: boolean;
 }
 
 export interface Plan {
-  /** Absent if release 0.2 started the service. Its containers can then be replaced only together. */
+  /**
+   * The service's version. Absent if release 0.2 started the service, whose containers can then be replaced only
+   * together.
+   */
   readonly version?: string;
-  /** In the order in which they start. */
+  /** The containers, in the order in which they start. */
   readonly containers: readonly PlannedContainer[];
   /** The containers that the last start left out. */
   readonly withheld?: readonly WithheldContainer[];
@@ -97,14 +102,20 @@ export function isKept({ name, fingerprint }: PlannedContainer, next: ServiceWor
   return fingerprint !== undefined && fingerprint === next.fingerprints?.get(name);
 }
 
-/** A running container stays bound to the fence and the folders with which it started. */
+/**
+ * Whether the new volume folders and fence match the plan's. A running container stays bound to those with which it
+ * started.
+ */
 export function keepsVolumes({ volumes: before }: Plan, after: AttachedVolumes | undefined): boolean {
   const paths = new Map(Object.entries(after?.paths ?? {}));
   const hasSamePaths = Object.entries(before?.paths ?? {}).every(([name, path]) => (paths.get(name) ?? path) === path);
   return hasSamePaths && before?.fence === after?.fence;
 }
 
-/** Containers start one at a time, so those that wait for a condition come after those that need not wait. */
+/**
+ * Returns the order in which to launch the containers. They start one at a time, so those that wait for a condition
+ * come after those that need not wait.
+ */
 function launchOrder(specs: Containers): readonly string[] {
   const waits = new Map<string, number>();
   const waitsOf = (name: string): number => waits.get(name) ?? 0;
@@ -118,7 +129,10 @@ function launchOrder(specs: Containers): readonly string[] {
   return [...waits.keys()].sort((a, b) => waitsOf(a) - waitsOf(b));
 }
 
-/** A new number comes from the container's name, so that it is the same after a reboot, which loses the plan. */
+/**
+ * Assigns the last byte of each container's address, keeping earlier assignments. A new number is derived from the
+ * name, so that it is the same after a reboot, which loses the plan.
+ */
 function hostNumbersOf(specs: Containers, previous: Plan | undefined): ReadonlyMap<string, number> {
   const names = Object.keys(specs).filter((name) => specs[name]?.network === undefined);
   const numbers = new Map<string, number>();
@@ -129,7 +143,9 @@ function hostNumbersOf(specs: Containers, previous: Plan | undefined): ReadonlyM
   return numbers;
 }
 
-/** The same key gives the same number, unless that is taken. The range must not be full. */
+/**
+ * Hashes a key to a number in the range, or to the next free number if that one is taken. The range must not be full.
+ */
 export function freeNumber(key: string, { first, count }: typeof SERVICE_HOSTS, taken: ReadonlySet<number>): number {
   let offset = hash('sha256', key, 'buffer').readUInt32BE() % count;
   while (taken.has(first + offset)) offset = (offset + 1) % count;

@@ -35,12 +35,15 @@ import {
   ROUTE_FUNCTIONS,
 } from './shell/scripts.ts';
 
-/** Podman reads longer lines of an environment file wrongly. */
+/** The longest value that is passed in an environment file. Podman misreads longer lines. */
 const LINE_BYTES_MAX = 60_000;
 /** Time for Podman's own work when it stops a container. */
 const STOP_OVERHEAD_MS = 20 * SECOND;
 
-/** The script is shell/container.sh, after this container's settings. */
+/**
+ * Returns one container's script and the files that it reads. The script is this container's settings followed by
+ * shell/container.sh.
+ */
 export function containerFiles(context: ServiceContext, planned: PlannedContainer): readonly BundledFile[] {
   const { service, group, folder, hasMemoryController } = context;
   const { name, hostNumber } = planned;
@@ -137,7 +140,10 @@ export function containerFiles(context: ServiceContext, planned: PlannedContaine
   ];
 }
 
-/** An inherited variable would also be Podman's, and an environment file has no line breaks. */
+/**
+ * Passes a container's variables in an environment file, because inherited variables would also affect Podman. Long or
+ * multi-line values, which that file cannot hold, become Podman secrets.
+ */
 function environmentOf(
   service: ServiceWorkload,
   name: string,
@@ -166,7 +172,10 @@ function environmentOf(
   };
 }
 
-/** The scripts keep the order, because systemd cannot replace a transient unit that another is ordered after. */
+/**
+ * Returns shell variables that list the units related to this container. The scripts enforce the order, because systemd
+ * cannot replace a transient unit that another is ordered after.
+ */
 function orderVariables({ service, group }: ServiceContext, name: string, spec: ContainerSpec): string {
   const unitsThat = (matches: (other: ContainerSpec) => boolean): readonly string[] =>
     Object.entries(specsOf(group)).flatMap(([key, other]) => (matches(other) ? containerUnit(service.name, key) : []));
@@ -183,7 +192,7 @@ function orderVariables({ service, group }: ServiceContext, name: string, spec: 
 function launchCommand(context: ServiceContext, name: string, spec: ContainerSpec): readonly string[] {
   const { service, group, folder, systemdVersion } = context;
   const script = ['/bin/sh', join(folder, `${name}.sh`)];
-  // It may have to wait for all others to stop.
+  // A container may have to wait for all others to stop.
   const stopMs = Object.values(specsOf(group)).reduce(
     (sum, each) => sum + (each.stopTimeoutMs ?? service.stopTimeoutMs) + STOP_OVERHEAD_MS,
     0,

@@ -4,17 +4,21 @@ import { systemClock } from '../time/clock.ts';
 import { seconds } from './container-arguments.ts';
 import { RootShells } from './root-shell.ts';
 
-/** A command waits this long for the one before it, and then gets another shell. */
+/** The longest time that a command waits for the one before it. It then runs in another shell. */
 const PATIENCE_MS = 250;
 
 /**
- * The shell outlasts Docker's default interval between health checks. A busy neighbour must not make a check time out;
- * the checked command runs with its container's own weight.
+ * The root shells for container checks. An idle shell outlasts Docker's default interval between health checks. The
+ * high CPU weight keeps a busy app from making a check time out; the checked command runs with its container's own
+ * weight.
  */
 const shells = new RootShells(40 * SECOND, ['CPUWeight=500']);
 let lastTurn: Promise<unknown> = Promise.resolve();
 
-/** Returns the output. Without `timeoutMs`, the command must limit its own time. */
+/**
+ * Runs a command as root after the previous one, and returns its output. Without `timeoutMs`, the command must limit
+ * its own time.
+ */
 export function runInTurn(command: readonly string[], timeoutMs?: number): Promise<Buffer> {
   const limit = timeoutMs === undefined ? [] : ['timeout', '-k', '1', seconds(timeoutMs)];
   const { promise: turn, resolve: endTurn } = Promise.withResolvers<void>();

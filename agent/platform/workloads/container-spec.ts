@@ -22,7 +22,10 @@ const path = z
     error: 'expected an absolute path without "..", ":" or ","',
   });
 
-/** udev puts colons into the names of devices. Such a path reaches Podman only in `--mount`, which is read as CSV. */
+/**
+ * A host path, which may contain colons under /dev, because udev puts them into device names. Such a path reaches
+ * Podman only in `--mount`, which is read as CSV.
+ */
 const pathWithColons = z
   .string()
   .max(500)
@@ -43,7 +46,10 @@ export const imageReference = z
   .string()
   .regex(/^[\w[][\w.:/@[\]-]{0,299}$/, { error: 'expected an image such as nginx:1.27 or ghcr.io/owner/app:2' });
 
-/** `secret` is a variable of the service's `secrets`. With `key`, that secret is a JSON object of strings. */
+/**
+ * Literal text, or a reference to a variable of the service's `secrets`. With `key`, that secret is a JSON object of
+ * strings, and one field is used.
+ */
 const value = z.union([text, z.strictObject({ secret: z.string().max(64), key: z.string().max(300).optional() })]);
 export const containerValue = value;
 export type ContainerValue = z.infer<typeof value>;
@@ -215,14 +221,20 @@ export const containersSchema = z
   });
 export type Containers = Readonly<Record<string, ContainerSpec>>;
 
-/** Above these, a container can starve the agent. The limit of locked memory is the kernel's default. */
+/**
+ * The ulimits that need approval above `freeMax`, because a container could then starve the agent. The threshold for
+ * locked memory is the kernel's default.
+ */
 const GUARDED_ULIMITS = [
   { name: 'rtprio', freeMax: 0, grant: 'real-time priority' },
   { name: 'nice', freeMax: 20, grant: 'raised priority' },
   { name: 'memlock', freeMax: 8 * 1024 * 1024, grant: 'locked memory' },
 ];
 
-/** By the name of the limit. A definition from release 0.2 can have such limits without an approval. */
+/**
+ * Returns a description of each ulimit that needs approval, by the limit's name. A definition from release 0.2 can have
+ * such limits without an approval.
+ */
 export function ulimitGrants({ ulimits = {} }: Pick<ContainerSpec, 'ulimits'>): ReadonlyMap<string, string> {
   const raised = GUARDED_ULIMITS.filter(({ name, freeMax }) => {
     const { soft = 0, hard = 0 } = ulimits[name] ?? {};
@@ -231,16 +243,16 @@ export function ulimitGrants({ ulimits = {} }: Pick<ContainerSpec, 'ulimits'>): 
   return new Map(raised.map(({ name, grant }) => [name, grant]));
 }
 
-/** The names of the limits without which the container starts. */
+/** Returns the names of the ulimits that lack an approval. The container starts without them. */
 export function unapprovedUlimits(spec: ContainerSpec): readonly string[] {
   return spec.hasGrantedUlimits === true ? [] : [...ulimitGrants(spec).keys()];
 }
 
 const ANY_PATH = /^/;
 const ROOT_PATH = /^\/$/;
-/** Writing here can take over the node. */
+/** Matches host paths where write access lets a container take over the node. */
 const SYSTEM_PATH = /^\/(?:bin|boot|dev|etc|home|lib|lib64|proc|root|run|sbin|sys|usr|var)(?:\/|$)/;
-/** These hold keys or control sockets, which a read-only mount does not protect. */
+/** Matches host paths with keys or control sockets, which a read-only mount does not protect. */
 const SENSITIVE_PATH =
   /^\/(?:etc|home|var|var\/lib)$|^\/(?:etc\/(?:robonet|shadow|ssh)|proc|root|run|var\/run|var\/lib\/robonet)(?:\/|$)/;
 
@@ -250,7 +262,10 @@ const hostPaths = ({ mounts = [] }: ContainerSpec, isReadOnly: boolean, pattern:
     .filter((source) => pattern.test(source))
     .map((source) => `host path ${source}${isReadOnly ? ' (read-only)' : ''}`);
 
-/** The most dangerous kind first. A grant of several kinds is listed at the first. */
+/**
+ * For each kind of privilege, a function that lists a container's uses of it. The most dangerous kind comes first, and
+ * a privilege of several kinds is listed under the first.
+ */
 const GRANT_KINDS: readonly ((container: ContainerSpec) => readonly string[])[] = [
   ({ privileged }) => (privileged === true ? ['privileged mode'] : []),
   (container) => hostPaths(container, false, ROOT_PATH),
@@ -310,7 +325,10 @@ export function reachablePorts(containers?: Containers): readonly PublishedPort[
   return publishedPorts(containers).filter(({ address }) => !isLoopback(address));
 }
 
-/** The containers whose network, IPC or PID namespace it joins. It must restart whenever one of them does. */
+/**
+ * Returns the containers whose network, IPC or PID namespace this container joins. It must restart whenever one of them
+ * does.
+ */
 export function namespaceOwnersOf({ network, sharedNamespaces = {} }: ContainerSpec): readonly string[] {
   const owners = [typeof network === 'object' ? network.container : undefined, ...Object.values(sharedNamespaces)];
   return [...new Set(owners.filter((owner) => owner !== undefined))];
@@ -321,7 +339,7 @@ export function neededBy(spec: ContainerSpec): readonly string[] {
   return [...Object.keys(spec.dependsOn ?? {}), ...namespaceOwnersOf(spec)];
 }
 
-/** Each container after those that it needs. Throws if one is unknown or they need each other. */
+/** Returns the container names in dependency order. Throws if a dependency is unknown or circular. */
 export function startOrder(containers: Containers): readonly string[] {
   const order: string[] = [];
   const visit = (name: string, waiting: readonly string[]): void => {

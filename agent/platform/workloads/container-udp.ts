@@ -8,10 +8,13 @@ import { freeNumber } from './container-plan.ts';
 import type { ContainerSpec } from './container-spec.ts';
 import { shellVariables } from './container-arguments.ts';
 
-/** Zone 0 is the default. */
+/** The range of conntrack zones to choose from. Zone 0 is the default, and so is left out. */
 const ZONES = { first: 1, count: 65_535 };
 
-/** For a container's network namespace. Each node has its own zone, so only the flows of a moved peer start anew. */
+/**
+ * Returns nftables rules for a container's network namespace that put UDP flows to each node into their own conntrack
+ * zone, so only the flows of a moved peer start anew.
+ */
 export function peerZoneRules(routes: readonly { readonly virtual: string; readonly node: string }[]): string {
   const rules = routes.map(({ virtual, node }) => {
     const zone = freeNumber(node, ZONES, new Set());
@@ -28,7 +31,7 @@ table ip robonet_zones {
 `;
 }
 
-/** For `add_zone` in shell/routes.sh. */
+/** Returns the shell variables, including the published UDP ports, that `add_zone` in shell/routes.sh reads. */
 export function portZoneVariables(service: string, { ports = [], network }: ContainerSpec): string {
   const ranges = ports.flatMap(({ host, count = 1, protocol }) => {
     if (protocol !== 'udp' || host === undefined || network !== undefined) return [];

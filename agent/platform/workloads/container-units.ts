@@ -15,18 +15,23 @@ const PROPERTIES = 'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRest
 export const containerUnit = (service: string, container: string): string =>
   `robonet-container-${service}.${container}.service`;
 
-/** Starts the containers that do not run. The fence kills it by this name, which no container can have. */
+/**
+ * Returns the name of the unit that starts a service's containers. The fence kills it by this name, which no container
+ * can have.
+ */
 export const starterUnit = (service: string): string => containerUnit(service, '_start');
 
 export const bindTo = (unit: string | undefined): readonly string[] =>
   unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`];
 
-/** An ended unit stays loaded while another is ordered after it. */
+/**
+ * Whether a unit has ended. It may still be loaded, because systemd keeps it while another unit is ordered after it.
+ */
 export function hasEnded({ LoadState, SubState, Job = '' }: Unit): boolean {
   return LoadState !== 'loaded' || ((SubState === 'dead' || SubState === 'failed') && Job === '');
 }
 
-/** For a service's unit, whose stop job waits until the containers have ended. */
+/** Whether a service's unit is stopping. Its stop job waits until the containers have ended. */
 export function isStopping({ SubState = '', Job = '' }: Unit): boolean {
   return (SubState === 'exited' && Job !== '') || /^(?:stop|final)/.test(SubState);
 }
@@ -35,7 +40,10 @@ export function isStopping({ SubState = '', Job = '' }: Unit): boolean {
 export const launchErrorOf = (output: string): string =>
   output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
 
-/** Differs for each run of the unit, and is empty between runs. systemd keeps these links for the journal. */
+/**
+ * Returns a unit's invocation id, which differs for each run and is empty between runs. It comes from the links that
+ * systemd keeps for the journal.
+ */
 export function invocationOf(unit: string): string {
   const link = `/run/systemd/units/invocation:${unit}`;
   try {
@@ -55,7 +63,10 @@ export async function showUnits(names: readonly string[]): Promise<readonly Unit
     );
 }
 
-/** A container whose start is interrupted is removed, and its own files with it. A start that hangs is not awaited for ever. */
+/**
+ * Waits a limited time for units to finish starting. A container whose start is interrupted would be removed, together
+ * with its own files.
+ */
 export async function awaitStarts(names: readonly string[]): Promise<void> {
   const deadline = systemClock.mono() + START_MS_MAX;
   while (names.length > 0 && systemClock.mono() < deadline) {

@@ -4,7 +4,10 @@ import type { ProcessState } from './workloads.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
-/** `pid` is any process of the container. Zero if it has ended. */
+/**
+ * Returns the CPU time and memory of a container's unit. `pid` is any process of the container; if it has ended, both
+ * are zero.
+ */
 export function usageOf(unit: string, pid: string): NonNullable<ProcessState['usage']> {
   const lines = [...readProc(`/proc/${pid}/cgroup`).matchAll(/^\d+:([^:]*):(.*)$/gm)];
   const read = (controller: string, file: string, isOfUnit = true): string => {

@@ -2,7 +2,7 @@
 import type { Spawned } from '../sandbox/execution.ts';
 import type { ContainerSpec } from './container-spec.ts';
 
-/** What a node with Podman announces. */
+/** The skill that a node with Podman announces. */
 export const CONTAINERS_SKILL = 'containers';
 export const IMAGE_REPOSITORY = 'localhost/robonet';
 
@@ -26,12 +26,15 @@ export const IMAGE_FACTS = '/var/lib/robonet-containers/.images';
 /** An image that this node's Podman has. */
 export interface LoadedImage {
   readonly digest: string;
-  /** The folders in which it expects data to last. */
+  /** The folders that the image declares as volumes, for persistent data. */
   readonly volumes: readonly string[];
   readonly healthCheck?: { readonly [Key in keyof HealthCheck]?: HealthCheck[Key] | undefined } | undefined;
 }
 
-/** The path of a bundle's only file is empty. The content is base64, or null for a folder. */
+/**
+ * A file or folder to write for a container. `content` is base64, or null for a folder. In a bundle with a single file,
+ * `path` is empty.
+ */
 export interface BundledFile {
   readonly path: string;
   readonly mode: number;
@@ -39,9 +42,9 @@ export interface BundledFile {
 }
 
 export interface ContainerGroup {
-  /** By name. The caller has checked that their grants are approved. */
+  /** The containers, by name. The caller has checked that their grants are approved. */
   readonly containers: Readonly<Record<string, { readonly spec: ContainerSpec; readonly image: LoadedImage }>>;
-  /** By digest. */
+  /** The files that the containers mount, by the digest of their bundle. */
   readonly bundles: Readonly<Record<string, readonly BundledFile[]>>;
 }
 
@@ -63,11 +66,11 @@ export interface ContainerStatus {
 /** Another service, or one of its containers, as the containers of a service reach it. */
 export interface Peer {
   readonly names: readonly string[];
-  /** Of its node. Undefined for this node. */
+  /** The IP address of the peer's node, or undefined if it is this node. */
   readonly address: string | undefined;
-  /** The names resolve to `address` itself, which also works outside the container. */
+  /** If true, the names resolve to `address` itself, which also works outside the container. */
   readonly isDirect?: boolean;
-  /** Leads the container's own ports to the published ones. If absent, the names lead to every port of the node. */
+  /** Maps the peer container's own ports to the published ones. If absent, the names reach every port of the node. */
   readonly ports?: readonly {
     readonly protocol: 'tcp' | 'udp';
     readonly container: number;
@@ -77,21 +80,27 @@ export interface Peer {
 }
 
 export interface ExecOptions {
-  /** In a new container with the same settings and no published ports, which is removed afterwards. */
+  /** If true, the command runs in a temporary container with the same settings and no published ports. */
   readonly oneOff?: boolean | undefined;
-  /** Instead of a command: writes this path as a tar archive, or unpacks the input in this folder. */
+  /**
+   * Copies files instead of running a command: `out` writes this path as a tar archive, and `in` unpacks the input in
+   * this folder.
+   */
   readonly archive?: { readonly direction: 'out' | 'in'; readonly path: string } | undefined;
   readonly user?: string | undefined;
-  /** The result is then for `driveTerminal`. */
+  /** Runs the command in a terminal of this size and type. Pass the resulting process to `driveTerminal`. */
   readonly terminal?: { readonly rows: number; readonly columns: number; readonly term: string } | undefined;
 }
 
 export interface BuildOrder {
-  /** Holds `Dockerfile` and `context.tar`. Gets `image`, with `manifest.json` and each blob under its digest. */
+  /**
+   * The build folder, which holds `Dockerfile` and `context.tar`. The build adds `image`, with `manifest.json` and each
+   * blob under its digest.
+   */
   readonly folder: string;
-  /** The digests of the loaded images that it uses. */
+  /** The digests of the loaded images that the build uses. */
   readonly bases: readonly string[];
-  /** Of `podman build`. */
+  /** The options to pass to `podman build`. */
   readonly options: readonly string[];
   readonly signal: AbortSignal;
   readonly onOutput: (text: string) => Promise<void>;
@@ -99,20 +108,23 @@ export interface BuildOrder {
 
 export interface ContainerEngine {
   isInstalled(): boolean;
-  /** On the disk that holds the images. */
+  /** Returns the free space on the disk that holds the container images. */
   freeBytes(): Promise<number>;
   /** The digests under which images were loaded. */
   images(): Promise<readonly string[]>;
   /** Loads the one image of an OCI layout, which may lack the layers of loaded images. */
   load(layout: string, digest: string): Promise<void>;
-  /** One at a time. */
+  /** Builds a container image. Only one build may run at a time. */
   build(order: BuildOrder): Promise<void>;
   clearBuildCache(): Promise<void>;
-  /** Leaves an image that a container uses. */
+  /** Removes an image from Podman, unless a container uses it. */
   unload(digest: string): Promise<void>;
   /** The ports of `wanted` on which something other than this service listens. */
   takenPorts(service: string, wanted: ContainerGroup): Promise<readonly string[]>;
-  /** `container` may be left out if the service has only one. */
+  /**
+   * Runs a command in one of a service's containers, with its streams attached. `container` may be undefined if the
+   * service has only one.
+   */
   attach(
     service: string,
     container: string | undefined,
@@ -120,15 +132,18 @@ export interface ContainerEngine {
     options?: ExecOptions,
   ): Promise<Spawned>;
   restart(service: string, container: string | undefined): Promise<void>;
-  /** On the service's private network. Undefined if it has none there. */
+  /** Returns a container's IP address on the service's private network, or undefined if it has none there. */
   addressOf(service: string, container: string): Promise<string | undefined>;
-  /** The TCP ports on which its containers listen at all addresses of the host's network, in ascending order. */
+  /**
+   * Returns the TCP ports on which the service's containers listen at all addresses of the host's network, in ascending
+   * order.
+   */
   hostPorts(service: string): Promise<readonly number[]>;
-  /** Applies them to the running containers. It costs nothing if they are unchanged. */
+  /** Updates the peers that the service's running containers can reach. It costs nothing if they are unchanged. */
   setPeers(service: string, peers: readonly Peer[]): Promise<void>;
   /** Gives the running containers the node's name servers. It costs little if those are unchanged. */
   followNameServers(): Promise<void>;
-  /** Closes to sandboxes the unpublished ports of services that release 0.2 started. */
+  /** Blocks sandboxed commands from the unpublished ports of services that release 0.2 started. */
   upgradeFirewalls(): Promise<void>;
   /** Removes the containers that a reboot has kept, except those of `services`. */
   removeLeftovers(services: readonly string[]): Promise<void>;

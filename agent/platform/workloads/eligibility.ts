@@ -21,13 +21,13 @@ const FEATURES: Readonly<Record<WorkloadKind, string>> = {
 const NOT_NAMED = 'is a remote device, and not named by --on';
 
 export interface Constraints {
-  /** Default: `service`. */
+  /** The kind of workload. Defaults to `service`. */
   readonly kind?: WorkloadKind;
-  /** Identities of the only nodes that may take it; empty for all. */
+  /** The identities of the only nodes that may run the workload. Empty allows all nodes. */
   readonly on: readonly string[];
-  /** It runs on every node that matches, remote devices too. */
+  /** True if the workload runs on every matching node, including remote devices. */
   readonly isGlobal?: boolean;
-  /** As for `--needs`. */
+  /** The node requirements, in the syntax of `--needs`. */
   readonly needs: string;
   /** Further reasons for eviction that only the feature knows, such as a missing secret. */
   readonly prohibitions?: readonly string[];
@@ -40,10 +40,13 @@ export interface Eligibility {
   readonly prohibitions: readonly string[];
 }
 
-/** An action, such as a reboot, is most needed on a node that is drained, unwell or distrusted. */
+/**
+ * Whether this kind of workload may run on a drained, unhealthy or distrusted node. An action, such as a reboot, is
+ * most needed there.
+ */
 const isMaintenance = (kind: WorkloadKind): boolean => kind === 'action';
 
-/** Its rights were taken away, as opposed to not yet earned. */
+/** Whether the node's rights were taken away, as opposed to not yet earned. */
 export function isSuspended({ access, role }: NodeView): boolean {
   return access?.suspended != null || role === 'quarantine';
 }
@@ -51,7 +54,10 @@ export function isSuspended({ access, role }: NodeView): boolean {
 /** The subject of the problem `SENTINEL_RESTRICTED` once more than half of the other members restrict this node. */
 export const RESTRICTED_BY_MAJORITY = 'majority';
 
-/** A node cannot know how much trust it has earned with the others. */
+/**
+ * Whether a node may run workloads. This node assumes that it may unless it is suspended, because it cannot see how
+ * much the other nodes trust it.
+ */
 function mayHost(node: NodeView): boolean {
   return mayRunOwn(node) || (node.self && node.role === 'member' && !isSuspended(node));
 }

@@ -9,7 +9,7 @@ export type Exit = { readonly container?: string | undefined } & (
 export const exitCodeOf = (exit: Exit | undefined): number | undefined =>
   exit?.kind === 'exited' ? exit.code : undefined;
 
-/** Such as "the command of container db exited with code 1". */
+/** Describes how a process ended, such as "the command of container db exited with code 1". */
 export function describeExit(exit: Exit | undefined): string {
   if (exit === undefined) return 'the command exited';
   const subject = exit.container === undefined ? 'the command' : `the command of container ${exit.container}`;

@@ -12,7 +12,7 @@ import { mayBecomeOthers } from '../sandbox/this-machine.ts';
 
 const NOBODY = 65_534;
 
-/** The program opens its result as `OUTPUT` and its inputs as `inputPath(index)`. */
+/** The path to which the program writes its result. It reads its inputs from `inputPath(index)`. */
 export const OUTPUT = '/dev/fd/3';
 
 export function inputPath(index: number): string {
@@ -65,7 +65,10 @@ export async function runFilter({ command, inputs, timeoutMs }: Filter, signal: 
   }
 }
 
-/** systemd passes on only the standard streams, so a shell splits standard input into files on a tmpfs that ends with the unit. */
+/**
+ * Returns a command line that runs the program as a systemd unit. systemd passes on only the standard streams, so a
+ * shell splits standard input into files on a tmpfs that ends with the unit.
+ */
 function asTransientUnit(
   command: readonly string[],
   inputs: readonly Uint8Array[],
@@ -94,7 +97,10 @@ function asTransientUnit(
   });
 }
 
-/** The programs need seekable files. These live in memory and lose their name before they hold data, so even a crash leaves nothing. */
+/**
+ * Returns the descriptor of a seekable in-memory file with this content. It is unlinked before it holds data, so even a
+ * crash leaves nothing.
+ */
 function anonymousFile(content: string | Uint8Array): number {
   const path = join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), `robonet-${randomUUID()}`);
   const file = openSync(path, 'wx+', 0o600);

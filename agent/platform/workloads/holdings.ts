@@ -15,7 +15,10 @@ export const holdingSchema = z.object({
   next: z.string().optional(),
 });
 
-/** A plugin runs on every node that it matches, so nothing takes over from it. Its skills run as tasks. */
+/**
+ * How each kind of workload is reported during a drain. A plugin does not block: it runs on every matching node, so
+ * nothing takes over from it, and its skills run as tasks.
+ */
 const DEFAULTS: Readonly<Record<WorkloadKind, (name: string) => Pick<Holding, 'blocks' | 'next' | 'text'>>> = {
   task: (name) => ({ text: `task ${name} is running`, blocks: true }),
   worker: (name) => ({
@@ -34,7 +37,10 @@ const DEFAULTS: Readonly<Record<WorkloadKind, (name: string) => Pick<Holding, 'b
   backup: (name) => ({ text: `the backup ${name} is in progress`, blocks: true }),
 };
 
-/** A feature's holding without a folder replaces the default for the same workload. */
+/**
+ * Lists what a node holds: a default entry for each workload, and the entries that features added. An added entry
+ * without a folder replaces the default for the same workload.
+ */
 export function holdingsOf(workloads: readonly WorkloadIdentity[], added: readonly Holding[]): readonly Holding[] {
   const undescribed = workloads.filter(
     ({ kind, name }) => !added.some((each) => each.kind === kind && each.name === name && each.folder === undefined),
@@ -42,7 +48,10 @@ export function holdingsOf(workloads: readonly WorkloadIdentity[], added: readon
   return [...undescribed.map(({ kind, name }) => ({ kind, name, ...DEFAULTS[kind](name) })), ...added];
 }
 
-/** A holder's volumes count even with standbys, which may lack the latest writes. So does a check that has failed. */
+/**
+ * Whether this may be the only copy of some data. Volumes count even if they have standbys, which may lack the latest
+ * writes. So does an entry for a failed check.
+ */
 export function mayBeOnlyCopy({ kind, folder }: Pick<Holding, 'kind' | 'folder'>): boolean {
   return ['volume', 'objects', 'unknown'].includes(kind) || folder !== undefined;
 }

@@ -9,7 +9,7 @@ import { type BuildOrder, localImage } from './containers.ts';
 import { runAsRoot } from './podman.ts';
 import { BUILD_SCRIPT } from './shell/scripts.ts';
 
-/** The memory guard watches units with this prefix. No service can have the name. */
+/** The unit that runs a build. Its prefix makes the memory guard watch it, and no service can have the name. */
 const UNIT = 'robonet-container-_build.service';
 const CACHE = 'robonet-build';
 

@@ -3,9 +3,9 @@ import { type DataDisk, describeDisk } from '../state/data-disk.ts';
 import { systemClock } from '../time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 
-/** In a node's folder on its data disk. */
+/** The name of Podman's storage folder within a node's folder on its data disk. */
 export const IMAGES_FOLDER = 'podman';
-/** After a boot, a disk may need this long to spin up and be mounted. No start fails meanwhile. */
+/** The time that a data disk gets to spin up and be mounted after a boot. No container start fails meanwhile. */
 const MOUNT_WAIT_MS = 30 * SECOND;
 
 interface Engine {
@@ -24,7 +24,9 @@ export class ImageStorage {
     this.#dataDisk = dataDisk;
   }
 
-  /** For every call that reads or adds images. Throws while their disk is missing. */
+  /**
+   * Runs a call that reads or adds container images, after attaching their storage. Throws while their disk is missing.
+   */
   async use<Result>(call: () => Promise<Result>): Promise<Result> {
     while (this.#held !== undefined) await this.#held;
     const result = this.attach().then(call);
@@ -32,7 +34,7 @@ export class ImageStorage {
     return result.finally(() => this.#running.delete(result));
   }
 
-  /** Runs `work` after the calls that are under way. Later ones wait. */
+  /** Runs `work` exclusively: running `use` calls finish first, and later ones wait. */
   async hold(work: () => Promise<void>): Promise<void> {
     const done = Promise.allSettled(this.#running).then(work);
     this.#held = Promise.allSettled([done]).then(() => {
@@ -41,7 +43,10 @@ export class ImageStorage {
     await done;
   }
 
-  /** Call it within `hold`, once no container runs. The next `use` attaches the folder that is then chosen. */
+  /**
+   * Detaches Podman's storage from the data disk. Call it within `hold`, once no container runs. The next `use`
+   * attaches the folder that is then chosen.
+   */
   detach(): Promise<void> {
     return this.#manager.useStorage(null);
   }

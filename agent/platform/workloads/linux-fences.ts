@@ -14,13 +14,13 @@ const UNIT = 'robonet-fence.service';
 const POLL_MS = 100;
 const POLLS_MAX = 300;
 const TICK_MS = 10;
-/** Later than any deadline that an agent writes. */
+/** A deadline that is later than any that an agent writes. */
 const NEVER = '999999999999999999';
 
 export class LinuxFences implements Fences {
   readonly #runDirectory: string;
   readonly #folder: string;
-  /** In ticks, as in the table. A service without a lease has no entry. */
+  /** Each service's deadline in 10 ms ticks, as in the lease table. A service without a lease has no entry. */
   readonly #deadlines: Map<string, number>;
   readonly #lock = new KeyedLock();
   #flush: NodeJS.Immediate | undefined;
@@ -119,7 +119,10 @@ export class LinuxFences implements Fences {
     return this.#lock.run(service, () => this.#end(service));
   }
 
-  /** The process of the earlier fence must stay, because the service is bound to it. It gets a deadline that never comes. */
+  /**
+   * Moves a service from the fence of an earlier release to the current one. The earlier fence process must stay,
+   * because the service is bound to it, so it gets a deadline that never comes.
+   */
   async #adopt(service: string, mount: string): Promise<void> {
     if (this.#ownDeadline(service) === undefined) return;
     if (!(await this.isActive(service))) return rmSync(this.#leaseOf(service), { force: true });
@@ -183,7 +186,10 @@ export class LinuxFences implements Fences {
     this.#isTableStale = false;
   }
 
-  /** Up to 0.3, each service had a fence process of its own, with a file for its deadline. Undefined once that is adopted. */
+  /**
+   * Returns the deadline from a service's own fence file, which releases up to 0.3 used. Undefined if there is none, or
+   * it has been adopted.
+   */
   #ownDeadline(service: string): number | undefined {
     const text = existsSync(this.#leaseOf(service)) ? readProc(this.#leaseOf(service)).trim() : NEVER;
     return text === NEVER ? undefined : Number(text);

@@ -10,7 +10,7 @@ export interface Listener {
   readonly port: number;
   readonly protocol: Protocol;
   readonly isLoopback: boolean;
-  /** Hexadecimal, in little-endian words. */
+  /** The bound IP address as /proc prints it: hexadecimal, in little-endian words. */
   readonly address: string;
   readonly uid: number;
   readonly inode: string;
@@ -38,7 +38,7 @@ export function listenersIn(table: string, protocol: Protocol): readonly Listene
   });
 }
 
-/** `process` is a process ID or `self`. */
+/** Lists the listening sockets in a process's network namespace. `process` is a process ID or `self`. */
 export function listenersOf(process: string, protocols: readonly Protocol[] = ['tcp', 'udp']): readonly Listener[] {
   const read = (name: string): string => {
     try {
@@ -63,20 +63,26 @@ export async function hostPortsIn(service: string, addresses: 'any' | 'wildcard'
     .sort((a, b) => a - b);
 }
 
-/** The numbers of its TCP and UDP sockets. They are cheap, while each list scans the kernel's table for all namespaces. */
+/**
+ * Returns the counts of TCP and UDP sockets in a process's network namespace. Counts are cheap to read, while listing
+ * sockets scans the kernel's table for all namespaces.
+ */
 export function socketCountsOf(process: string): string {
   const counts = readProc(`/proc/${process}/net/sockstat`) + readProc(`/proc/${process}/net/sockstat6`);
   return counts.match(/(?:TCP|UDP)6?: inuse \d+/g)?.join() ?? '';
 }
 
-/** Whether the port cannot be bound. An IPv6 address is not compared. */
+/** Whether this listener prevents binding the published port. Specific IPv6 addresses are not compared. */
 export function isInTheWay(listener: Listener, { port, protocol, address = '0.0.0.0' }: PublishedPort): boolean {
   if (listener.port !== port || listener.protocol !== protocol) return false;
   if (address === '0.0.0.0' || /^0+$/.test(listener.address)) return true;
   return Buffer.from(listener.address, 'hex').reverse().join('.') === address;
 }
 
-/** One port is enough, because many images use some of theirs only after their setup. */
+/**
+ * Returns why a container is unreachable on all its published ports, or undefined. One working port is enough, because
+ * many images use some ports only after their setup.
+ */
 export function whyUnreachable(published: readonly PortRange[], listeners: readonly Listener[]): string | undefined {
   const isPublished = ({ port, protocol }: Listener): boolean =>
     published.some((range) => range.protocol === protocol && port >= range.first && port < range.first + range.count);

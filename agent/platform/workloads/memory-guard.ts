@@ -39,7 +39,7 @@ export class MemoryGuard {
     this.#report = join(runDirectory, 'memory-guard.kills');
   }
 
-  /** Replaces the guard of an earlier agent. Does nothing if the owner has masked the unit. */
+  /** Starts the memory guard, replacing that of an earlier agent. Does nothing if the owner has masked the unit. */
   async start(): Promise<void> {
     if (this.#isStarted) return;
     writeFileSync(`${this.#script}.new`, GUARD_FUNCTIONS + GUARD_LOOP);

@@ -12,17 +12,20 @@ const TICK_MS = 10;
 const UNIT = /robonet-(?:container|service)-([a-z0-9-]+)(?:\.([^/\s]+))?\.service/g;
 
 export interface Kill {
-  /** Since boot. */
+  /** When the process was killed, in milliseconds since boot. */
   readonly at: number;
   readonly process: string;
-  /** Its own limit was reached, not the end of the node's memory. Undefined without the kernel's log. */
+  /**
+   * True if the process reached its own memory limit, false if the node ran out of memory. Undefined without the
+   * kernel's log.
+   */
   readonly isAtLimit?: boolean;
   readonly isByGuard?: boolean;
   readonly service: string | undefined;
   readonly container: string | undefined;
 }
 
-/** Takes the output of `dmesg`. Without the memory controller, the kernel names no unit. */
+/** Parses out-of-memory kills from the output of `dmesg`. Without the memory controller, the kernel names no unit. */
 export function parseKills(log: string): readonly Kill[] {
   const lines = log.matchAll(/^\[ *([\d.]+)\].* oom-kill:constraint=(\w+)(.*?),task=(.*),pid=\d+/gm);
   return [...lines].map(([, seconds, constraint, groups = '', process = '']) => {
@@ -33,11 +36,11 @@ export function parseKills(log: string): readonly Kill[] {
 }
 
 export interface MemoryWatch {
-  /** Does nothing the second time, or without systemd. */
+  /** Starts the memory guard. Does nothing the second time, or without systemd. */
   startGuard(): Promise<void>;
   /** The guard's last kill in each workload. */
   guardKills(): readonly Kill[];
-  /** Includes those since the last call. Empty if there are none. */
+  /** Returns the kernel's out-of-memory kills, including all since the last call. Empty if there are no new ones. */
   kernelKills(): Promise<readonly Kill[]>;
 }
 
@@ -65,7 +68,10 @@ export const MEMORY_WATCH: Port<MemoryWatch> = {
   },
 };
 
-/** If the log is closed or names no unit, the units themselves tell of a recent kill. */
+/**
+ * Reads out-of-memory kills from the kernel's log. If the log is unreadable or names no unit, a recent kill is found
+ * from the units themselves.
+ */
 async function readKernelLog(isRecent: boolean): Promise<readonly Kill[]> {
   const log = await runAsRoot({ script: 'dmesg 2>/dev/null | grep -F oom-kill: || :', words: [] });
   // A node in a container sees its host's log, also from before its own start.

@@ -10,7 +10,9 @@ const RESOLV_CONF = '/etc/resolv.conf';
 export class NameServers {
   readonly #root: string;
   #applied: string | undefined;
-  /** A container that was starting during a change may have copied the old file, so each change is applied twice. */
+  /**
+   * When to apply the last change a second time, because a container that was starting may have copied the old file.
+   */
   #repeatAt = Infinity;
 
   /** `root` holds a folder for each service. */

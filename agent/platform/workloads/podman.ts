@@ -15,21 +15,25 @@ import { inTerminal } from './terminal.ts';
 import { IMAGES_SCRIPT, STORAGE_SCRIPT } from './shell/scripts.ts';
 import { runInTurn } from './container-shell.ts';
 
-/** Its warnings would mix with the command's own errors. */
+/** Podman with its warnings turned off, because they would mix with the command's own errors. */
 const QUIET_PODMAN = ['podman', '--log-level=error'];
 
 /**
- * `MemoryHigh` bounds the unwritten data, for which the fsync of every other process may have to wait. The CPU weight
- * is the usual one, because a load holds a lock that every container's start needs.
+ * Unit properties for loading an image in the background. `MemoryHigh` bounds the unwritten data, for which the fsync
+ * of every other process may have to wait. The CPU weight is not lowered, because a load holds a lock that every
+ * container's start needs.
  */
 const BACKGROUND = ['IOWeight=10', 'IOSchedulingClass=best-effort', 'IOSchedulingPriority=7', 'MemoryHigh=256M'];
 
 const loads = { running: 0, lastEndedAt: -Infinity };
 
-/** Podman locks its storage while it unpacks a layer, and its other commands wait. `since` is a monotonic time. */
+/**
+ * Whether an image was being loaded at any point since this monotonic time. Podman locks its storage while it unpacks a
+ * layer, and its other commands wait.
+ */
 export const hasLoadedSince = (since: number): boolean => loads.running > 0 || loads.lastEndedAt >= since;
 
-/** Returns the output, or throws with the last line of the errors. */
+/** Runs a command as root in a transient unit. Returns its output, or throws with the last line of its errors. */
 export async function runAsRoot(
   description: string,
   command: readonly string[],
@@ -45,7 +49,7 @@ export async function runAsRoot(
   throw new Error(stderr.trim().split('\n').at(-1) || `${description} ended with code ${String(code)}`);
 }
 
-/** Services that start together share one list. */
+/** How long the list of loaded images is cached, so that services that start together share one query. */
 const IMAGE_LIST_MS = 5 * SECOND;
 let imageList: { readonly at: number; readonly digests: Promise<readonly string[]> } | undefined;
 

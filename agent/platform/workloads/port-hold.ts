@@ -14,19 +14,22 @@ import type { Port } from '../machine/machine.ts';
 import { Semaphore } from '../control/concurrency.ts';
 
 export interface Hold {
-  /** `new` lets open connections finish. */
+  /** Which connections are paused. `new` lets open connections finish. */
   readonly connections: 'new' | 'all';
   readonly published: readonly PublishedPort[];
-  /** Also holds the TCP ports on which the containers listen in the host's network. */
+  /** If true, the TCP ports on which the containers listen in the host's network are paused too. */
   readonly usesHostNetwork: boolean;
-  /** Stays open at 127.0.0.1, for the agent's health check. */
+  /** A port that stays open at 127.0.0.1, for the agent's health check. */
   readonly probedPort: number | undefined;
 }
 
 const tableOf = (service: string): string => `inet robonet_hold_${service.replaceAll('-', '_')}`;
 const removalOf = (service: string): string => `table ${tableOf(service)}\ndelete table ${tableOf(service)}\n`;
 
-/** nft 1.0 cannot print a set of `ct` ports back, which would spoil `nft list ruleset`. */
+/**
+ * Joins the ports into ranges, each of which gets its own rule. nft 1.0 cannot print a set of `ct` ports back, which
+ * would spoil `nft list ruleset`.
+ */
 function rangesOf(published: readonly PublishedPort[]): readonly string[] {
   const ports = new Set(published.map(({ port }) => port));
   return [...ports]
@@ -38,7 +41,10 @@ function rangesOf(published: readonly PublishedPort[]): readonly string[] {
     });
 }
 
-/** The service's own containers, behind `gateway` or on loopback, still reach each other. */
+/**
+ * Returns the nftables rules that drop clients' packets to a service. Its own containers, behind `gateway` or on
+ * loopback, still reach each other.
+ */
 function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gateway: string): string {
   const { connections, published, probedPort } = hold;
   const drop = connections === 'new' ? 'ct state new drop' : 'drop';
@@ -72,7 +78,10 @@ function rulesOf(service: string, hold: Hold, hostPorts: readonly number[], gate
 `;
 }
 
-/** The agent's own requests come from the gateway, and a proxy's check of the port carries no data. */
+/**
+ * Returns nftables rules that count the data that reaches a service. They exclude the agent's own requests, which come
+ * from the gateway, and a proxy's port checks, which carry no data.
+ */
 const counterOf = (service: string, gateway: string): string => `
 add chain ${networkTableOf(service)} received { type filter hook postrouting priority 0; }
 flush chain ${networkTableOf(service)} received
@@ -87,12 +96,17 @@ table ${networkTableOf(service)} {
 
 export interface PortHolds {
   isActive(service: string): boolean;
-  /** Call it again as the containers start. Throws if nftables is not usable. */
+  /**
+   * Pauses client traffic to the service's ports. Call it again as the containers start. Throws if nftables is not
+   * usable.
+   */
   apply(service: string, hold: Hold): Promise<void>;
   release(service: string): Promise<void>;
-  /** Counts the data that reaches its private network from now on, also over connections that the app opens. */
+  /**
+   * Starts counting the data that reaches the service's private network, including over connections that the app opens.
+   */
   countTraffic(service: string): Promise<void>;
-  /** Whether that count is zero. It is lost when the whole service stops. */
+  /** Whether no data has arrived since `countTraffic`. The count is lost when the whole service stops. */
   isUnused(service: string): Promise<boolean>;
 }
 
@@ -106,7 +120,7 @@ class NftablesHolds implements PortHolds {
   readonly #runDirectory: string;
   /** The rules, by service. */
   readonly #applied = new Map<string, string>();
-  /** A release must not overtake a hold that has passed its deadline. */
+  /** Serializes rule changes, so that a release cannot overtake an `apply` that has passed its deadline. */
   readonly #inOrder = new Semaphore(1);
 
   constructor(runDirectory: string) {
@@ -151,7 +165,10 @@ class NftablesHolds implements PortHolds {
     return read(join(this.#runDirectory, 'containers', service, 'gateway'));
   }
 
-  /** Exists while there may be rules. It lists the ports that were found in the host's network. */
+  /**
+   * Returns the path of a marker file that exists while the service may have rules. It lists the ports that were found
+   * in the host's network.
+   */
   #markerOf(service: string): string {
     return join(this.#runDirectory, `hold-${service}`);
   }

@@ -16,10 +16,10 @@ import { systemdRun, type TransientUnit } from '../sandbox/systemd-run.ts';
 
 export interface Binding {
   readonly protocol: 'tcp' | 'udp';
-  /** Absent: every address. */
+  /** The address to bind. If absent, all addresses are bound. */
   readonly host?: string | undefined;
   readonly port: number;
-  /** Shares it with a process of the same user that does so too. */
+  /** Sets SO_REUSEPORT, to share the port with a process of the same user that also sets it. */
   readonly reusePort?: boolean;
 }
 export type Bound = Server | Socket;
@@ -66,7 +66,10 @@ async function openPort(binding: Binding): Promise<Bound> {
   }
 }
 
-/** Simultaneous calls share one attempt, or each would find the other's socket. */
+/**
+ * Checks that a port is free by binding it briefly. Simultaneous calls share one attempt, or each would find the
+ * other's socket.
+ */
 function probePort(binding: Binding, runningProbes: Map<string, Promise<void>>): Promise<void> {
   const key = JSON.stringify([binding.protocol, binding.host, binding.port]);
   const probe =
@@ -78,7 +81,7 @@ function probePort(binding: Binding, runningProbes: Map<string, Promise<void>>):
   return probe;
 }
 
-/** The program's entry in that unit. */
+/** The entry point of the unit that binds a privileged port. It sends the socket to the agent, and exits. */
 export async function passPort(request: string): Promise<void> {
   const exit = (): never => process.exit();
   await bind(JSON.parse(request) as Binding).then(
@@ -106,7 +109,10 @@ async function bindInUnit(binding: Binding): Promise<Bound> {
   return handle as Bound;
 }
 
-/** Runs this build of the program, also if an update has replaced its file. `reply` is its first message and handle. */
+/**
+ * Starts this build of the program in a unit that may bind ports below 1024, even if an update has replaced its file.
+ * `reply` resolves to its first message and handle.
+ */
 export function spawnWithLowPorts(
   unit: Pick<TransientUnit, 'name' | 'description' | 'variables'>,
   runtimeMsMax: number,

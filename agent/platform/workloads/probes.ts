@@ -6,7 +6,10 @@ import { type Listener, listenersOf } from './listening.ts';
 import { DATA_FOLDERS_SCRIPT } from './shell/scripts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 2_000;
-/** As /proc/net prints them on a little-endian machine: 0.0.0.0, 127.0.0.1, :: and ::ffff:127.0.0.1. */
+/**
+ * Matches the bound addresses that accept a connection to 127.0.0.1, as /proc/net prints them on a little-endian
+ * machine: 0.0.0.0, 127.0.0.1, :: and ::ffff:127.0.0.1.
+ */
 const REACHED_BY_LOOPBACK = /^(?:0+|(?:0{16}FFFF0000)?0100007F)$/;
 
 /** Runs a shell script with root's rights, and returns its output. */
@@ -17,14 +20,20 @@ export const acceptsLoopback = (listener: Listener, port: number): boolean =>
 
 export class PortOwners {
   readonly #runAsRoot: RunAsRoot;
-  /** By service. A socket keeps its owner, and finding it starts a process. */
+  /**
+   * The last result for each service. It is cached because a socket keeps its owner, and finding the owner starts a
+   * process.
+   */
   readonly #known = new Map<string, { readonly sockets: string; readonly isOwn: boolean }>();
 
   constructor(runAsRoot: RunAsRoot) {
     this.#runAsRoot = runAsRoot;
   }
 
-  /** `sandboxUid` is a user that only this service has. A granted account is shared, so the service's open files decide. */
+  /**
+   * Returns false if another program than this service listens on the port. `sandboxUid` is a user that only this
+   * service has. A granted account is shared, so then the service's open files decide.
+   */
   async owns(
     name: string,
     port: number,

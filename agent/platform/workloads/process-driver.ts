@@ -17,14 +17,14 @@ import { dataFolders, PortOwners, resultOf, type RunAsRoot } from './probes.ts';
 import { cpuSeconds, residentBytes, sessionMembers } from './processes.ts';
 import type { Exit } from './exit.ts';
 
-/** Tasks use the lower part of the range. */
+/** The first uid for services. Tasks use the lower part of the range. */
 const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
 const GROUP_PREFIX = 'robonet-service';
 const LOG_LINES_MAX = 1_000;
 const LINE_CHARACTERS_MAX = 2_000;
 const TRUNCATED = '… (line too long)';
 
-/** `argv` is the prefix that confines a command. */
+/** How to launch a service's commands. `argv` is the prefix that confines a command. */
 type Prepared = Pick<Confined, 'argv' | 'cwd' | 'environment'> & { readonly sandboxUid: number | undefined };
 
 interface Supervised {
@@ -49,7 +49,7 @@ export class ProcessDriver implements Driver {
   readonly #logs = new Map<string, OutputLine[]>();
   readonly #uids = new Set<number>();
   readonly #ports = new PortOwners(runAsRoot);
-  /** Starts above the cursors of an earlier agent. */
+  /** The cursor of the last log line. It starts above the cursors of an earlier agent. */
   #sequence = systemClock.wall() * 1_000;
 
   constructor(homes: string, runDirectory: string, places: readonly GroupPlace[]) {

@@ -5,7 +5,7 @@ import { trySystemCall } from '#core/node/try-system-call.ts';
 /** USER_HZ, which is the same on every supported architecture. */
 const TICKS_PER_SECOND = 100;
 
-/** Empty if the process or group is gone. */
+/** Reads a file in /proc or /sys. Returns an empty string if the process or group is gone. */
 export function readProc(file: string): string {
   return trySystemCall(() => readFileSync(file, 'latin1')) ?? '';
 }
@@ -25,7 +25,7 @@ export function sessionMembers(leader: number): readonly number[] {
     .filter((pid) => pid > 0 && statOf(pid)[3] === leader);
 }
 
-/** With the children that they have waited for. */
+/** Returns the total CPU time of these processes, including the children that they have waited for. */
 export function cpuSeconds(pids: readonly number[]): number {
   return pids.flatMap((pid) => statOf(pid).slice(11, 15)).reduce((sum, ticks) => sum + ticks, 0) / TICKS_PER_SECOND;
 }

@@ -28,7 +28,7 @@ export class WorkloadRegistry implements Workloads {
   readonly #manager: ServiceManager;
   readonly #tracked = new Set<WorkloadIdentity>();
   readonly #supervised = new Set<string>();
-  /** Of the services that this agent has started. */
+  /** The principal of each service that this agent has started, by service name. */
   readonly #principals = new Map<string, WorkloadIdentity['principal']>();
   #isAdopted = false;
   #launcher: Promise<Launch> | undefined;
@@ -38,7 +38,7 @@ export class WorkloadRegistry implements Workloads {
       const start = (): Promise<void> => this.#manager.start(spec);
       if (spec.group === undefined) await start();
       else if (spec.volumes === undefined) await this.imageStorage.use(start);
-      // It must not wait for the end of a move, which changes the paths of its volumes.
+      // A service with volumes must not wait for the end of a disk move, which changes their paths.
       else await this.imageStorage.attach().then(start);
       this.#supervised.add(spec.name);
       this.#principals.set(spec.name, spec.principal);

@@ -8,15 +8,20 @@ import { startRootUnit } from './root-unit.ts';
 const COMPLETE = 'complete';
 
 export interface RootScript {
-  /** Runs with `sh -eu`. Its last lines on standard error become the message of a failure. */
+  /** The script, which runs with `sh -eu`. Its last lines on standard error become the message of a failure. */
   readonly script: string;
   readonly words: readonly string[];
   readonly input?: AsyncIterable<Uint8Array>;
-  /** For a script that reads untrusted input: it gets no network, and can write only this folder. */
+  /**
+   * The only folder that the script may write; it also gets no network. Set it for a script that reads untrusted input.
+   */
   readonly confinedTo?: string;
 }
 
-/** Yields the output. Throws if the script or its input fails; leaving the loop stops the script. */
+/**
+ * Runs a script as root and yields its output. Throws if the script or its input fails; leaving the loop stops the
+ * script.
+ */
 export function streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
   const command = ['/bin/sh', '-euc', script, 'sh', ...words];
   return input === undefined && confinedTo === undefined
@@ -53,7 +58,10 @@ export async function runAsRoot(script: RootScript): Promise<string> {
   return Buffer.concat(await Array.fromAsync(streamAsRoot(script))).toString();
 }
 
-/** For long copies. The script's mounts are private and end with it, and its unwritten data is bounded. */
+/**
+ * Runs a long copy script as root, and returns its output. The script's mounts are private and end with it, and its
+ * unwritten data is bounded.
+ */
 export async function runWithOwnMounts(
   script: string,
   words: readonly string[],

@@ -6,14 +6,14 @@ import { quoted } from './container-arguments.ts';
 import { type RootUnit, scriptError, startRootUnit } from './root-unit.ts';
 import { Semaphore } from '../control/concurrency.ts';
 
-/** Longer than the time between two snapshots of a busy volume. */
+/** How long an idle root shell is kept. It is longer than the time between two snapshots of a busy volume. */
 const IDLE_MS = 5 * SECOND;
 /** The longest that a command waits for a busy shell, once it is the next to get one. */
 const WAIT_MS_MAX = SECOND;
 
 /**
- * Prints `MARK output MARK code stderr MARK`. The mark is random, so no output can contain it.
- * The braces keep the shell from running the first part of a line whose writer was killed.
+ * Returns the shell line that runs a command and prints `MARK output MARK code stderr MARK`. The mark is random, so no
+ * output can contain it. The braces keep the shell from running the first part of a line whose writer was killed.
  */
 const lineFor = (command: readonly string[], mark: string): string =>
   `{ printf ${mark}; stderr=$(${quoted(command)} 2>&1 >&3 3>&- </dev/null); printf '${mark}%s %s${mark}' $? "$stderr"; } 3>&1\n`;
@@ -58,7 +58,7 @@ class RootShell {
   }
 }
 
-/** The length of the bytes, unless they end with the beginning of the mark. */
+/** Returns the offset at which an incomplete mark begins at the end of the bytes, or their length if there is none. */
 function startOfPartialMark(bytes: Buffer, mark: string): number {
   let tail = bytes.toString('latin1', Math.max(0, bytes.length - mark.length));
   while (!mark.startsWith(tail)) tail = tail.slice(1);
@@ -66,7 +66,7 @@ function startOfPartialMark(bytes: Buffer, mark: string): number {
 }
 
 export class RootShells {
-  /** The last used comes last, so that the others expire. */
+  /** The idle shells, most recently used last. That one is reused first, so that the others expire. */
   readonly #idle: RootShell[] = [];
   /** One shell starts at a time, so that most commands of a burst find one that has become idle. */
   readonly #beginning = new Semaphore(1);
@@ -105,7 +105,10 @@ export class RootShells {
     }
   }
 
-  /** Waits as long as a new shell would take. On a busy node most commands end sooner, and each new shell slows it further. */
+  /**
+   * Waits for a busy shell to become idle, for as long as starting a new one would take. On a busy node most commands
+   * end sooner, and each new shell slows it further.
+   */
   async #awaitIdle(): Promise<void> {
     if (this.#idle.length > 0 || this.#busyCount === 0) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -130,7 +133,7 @@ export class RootShells {
       .unref();
   }
 
-  /** Yields the output. Throws if the command fails; leaving the loop stops it. */
+  /** Runs a command in a root shell and yields its output. Throws if the command fails; leaving the loop stops it. */
   async *stream(command: readonly string[]): AsyncGenerator<Uint8Array> {
     if (command.some((word) => word.includes('\0')))
       throw new Error('an argument of a script contains a NUL character');

@@ -12,11 +12,14 @@ const ERROR_CHARACTERS_MAX = 500;
 
 export interface RootUnit {
   readonly child: Spawned;
-  /** Resolves when it has ended: with its error if it has failed. */
+  /** Resolves when the command has ended: to its error if it failed, and otherwise to undefined. */
   readonly ended: Promise<Error | undefined>;
 }
 
-/** A script of an earlier agent may still be copying into a folder that the next one uses. */
+/**
+ * Resolves once the root scripts of an earlier agent are killed. One of them might still be copying into a folder that
+ * this agent uses.
+ */
 let leftoversKilled: Promise<void> | undefined;
 
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
@@ -25,7 +28,7 @@ export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 export const scriptError = (stderr: string, exit: string): Error =>
   new Error(stderr.slice(-ERROR_CHARACTERS_MAX).trim().replaceAll('\n', '; ') || `a script ${exit}`);
 
-/** With `confinedTo`, it has no network and can write only that folder. */
+/** Starts a command with root's capabilities. With `confinedTo`, it has no network and can write only that folder. */
 export async function startRootUnit(
   command: readonly string[],
   confinedTo?: string,

@@ -15,20 +15,28 @@ import type { MonitorHost } from './container-checks.ts';
 
 const SYSTEMD_HOMES = '/var/lib/robonet-services';
 export const PODMAN_STORAGE = '/var/lib/containers/storage';
-/** One file of each line must exist. Netavark came with Podman 4. */
+/**
+ * The files that show that Podman is installed: one path of each inner list must exist. Netavark came with Podman 4.
+ */
 const PODMAN_FILES = [
   ['/usr/bin/podman', '/usr/local/bin/podman'],
   ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark'],
 ];
 const QUERY_MS = 3 * MINUTE;
-/** Longer than the longest stop timeout of a container. A start may have to stop some first. */
+/**
+ * The timeout for starting or stopping a service. It exceeds the longest stop timeout of a container, because a start
+ * may have to stop some first.
+ */
 const CHANGE_MS = 15 * MINUTE;
 
 export interface ServiceManager extends Services, ContainerEngine {
   /** Why this machine cannot confine a process, or null. */
   missingSandbox(): string | null;
   pluginSandbox(): Mechanism | MissingMechanism;
-  /** Podman keeps its images in this folder until the next boot; with null, in its own. Cheap if it does already. */
+  /**
+   * Makes Podman keep its images in this folder until the next boot, or with null in its default folder. Cheap if it
+   * already does.
+   */
   useStorage(folder: string | null): Promise<void>;
 }
 
@@ -205,7 +213,10 @@ class Drivers {
     return new ProcessDriver(this.homes(), runDirectory, here.kind === 'own-user' ? here.places : []);
   }
 
-  /** Also while D-Bus is missing, so that units are found and stopped. */
+  /**
+   * Whether services run as systemd units. It is true even while D-Bus is missing, so that existing units are found and
+   * stopped.
+   */
   #usesSystemd(): boolean {
     return this.confinement().kind !== 'own-user' && hasSystemd();
   }

@@ -3,7 +3,10 @@ import { hasSystemd } from './root-unit.ts';
 
 const QUERY = ['systemctl', 'is-system-running'];
 
-/** The agent outlives the workloads in a shutdown, for up to a minute while it hands volumes over. Their ends and failed starts are then no failures. */
+/**
+ * Whether the machine is shutting down. The agent then outlives the workloads for up to a minute while it hands volumes
+ * over, so their exits and failed starts do not count as failures.
+ */
 export async function isSystemStopping(): Promise<boolean> {
   if (!hasSystemd()) return false;
   const first = await outputOf(QUERY);

@@ -18,14 +18,17 @@ import type { Exit } from './exit.ts';
 import { OWNER_SCRIPT } from './shell/scripts.ts';
 import { rootShells } from './root-shell.ts';
 
-/** Earlier and later agents find units, versions and folders by these. */
+/**
+ * The prefix of a service's unit. Earlier and later agents find units, versions and folders by this and the following
+ * names.
+ */
 const UNIT_PREFIX = 'robonet-service-';
 export const DESCRIPTION_PREFIX = 'roboNet service ';
 const STATE_FOLDER = 'robonet-services';
 const HOMES = `/var/lib/${STATE_FOLDER}`;
 /** Where systemd keeps the folders of dynamic users. `HOMES` links to them. */
 const PRIVATE_HOMES = `/var/lib/private/${STATE_FOLDER}`;
-/** Only root can enter it, because containers write files as root. */
+/** The folder for containers' data. Only root can enter it, because containers write files as root. */
 export const CONTAINER_DATA = '/var/lib/robonet-containers';
 
 const TRANSIENT_UNITS = '/run/systemd/transient';
@@ -34,7 +37,7 @@ const UNIT_NOT_LOADED = 5;
 /** systemd's journal messages for "out of memory" and "process could not be executed". */
 const CAUSES = ['fe6faa94e7774663a0da52717891d8ef', '641257651c1b4ec9a8624d7a40a9e1e7'];
 
-/** journalctl gives a message with control characters as bytes, and one above 4 KB as null. */
+/** A journal entry as JSON. journalctl gives a message with control characters as bytes, and one above 4 KB as null. */
 const journalEntry = z.object({
   __CURSOR: z.string(),
   __REALTIME_TIMESTAMP: z.string(),
@@ -45,7 +48,7 @@ const journalEntry = z.object({
 
 export const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
 
-/** The agent has given up the right to read other users' files. */
+/** Runs a script in a root shell, because the agent itself has given up the right to read other users' files. */
 const runAsRoot: RunAsRoot = async (script, words) =>
   String(await rootShells.run(['timeout', '60', '/bin/sh', '-c', script, 'sh', ...words]));
 
@@ -236,7 +239,10 @@ export class SystemdDriver implements Driver {
     return [...fence, ...mounts, `RuntimeDirectory=${reference}`, owner, 'TimeoutStartSec=infinity'];
   }
 
-  /** After `daemon-reload`, systemd would split the path at its spaces and mount other folders. It follows a link on both sides of a mount. */
+  /**
+   * Returns the folder's path, or a link to it if the path has spaces. After `daemon-reload`, systemd would split such
+   * a path and mount other folders. It follows a link on both sides of a mount.
+   */
   #withoutSpaces(name: string, folder: string): string {
     if (!folder.includes(' ')) return folder;
     const links = this.#fileOf(name, 'links');

@@ -8,7 +8,7 @@ const dimension = z.int().min(1).max(9_999);
 
 export const terminalSize = z.object({ rows: dimension, columns: dimension });
 export type TerminalSize = z.infer<typeof terminalSize>;
-/** `data` is base64. */
+/** A message to a terminal: keystrokes as base64 in `data`, or a new size. */
 export const terminalInput = z.union([z.object({ data: z.base64() }), terminalSize]);
 export type TerminalInput = z.infer<typeof terminalInput>;
 export const terminalOutput = z.union([
@@ -17,7 +17,10 @@ export const terminalOutput = z.union([
 ]);
 export type TerminalOutput = z.infer<typeof terminalOutput>;
 
-/** Only a process in the same confinement may resize the terminal, so keys and sizes share standard input, as lines. */
+/**
+ * A shell script that runs a command in a pseudo-terminal. Only a process in the same confinement may resize the
+ * terminal, so keystrokes and sizes share standard input, as lines.
+ */
 const WRAPPER = `command -v script >/dev/null || { echo "robonet: a terminal needs the program script (package bsdutils)" >&2; exit 69; }
 folder=$(mktemp -d) && mkfifo "$folder/keys" || exit 74
 exec 3<&0
@@ -28,7 +31,10 @@ ROBONET_TTY=$folder/tty SHELL=/bin/sh script -qefc "$1" /dev/null <"$folder/keys
 code=$?
 kill $! 2>/dev/null; rm -r "$folder"; exit $code`;
 
-/** Start it with input, and pass it to `driveTerminal`. */
+/**
+ * Wraps a command so that it runs in a pseudo-terminal. Start the result with standard input attached, and pass it to
+ * `driveTerminal`.
+ */
 export function inTerminal(command: readonly string[], { rows, columns }: TerminalSize): readonly string[] {
   const words = command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
   return [
@@ -40,7 +46,10 @@ export function inTerminal(command: readonly string[], { rows, columns }: Termin
   ];
 }
 
-/** Ends with the exit code. The command is stopped when the signal aborts or the input fails. */
+/**
+ * Sends input to a command in a terminal, and yields its output and finally its exit code. The command is stopped when
+ * the signal aborts or the input fails.
+ */
 export async function* driveTerminal(
   execution: Execution,
   input: AsyncIterable<TerminalInput>,

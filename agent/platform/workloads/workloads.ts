@@ -31,22 +31,25 @@ export interface ServiceWorkload
   extends
     Omit<WorkloadIdentity, 'kind'>,
     Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
-  /** Letters and digits that `inspect` reports, also to a later agent. */
+  /** The service's version, in letters and digits. `inspect` reports it, also to a later agent. */
   readonly version: string;
   /** Time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
-  /** Delay before it starts again after an exit. */
+  /** The delay before the service is restarted after an exit. */
   readonly restartMs: number;
-  /** Processes and threads. */
+  /** The most processes and threads that the service may have. */
   readonly processesMax: number;
-  /** Containers run instead of the command. */
+  /** The containers to run instead of `command`. */
   readonly group?: ContainerGroup | undefined;
-  /** By container. An update keeps a container running if its fingerprint stays the same. */
+  /** Each container's fingerprint, by name. An update keeps a container running if its fingerprint stays the same. */
   readonly fingerprints?: ReadonlyMap<string, string> | undefined;
-  /** The containers that use one of these devices are not started, and neither are those that depend on them. */
+  /**
+   * The hardware devices that are absent. Containers that use one are not started, and neither are those that depend on
+   * them.
+   */
   readonly missingDevices?: readonly string[] | undefined;
   readonly peers?: readonly Peer[] | undefined;
-  /** Its containers reach only each other, and their ports are not published. */
+  /** If true, the service's containers reach only each other, and their ports are not published. */
   readonly isOffline?: boolean | undefined;
   readonly volumes?: AttachedVolumes | undefined;
 }
@@ -54,7 +57,10 @@ export interface ServiceWorkload
 export interface AttachedVolumes {
   /** The folder on this machine, by the volume's name. A new one is empty and belongs to root. */
   readonly paths: Readonly<Record<string, string>>;
-  /** Every unit that can write them needs `BindsTo=` and `After=` on this unit, which kills those units when the node's lease ends. */
+  /**
+   * The fence unit, which kills the volumes' writers when the node's lease ends. Every unit that can write the volumes
+   * needs `BindsTo=` and `After=` on it.
+   */
   readonly fence?: string | undefined;
 }
 
@@ -63,27 +69,30 @@ export const PARTLY_STOPPED = '';
 
 export interface ProcessState {
   readonly version: string;
-  /** 0 between an exit and the restart. For containers, a number that changes when one restarts. */
+  /** The process id, or 0 between an exit and the restart. For containers, a number that changes when one restarts. */
   readonly pid: number;
   readonly restarts: number;
   /** How the last process ended, while `pid` is 0. For a container, also after its restart. */
   readonly exit?: Exit | undefined;
-  /** Of all its processes since the last start. */
+  /** The CPU time since the last start, and the memory, of all the service's processes. */
   readonly usage?: { readonly cpuSeconds: number; readonly memoryBytes: number };
   readonly containers?: readonly ContainerStatus[];
-  /** These containers are `waiting`, and do not make the service `unready`. Absent if there are none. */
+  /**
+   * The containers that wait for a missing hardware device. They do not make the service `unready`. Absent if there are
+   * none.
+   */
   readonly withheld?: readonly WithheldContainer[];
   /** Release 0.2 started the containers, so none can keep running through an update. */
   readonly restartsTogether?: boolean;
   /** The whole service is being stopped, as for a move of its volumes, so exits are no failures. */
   readonly isStopping?: boolean;
-  /** Its fence has paused it. */
+  /** True if the fence has paused the service. */
   readonly isFrozen?: boolean;
   /** Why a container is not ready. */
   readonly unready?: string | undefined;
   /** The running containers that listen on none of their published ports. */
   readonly notListening?: readonly { readonly name: string; readonly why: string }[];
-  /** Its containers cannot resolve each other, which a restart of all may repair. */
+  /** True if the service's containers cannot resolve each other, which a restart of all may repair. */
   readonly hasBrokenDns?: boolean;
 }
 
@@ -91,13 +100,13 @@ export interface OutputLine {
   readonly at: number;
   readonly text: string;
   readonly cursor: string;
-  /** The version that wrote it, if known. */
+  /** The version of the service that wrote the line, if known. */
   readonly version?: string;
   readonly container?: string;
 }
 
 export interface CommandResult {
-  /** Null if it was stopped at its timeout. */
+  /** The exit code, or null if the command was stopped at its timeout. */
   readonly code: number | null;
   /** The end of its standard output and error. */
   readonly output: string;
@@ -112,11 +121,11 @@ export interface DataFolder {
 /** Supervises services with one mechanism, such as systemd. */
 export interface Driver {
   start(spec: ServiceWorkload): Promise<void>;
-  /** Undefined if it is not supervised here. */
+  /** Returns the service's state, or undefined if it is not supervised on this node. */
   inspect(name: string): Promise<ProcessState | undefined>;
-  /** Resolves when its processes are gone. */
+  /** Stops the service, and resolves when its processes are gone. */
   stop(name: string): Promise<void>;
-  /** The names of all that are supervised, also those that an earlier agent started. */
+  /** Returns the names of all supervised services, including those that an earlier agent started. */
   adopt(): Promise<readonly string[]>;
   /** The program's output, and causes of an exit that only the supervisor knows. */
   logs(name: string, lines: number, after: string | undefined, container?: string): Promise<readonly OutputLine[]>;
@@ -142,7 +151,7 @@ export interface ProbeRequest {
 export interface ProbeResult {
   /** Why nothing responded, or null. */
   readonly failure: string | null;
-  /** Of the HTTP response. */
+  /** The status code of the HTTP response. */
   readonly status?: number;
 }
 
@@ -154,11 +163,17 @@ export interface Services extends Driver {
   stopFailing(name: string): Promise<void>;
   /** Leaves the service partly stopped, until the next `start`. A service without containers stops as a whole. */
   stopContainers(name: string, containers: readonly string[]): Promise<void>;
-  /** Reports that `inspect` may have a new result. Not every change is reported. Returns its cancellation. */
+  /**
+   * Calls `listener` when `inspect` may have a new result. Not every change is reported. Returns the unsubscribe
+   * function.
+   */
   onChange(listener: (name: string) => void): () => void;
   probe(request: ProbeRequest): Promise<ProbeResult>;
   hasSystemd(): boolean;
-  /** The agent outlives the workloads in a shutdown. Their ends and failed starts are then no failures. */
+  /**
+   * Whether the machine is shutting down. The agent then outlives the workloads, whose exits and failed starts do not
+   * count as failures.
+   */
   isSystemStopping(): Promise<boolean>;
 }
 
@@ -168,9 +183,9 @@ export interface Holding {
   readonly name: string;
   /** A whole statement, such as "service db is running". */
   readonly text: string;
-  /** The node is not safe to unplug while it holds this. */
+  /** True if the node is not safe to unplug while this is on it. */
   readonly blocks: boolean;
-  /** It blocks, and cannot move until somebody acts. */
+  /** True if this blocks the drain, and cannot move until somebody acts. */
   readonly isStuck?: boolean | undefined;
   /** A folder whose data stays on the node. */
   readonly folder?: string | undefined;
@@ -184,9 +199,12 @@ export interface Workloads {
   refusal(): string | null;
   /** What confines a plugin on this machine, or why nothing can. */
   pluginSandbox(): Mechanism | MissingMechanism;
-  /** Resolves once nothing runs that an earlier agent left. Rejects if this machine has no sandbox. */
+  /**
+   * Returns the function that starts sandboxed commands, once those that an earlier agent left have ended. Rejects if
+   * this machine has no sandbox.
+   */
   launcher(): Promise<Launch>;
-  /** The same for the strict sandbox. `directory` is for the sandbox's own files. */
+  /** Like `launcher`, for the strict sandbox, which keeps its own files in `directory`. */
   strictLauncher(directory: string): Promise<StrictLaunch>;
   readonly services: Services;
   readonly containers: ContainerEngine;
@@ -194,6 +212,9 @@ export interface Workloads {
   /** Lists work that is not one process, such as a pool worker between jobs, until `work` settles. */
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result>;
   list(): readonly WorkloadIdentity[];
-  /** This node's workloads and what the features' `drain` hooks add. For another node, only what the hooks know here. */
+  /**
+   * Lists this node's workloads and what the features' `drain` hooks add. For another node, lists only what the hooks
+   * report from here.
+   */
   holdings(node: string): Promise<readonly Holding[]>;
 }

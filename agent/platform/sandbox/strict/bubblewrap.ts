@@ -19,9 +19,9 @@ import {
   UNIT_PREFIX,
 } from './strict-sandbox.ts';
 
-/** Above the users of tasks. */
+/** The first uid for the strict sandbox, above the uids that tasks use. */
 const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
-/** bubblewrap's monitor and its init process. */
+/** The number of processes that bubblewrap itself needs: its monitor and its init process. */
 const OWN_TASKS = 2;
 const CPU_PERIOD_US = 100_000;
 const NAMESPACES = [
@@ -113,7 +113,10 @@ function fileSystem({ mounts, read, devices, scratchBytes, workdir }: StrictComm
   ];
 }
 
-/** bubblewrap would create missing parent folders for root alone. */
+/**
+ * Returns the bubblewrap arguments for a bind mount. They create the parent folders explicitly, because bubblewrap
+ * would make them accessible only to root.
+ */
 function bind(option: string, from: string, to: string): readonly string[] {
   const parents = [...to.matchAll(/(?<=.)\//g)].flatMap(({ index }) => ['--dir', to.slice(0, index)]);
   return [...parents, option, from, to];

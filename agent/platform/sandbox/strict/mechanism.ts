@@ -46,7 +46,7 @@ export function strictMechanism(here = confinementHere()): Mechanism | MissingMe
     : { kind: 'bubblewrap', places: here.places, hasMemoryController: has('memory') };
 }
 
-/** `directory` is for the sandbox's own files. */
+/** Opens the strict sandbox with this mechanism. The sandbox keeps its own files in `directory`. */
 export async function openStrictSandbox(mechanism: Mechanism, directory: string): Promise<StrictSandbox> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (mechanism.kind === 'systemd')

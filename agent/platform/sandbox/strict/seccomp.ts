@@ -1,6 +1,6 @@
 /** The seccomp filter for bubblewrap, as a classic BPF program (linux/filter.h, linux/seccomp.h). */
 
-/** System call numbers on x86-64 and ARM64. */
+/** The denied system calls, with their numbers on x86-64 and ARM64. */
 const DENIED = {
   socket: [41, 198], ptrace: [101, 117], process_vm_readv: [310, 270], process_vm_writev: [311, 271], pidfd_getfd: [438, 438],
   mount: [165, 40], umount2: [166, 39], pivot_root: [155, 41], chroot: [161, 51], unshare: [272, 97], setns: [308, 268],

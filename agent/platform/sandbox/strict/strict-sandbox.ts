@@ -5,7 +5,7 @@ import { grantedGroups } from '../accounts.ts';
 import { refusalOf } from '../group-places.ts';
 import { type Confined, PATH } from '../sandbox.ts';
 
-/** Mounted read-only where they exist. */
+/** The system paths that are mounted read-only in the strict sandbox, if they exist. */
 export const SYSTEM_PATHS = [
   '/usr',
   '/bin',
@@ -32,19 +32,22 @@ export interface StrictCommand {
   readonly command: readonly string[];
   readonly workdir: string;
   readonly mounts: readonly Mount[];
-  /** Paths of this machine that it may read. Missing ones are skipped. */
+  /** The paths of this machine that the command may read. Missing ones are skipped. */
   readonly read: readonly string[];
   readonly devices: readonly string[];
   readonly mayWriteDevices: boolean;
   /** Size of the private tmpfs; 0 for none. */
   readonly scratchBytes: number;
   readonly memoryBytes: number;
-  /** Without a memory controller, `memoryBytes` becomes RLIMIT_DATA, unless the command sets that itself. */
+  /**
+   * True if the command sets RLIMIT_DATA itself. Otherwise `memoryBytes` becomes that limit on a machine without a
+   * memory controller.
+   */
   readonly limitsOwnData: boolean;
   readonly fileBytes: number;
-  /** Of one core. Null until `limitCpu` is called. */
+  /** The CPU quota in percent of one core. Null means no quota until `limitCpu` is called. */
   readonly cpuPercent: number | null;
-  /** Processes and threads. */
+  /** The most processes and threads that the command may have. */
   readonly tasks: number;
   /** Time between SIGTERM and SIGKILL. */
   readonly graceMs: number;

@@ -19,11 +19,20 @@ import {
   UNIT_PREFIX,
 } from './strict-sandbox.ts';
 
-/** The shell outlives SIGTERM, turns a signal into an exit code, and counts as one task. */
+/**
+ * A shell that wraps the command. It survives SIGTERM, turns a signal into an exit code, and counts as one process
+ * against the limit.
+ */
 const SHELL = ['/bin/sh', '-c', 'trap : TERM; "$@"; exit $?', 'sh'];
-/** systemd reports a failure if killed processes take longer than the stop timeout to exit. */
+/**
+ * The shortest stop timeout of a unit. systemd reports a failure if killed processes take longer than the timeout to
+ * exit.
+ */
 const STOP_MS_MIN = 1_000;
-/** Only a bind mount takes precedence over the sysfs that MountAPIVFS adds. ProtectControlGroups needs its folder to exist. */
+/**
+ * The empty folders that a unit mounts as its root and as /sys. Only a bind mount takes precedence over the sysfs that
+ * MountAPIVFS adds, and ProtectControlGroups needs its folder to exist.
+ */
 const EMPTY_FOLDERS = ['root', 'sys', 'sys/fs', 'sys/fs/cgroup'];
 const STRICT = [
   'PrivateNetwork=yes',
@@ -46,7 +55,7 @@ const STRICT = [
 
 let leftoversStopped: Promise<void> | undefined;
 
-/** Resolves when the units that an earlier agent left have stopped. */
+/** Opens the strict sandbox under systemd, after stopping the units that an earlier agent left. */
 export async function openSystemd(hasMemoryController: boolean, directory: string): Promise<StrictSandbox> {
   leftoversStopped ??= killLeftovers(`${UNIT_PREFIX}-*.service`);
   await leftoversStopped;
