@@ -15,7 +15,9 @@ import { storeMembers } from './layout.ts';
 import type { LocalDisk } from './local-disk.ts';
 import { Transport } from './transport.ts';
 
-/** Stops its timers and streams when `signal` aborts. */
+/**
+ * Builds the storage engine's environment from the agent's platform. Its timers and streams stop when `signal` aborts.
+ */
 export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: AbortSignal): Environment {
   const { members, clock, node, log, state, authority, health } = platform;
   const transport = new Transport(platform);

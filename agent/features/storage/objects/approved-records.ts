@@ -19,13 +19,16 @@ export function approvedLists(platform: Platform): string[] {
     .entries.flatMap(({ value }) => value);
 }
 
-/** When versions were last freed on request, which ends the key of each approval. */
+/** Returns when versions were last freed on request, or 0 if never. That time is the suffix of each approval's key. */
 export function lastFreedAt(platform: Platform): number {
   const { entries } = listsOf(platform).local.list('');
   return Math.max(0, ...entries.map(({ key }) => Number(key.split('-')[1]) || 0));
 }
 
-/** Also drops the oldest approvals beyond the limit. */
+/**
+ * Requests the voters' approval to free the versions in these lists. The same transaction drops the oldest approvals
+ * beyond the limit.
+ */
 export function requestFreeing(platform: Platform, digests: readonly string[], reason: string): Promise<PendingWrite> {
   const lists = listsOf(platform);
   const oldest = lists.local
@@ -43,13 +46,15 @@ export function requestFreeing(platform: Platform, digests: readonly string[], r
   );
 }
 
-/** Milliseconds by top-level folder. */
+/** Returns how long old versions are kept, in milliseconds, for each top-level folder that has its own rule. */
 export function folderRetention(platform: Platform): Map<string, number> {
   const { entries } = retentionOf(platform).local.list('');
   return new Map(entries.map(({ key, value }) => [decodeURIComponent(key), value]));
 }
 
-/** Null returns the folder to the setting `objects.keep`. */
+/**
+ * Requests the voters' approval of a folder's retention time. Null returns the folder to the setting `objects.keep`.
+ */
 export function requestRetention(
   platform: Platform,
   folder: string,

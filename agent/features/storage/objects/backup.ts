@@ -3,7 +3,7 @@ import type { StateKind } from '#agent/platform/feature.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { KEYS } from './approved-records.ts';
 
-/** The objects have generations of their own. */
+/** Backs up the folders' retention rules. The stored files themselves are backed up separately, in generations. */
 const retention: StateKind<number> = {
   kind: 'retention rule',
   schema: z.int(),

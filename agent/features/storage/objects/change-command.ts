@@ -1,4 +1,4 @@
-/** `store rm`. */
+/** Implements `store rm`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/features/cluster/approvals/public/approval.ts';
@@ -76,7 +76,10 @@ async function removeAll(names: readonly string[], invocation: Invocation, conte
     );
 }
 
-/** Returns whether the voters approved. The purge stands either way. A key with a passphrase is used only at a terminal. */
+/**
+ * Requests that purged versions be freed at once, and returns whether the voters approved. The purge stands either way.
+ * A key with a passphrase is used only at a terminal.
+ */
 async function freeAsAdmin(
   client: AgentClient,
   scope: { name: string; isRecursive: boolean },

@@ -8,7 +8,7 @@ import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
 import { writerOf } from './public/version.ts';
 
-/** One author's purges, or restores, within this time make one event. */
+/** The time within which one author's purges, or restores, are combined into one event. */
 const BATCH_MS = 1_000;
 
 interface Named {
@@ -17,9 +17,11 @@ interface Named {
 }
 
 interface Batch {
-  /** `what` is such as `2 stored versions in "photos/" (1 MiB) were`. */
+  /**
+   * Records the batch as an event. `what` is a sentence opening such as `2 stored versions in "photos/" (1 MiB) were`.
+   */
   readonly report: (batch: Batch, what: string) => void;
-  /** What all names begin with. */
+  /** The common prefix of all names in the batch. */
   prefix: string;
   isOneName: boolean;
   versions: number;
@@ -116,7 +118,10 @@ export class ChangeReports {
   }
 }
 
-/** The origin reports its purge, and so does one other node, in case the origin hides it. */
+/**
+ * Whether this node should report a purge. The node that made it does, and so does one other node, in case the first
+ * hides it.
+ */
 function isReporter({ env, cluster }: Unlocked, { source, origin }: Change): boolean {
   const witnesses = cluster
     .reachable()

@@ -9,13 +9,16 @@ import { lengthOf, type Message, type Method } from './engine/protocol.ts';
 import { FrameReader, FrameWriter } from './frames.ts';
 import { OBJECT_LIMITS as LIMITS } from './public/limits.ts';
 
-/** An idle stream is closed, which returns its buffers. */
+/** The time after which an idle stream is closed, which frees its buffers. */
 const IDLE_MS = 5 * SECOND;
-/** Fewer bytes in that time may be nothing but further requests to a node whose disk hangs. */
+/**
+ * The fewest bytes per idle interval that count as progress. Fewer may be nothing but further requests to a node whose
+ * disk hangs.
+ */
 const PROGRESS_BYTES_MIN = 4 * 1024;
 /** A link is slow if it has been carrying one message for this long. */
 const SLOW_MS = 3 * SECOND;
-/** How long a measured speed counts. */
+/** How long a measurement of the link's speed stays valid. */
 const SPEED_MS = MINUTE;
 
 const responseHeader = z.tuple([z.int(), z.string().nullable(), z.unknown()]);
@@ -47,14 +50,14 @@ export class Channel {
     return this.#pending.size > 0;
   }
 
-  /** Undefined unless it has lately carried a large message. */
+  /** The link's speed, or undefined unless it has recently carried a large message. */
   get speed(): 'fast' | 'slow' | undefined {
     if (this.#isTrickling) return 'slow';
     const { speed, at = -Infinity } = this.#measured ?? {};
     return systemClock.mono() - at < SPEED_MS ? speed : undefined;
   }
 
-  /** A response is probably on its way. A slow link may pause for an outage. */
+  /** Whether a response is probably still arriving. A slow link may pause for an outage. */
   get isDelivering(): boolean {
     return this.isBusy && (this.speed === 'slow' || this.#progress.idleMs < SLOW_MS);
   }

@@ -9,11 +9,14 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import { mayHaveOnlyCopy } from './only-copies.ts';
 
-/** The kind and name of the same data among a node's holdings. */
+/** The kind and name under which a node's holdings list its stored files. */
 const FILES = { kind: 'objects', name: 'store' };
 const WHAT = 'stored files and app images';
 
-/** `storage` is undefined while the store is not in use. */
+/**
+ * Returns how a change of the node would affect stored files. `storage` is undefined while the file store is not in
+ * use.
+ */
 export function storeConsequences(
   storage: StorageNode | undefined,
   node: NodeView,

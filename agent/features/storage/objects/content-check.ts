@@ -15,7 +15,10 @@ import { printable } from '#core/terminal/table.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { hasContentOf } from './etag.ts';
 
-/** A file that changed this recently could change again without getting a new change time. */
+/**
+ * The time since its last change after which a file's result may be cached. A newer file could change again without
+ * getting a new change time.
+ */
 const SETTLED_MS = 2_000;
 
 const keyOf = (path: string, { ino, ctimeMs, mtimeMs, size }: Stats, etag: string): string =>
@@ -34,7 +37,7 @@ export class ContentCheck {
     this.#context = context;
   }
 
-  /** Uses the cache of a local folder. A missing or damaged cache only costs time. */
+  /** Loads the cached results for a local folder. A missing or damaged cache only costs time. */
   async load(folder: string, prefix: string): Promise<void> {
     const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = this.#context.env;
     const base = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
@@ -59,7 +62,7 @@ export class ContentCheck {
     }
   }
 
-  /** `stats` were taken before the file was read. */
+  /** Caches that a local file has the stored file's content. `stats` must have been taken before the file was read. */
   confirm(path: string, stats: Stats, { etag }: ObjectInfo): void {
     if (stats.ctimeMs < this.#startedAt - SETTLED_MS) this.#confirmed.add(keyOf(path, stats, etag));
   }
@@ -74,7 +77,10 @@ export class ContentCheck {
     return isSame;
   }
 
-  /** The ETag of an object with parts of an unusual size cannot be recomputed, so the object is read. */
+  /**
+   * Compares a local file with a stored file by reading the stored one, because the ETag of an upload with an unusual
+   * part size cannot be recomputed.
+   */
   async #matchesWhole(path: string, { name, version, etag, size, copies }: ObjectInfo): Promise<boolean> {
     if (!etag.includes('-') || copies === 0) return false;
     const md5 = createHash('md5');

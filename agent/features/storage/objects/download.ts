@@ -17,14 +17,17 @@ import { type Attributes, attributesOf, isLink } from './public/file-attributes.
 import { isSameTime } from './file-attributes.ts';
 import type { Advance } from './public/transfer.ts';
 
-/** Set-user-ID and set-group-ID would apply to whoever downloads the file. */
+/**
+ * The mode bits that a downloaded file keeps. Set-user-ID and set-group-ID are dropped, because they would apply to
+ * whoever downloads it.
+ */
 const FILE_MODE_BITS = 0o777;
 const FOLDER_MODE_BITS = 0o3777;
 const LINK_BYTES_MAX = 4_095;
 const FILE_NAME_BYTES_MAX = 255;
 const CLOCK_SKEW_MS = 60_000;
 
-/** Refuses a name that would lead outside the target folder. */
+/** Splits a stored name into path components. Throws if it would lead outside the target folder. */
 export function safeParts(relative: string): string[] {
   const parts = relative.split('/');
   if (parts.some((part) => ['', '.'].includes(part) || escapesFolder(part)))
@@ -54,12 +57,15 @@ export async function checkFolders(
   return path;
 }
 
-/** The version that a file of this name is an unfinished download of. */
+/** Returns the version id in the name of a partial download, or undefined for any other file name. */
 export function versionOfPartial(fileName: string): string | undefined {
   return /^\.robonet-([0-9a-f]{32})\.part$/.exec(fileName)?.[1];
 }
 
-/** A private folder is private from the start, and a read-only one is writable until `setFolderAttributes`. */
+/**
+ * Creates a folder with its stored mode, so that a private one is private from the start. It stays writable for its
+ * owner until `setFolderAttributes`.
+ */
 export async function makeFolder(path: string, attributes: Attributes | undefined): Promise<void> {
   await mkdir(bytesOf(path), { recursive: true, mode: ((attributes?.mode ?? 0o777) & 0o777) | 0o700 });
 }
@@ -74,7 +80,10 @@ export function mtimeOf(object: ObjectInfo): number {
   return attributesOf(object).mtimeMs ?? object.storedAt;
 }
 
-/** `current` goes by content. A file with other content is `newer` also after an edit that kept its date. */
+/**
+ * Compares a local file with a stored file. `current` means the same content. Otherwise the dates decide, and an equal
+ * date counts as `newer`, because an edit may keep the date.
+ */
 export async function compare(
   path: string,
   object: ObjectInfo,
@@ -112,7 +121,7 @@ export function differingAttributes(found: Stats | undefined, { mode, mtimeMs }:
   ];
 }
 
-/** For a file whose content is current. */
+/** Sets a local file's date and mode to the stored ones. Use it when the content already matches. */
 export async function updateAttributes(path: string, object: ObjectInfo): Promise<void> {
   const found = await statIfExists(path);
   const { mode } = attributesOf(object);
@@ -147,7 +156,10 @@ interface Download {
   readonly beforeReplacing: () => Promise<void>;
 }
 
-/** Waits while another command downloads the same version into that folder, because both would use one partial file. */
+/**
+ * Downloads a stored file to `path`. Waits while another command downloads the same version into that folder, because
+ * both would use one partial file.
+ */
 export async function download(object: ObjectInfo, path: string, options: Download): Promise<void> {
   const { dev, ino } = await stat(bytesOf(dirname(path)), { bigint: true });
   const release = await waitForLock(`download-${dev}-${ino}-${object.version}`, options.signal);
@@ -218,7 +230,10 @@ async function downloadLocked(
   }
 }
 
-/** exFAT refuses a name with a character such as `:` by EINVAL, or by ENOENT under FUSE. */
+/**
+ * Renames a finished download to its final path. exFAT refuses a name with a character such as `:` with EINVAL, or with
+ * ENOENT under FUSE.
+ */
 async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () => Promise<void>): Promise<void> {
   await beforeReplacing().catch(async (error: unknown) => {
     await rm(partial, { force: true });
@@ -236,7 +251,10 @@ async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () 
   });
 }
 
-/** Node takes a negative number for the present, and a Date has only milliseconds. */
+/**
+ * Formats a time as seconds for `utimes`. It is a string because Node takes a negative number as the current time, and
+ * a Date has only milliseconds.
+ */
 function timeOf(ms: number): string {
   return (ms / 1_000).toFixed(6);
 }

@@ -4,10 +4,16 @@ import { lstat, open, readlink } from 'node:fs/promises';
 import type { ObjectInfo } from './public/object-info.ts';
 import { OBJECT_LIMITS } from './public/limits.ts';
 
-/** An ETag does not state the size of its parts. These are the defaults of `store put`, the AWS CLI, rclone, s3cmd and MinIO's clients. */
+/**
+ * The part sizes to try, because an ETag does not state its own: the defaults of `store put`, the AWS CLI, rclone,
+ * s3cmd and MinIO's clients.
+ */
 const PART_SIZES = [OBJECT_LIMITS.partBytes, ...[8, 5, 15, 16].map((mebibytes) => mebibytes * 2 ** 20)];
 
-/** Also false for equal content that was uploaded in parts of an unusual size. */
+/**
+ * Whether a local file matches an ETag. It is wrongly false for equal content that was uploaded in parts of an unusual
+ * size.
+ */
 export async function hasContentOf(path: Buffer, { etag, size }: Pick<ObjectInfo, 'etag' | 'size'>): Promise<boolean> {
   const stats = await lstat(path);
   if (stats.size !== size) return false;

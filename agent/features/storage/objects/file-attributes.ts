@@ -8,9 +8,9 @@ import type { Stats } from 'node:fs';
 import { type Attributes, parse, attributesOf, isFolderMarker } from './public/file-attributes.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 
-/** Deeper objects describe only their nearest parents. */
+/** The most parent folders whose attributes a stored file records. Deeper files describe only their nearest parents. */
 const PARENTS_MAX = 32;
-/** What a new file gets with the usual umasks. */
+/** The modes that a new file gets with the usual umasks. */
 const DEFAULT_FILE_MODES = [0o100644, 0o100664];
 
 export type Described = Pick<ObjectInfo, 'name' | 'metadata'>;
@@ -31,12 +31,15 @@ export function metadataOf(stats: Local, parents: readonly Local[] = [], sequenc
 
 const sequenceOf = ({ metadata }: Described): number => Number(metadata['sequence']) || 0;
 
-/** For what is stored next in a folder. It follows the time, so that it also exceeds those of the folders above. */
+/**
+ * Returns the sequence number for the next file stored in a folder. It is at least the current time, so that it also
+ * exceeds those of the folders above.
+ */
 export function nextSequence(objects: readonly Described[], now: number): number {
   return objects.reduce((highest, object) => Math.max(highest, sequenceOf(object) + 1), now);
 }
 
-/** Earlier versions recorded whole milliseconds. */
+/** Whether two times in milliseconds are equal, allowing for earlier releases, which recorded whole milliseconds. */
 export function isSameTime(ms: number | undefined, otherMs: number): boolean {
   return ms !== undefined && Math.abs(ms - otherMs) < 0.6;
 }
@@ -45,14 +48,17 @@ export function hasAttributes(attributes: Attributes | undefined, stats: Local):
   return attributes?.mode === stats.mode && isSameTime(attributes.mtimeMs, stats.mtimeMs);
 }
 
-/** An S3 client records no mode and often no date. The file that `get` makes of such an object has nothing new to store. */
+/**
+ * Whether a stored file's metadata matches a local file's mode and date. An S3 client records no mode and often no
+ * date, so the defaults that `get` applies count as a match.
+ */
 export function describesFile(object: Pick<ObjectInfo, 'metadata' | 'storedAt'>, stats: Local): boolean {
   const { mode = DEFAULT_FILE_MODES.find((each) => each === stats.mode), mtimeMs = object.storedAt } =
     attributesOf(object);
   return hasAttributes({ mode, mtimeMs }, stats);
 }
 
-/** By folder name, with its final slash. */
+/** Returns the stored mode and date of each folder, by its name with a final slash. */
 export function folderAttributes(objects: readonly Described[]): Map<string, Attributes> {
   const folders = new Map<string, Attributes>();
   for (const object of objects.toSorted((a, b) => sequenceOf(a) - sequenceOf(b))) {

@@ -6,7 +6,7 @@ import type { Pieces } from './public/sealed-record.ts';
 
 const PREFIX_BYTES = 8;
 const FRAME_BYTES_MAX = 4 * 1024 * 1024;
-/** Smaller pieces are joined, because each piece costs a packet. Larger ones are not copied. */
+/** The largest piece that is copied together with its neighbours, because each separate piece costs a packet. */
 const JOIN_BYTES_MAX = 32 * 1024;
 
 export class FrameWriter {

@@ -26,13 +26,16 @@ export class Freeing {
     this.#lifecycle = lifecycle;
   }
 
-  /** A sole voter is its own quorum. */
+  /** Whether purged versions are freed automatically, because this node is the only voter and so its own quorum. */
   get isAutomatic(): boolean {
     const voters = this.#platform.members.list().filter(({ voter }) => voter);
     return voters.length === 1 && voters[0]?.self === true;
   }
 
-  /** Uploads are freed at once. The rest is freed on each node when the returned request has been approved. */
+  /**
+   * Frees the chosen uploads at once, or requests approval to free the chosen versions. Each node frees those once the
+   * request is approved.
+   */
   async free(node: Unlocked, { what, name, isRecursive, dryRun, reason }: FreeRequest): Promise<FreeResult> {
     const isChosen = (each: string): boolean =>
       each === name || (isRecursive && each.startsWith(name === '' ? '' : name.replace(/\/?$/, '/')));
@@ -60,7 +63,7 @@ export class Freeing {
     };
   }
 
-  /** Call it for each version that this node has purged. */
+  /** Schedules a version that this node has purged to be freed, if this node is the only voter. */
   onOwnPurge(id: string): void {
     if (!this.isAutomatic) return;
     this.#ownPurges.add(id);

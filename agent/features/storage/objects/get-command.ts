@@ -36,7 +36,10 @@ import { SimilarNames } from './similar-names.ts';
 import { type Advance, patient, requireCopy, rethrowLocal, transfer, type TransferReport } from './public/transfer.ts';
 import { finish, finishDryRun } from './public/transfer-output.ts';
 
-/** A file that is `newer`, or `unstored` because the store lacks its content, is kept under another name. */
+/**
+ * How an existing local file relates to the stored one. A file that is `newer`, or `unstored` because the store lacks
+ * its content, is kept under another name.
+ */
 type LocalState = 'current' | 'replaceable' | 'newer' | 'unstored';
 
 interface Session {
@@ -46,7 +49,7 @@ interface Session {
   readonly isForced: boolean;
   readonly content: ContentCheck;
   readonly readOnly: ReadOnlyFolders;
-  /** Only for a mirror. */
+  /** The retained versions of each name. Loaded only for `--mirror`. */
   readonly history: MirrorSource['history'] | undefined;
   readonly would: string[];
   readonly kept: NonNullable<TransferReport['kept']>;
@@ -120,7 +123,7 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   );
 }
 
-/** One object, or else the content of the folder. */
+/** Looks up what to download: the stored file of this name, or else the contents of the folder. */
 async function select(
   client: AgentClient,
   name: string,
@@ -259,7 +262,10 @@ function wouldSet({ would }: Session, path: string, found: Stats | undefined, at
   if (differing.length > 0) would.push(`set the ${differing.join(' and ')} of ${path}`);
 }
 
-/** A date proves nothing about the content, so a file is replaced only if the store retains that. Only a mirror replaces a newer one. */
+/**
+ * Decides whether a local file may be overwritten. A date proves nothing about the content, so it is replaceable only
+ * if the store retains its content. Only a mirror replaces a newer file.
+ */
 async function stateOf(
   { client, context, content, history, isForced }: Session,
   path: string,

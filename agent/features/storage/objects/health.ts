@@ -61,7 +61,10 @@ function freeableOf(node: Unlocked): Freeable {
   return { oldVersions, purged: node.trash.totals(true), uploads };
 }
 
-/** Problems are read often, and these sums are slow. */
+/**
+ * Returns the amounts of data that could be freed, cached briefly because problems are read often and these sums are
+ * slow.
+ */
 export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
   let cached = freeableCache.get(node);
   if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS) {

@@ -10,7 +10,7 @@ const { O_CREAT, O_RDWR, O_TRUNC } = constants;
 
 export class LocalJournalFile implements JournalFile {
   readonly #path: string;
-  /** -1 once closed, so that late calls fail instead of reaching another file. */
+  /** The file descriptor. It is -1 once closed, so that late calls fail instead of reaching another file. */
   #descriptor: number;
   #size: number;
 
@@ -24,7 +24,10 @@ export class LocalJournalFile implements JournalFile {
     return this.#size;
   }
 
-  /** What the device cannot read comes back as zeros, which is damage to the reader. */
+  /**
+   * Reads bytes from the journal. Bytes that the disk cannot read come back as zeros, which the reader detects as
+   * damage.
+   */
   read(offset: number, length: number): Uint8Array {
     const buffer = Buffer.alloc(Math.max(0, Math.min(length, this.#size - offset)));
     try {

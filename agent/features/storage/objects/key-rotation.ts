@@ -27,7 +27,10 @@ export class KeyRotation {
     this.#platform = platform;
   }
 
-  /** Does nothing unless a rotation is due and this is the first reachable node with the key. Throws while it has to wait. */
+  /**
+   * Rotates the key for new data, if that is due and this is the first reachable node with the key. Throws while the
+   * rotation has to wait.
+   */
   async step(node: StorageNode, keys: StoreKeys): Promise<void> {
     const { rpc, node: mesh } = this.#platform;
     const { unlocked } = node;

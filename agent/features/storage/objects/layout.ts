@@ -4,7 +4,7 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 import { settings } from './contract.ts';
 import type { Member } from './engine/environment.ts';
 
-/** Includes this node and the gateways. */
+/** Returns the nodes that hold data or use the file store, including this node and the gateways. */
 export function storeMembers({ streams, members, config }: Platform): Member[] {
   const { nodes, copies } = config.read(settings);
   const mayHost = ({ aid, liveness, access }: NodeView): boolean =>
@@ -25,7 +25,10 @@ export function storeMembers({ streams, members, config }: Platform): Member[] {
 const isLabelled = ({ capabilities }: NodeView): boolean => capabilities?.labels?.['objects'] === 'storage';
 const isSparedAsEdge = (node: NodeView): boolean => node.capabilities?.class === 'edge' && !isLabelled(node);
 
-/** Labelled nodes, then the longest-standing members, with edge nodes last. A node keeps its place while it is down. */
+/**
+ * Orders candidate storage nodes: labelled nodes, then the longest-standing ones, with edge nodes last. A node keeps
+ * its place while it is down.
+ */
 function byPreference(a: NodeView, b: NodeView): number {
   return (
     Number(isLabelled(b)) - Number(isLabelled(a)) ||

@@ -23,7 +23,7 @@ export interface Engine {
   readonly node: StorageNode;
   readonly keys: StoreKeys;
   readonly disk: LocalDisk;
-  /** Monotonic. */
+  /** When the engine started, on the monotonic clock. */
   readonly startedAt: number;
 }
 
@@ -34,14 +34,14 @@ interface Running {
 }
 
 export class Lifecycle {
-  /** Set while the engine runs. */
+  /** The running engine, or undefined while it is stopped. */
   engine: Engine | undefined;
   readonly location: StoreLocation;
   readonly #platform: Platform;
   readonly #record: FeatureStore<string>;
   readonly #onUnlock: (node: Unlocked) => void;
   #running: Running | undefined;
-  /** The engine starts only after this: the previous one has closed its files, and no move is switching disks. */
+  /** Resolves when an engine may start: the previous one has closed its files, and no move is switching disks. */
   #ready: Promise<unknown> = Promise.resolve();
   #creating: Promise<void> | undefined;
   #createdId: string | undefined;
@@ -54,12 +54,15 @@ export class Lifecycle {
     this.location = new StoreLocation(platform);
   }
 
-  /** Undefined until the mesh's first write. */
+  /** The id of the mesh's file store. Undefined until the mesh's first write. */
   get storeId(): string | undefined {
     return this.#record.local.get('')?.value;
   }
 
-  /** Undefined until the mesh's first write. Each store has its own folder, so a node that joins another mesh mixes nothing up. */
+  /**
+   * Starts the engine if necessary, and returns it. Undefined until the mesh's first write. Each store has its own
+   * folder, so a node that joins another mesh mixes nothing up.
+   */
   async start(): Promise<Engine | undefined> {
     const id = this.#isRemote ? undefined : this.storeId;
     if (id !== this.#running?.id) {
@@ -69,19 +72,25 @@ export class Lifecycle {
     return this.#running?.engine;
   }
 
-  /** For background work. A gateway runs no engine before its first use. */
+  /** Like `start`, but leaves an unused gateway's engine stopped. Use it for background work. */
   async startIfNeeded(): Promise<Engine | undefined> {
     return this.#running === undefined && this.#isUnusedGateway() ? undefined : this.start();
   }
 
-  /** For a call from another node, which may know of the store before this one does. */
+  /**
+   * Returns the engine for a call from another node, which may know of the store before this one does. Throws if there
+   * is no store.
+   */
   async serving(): Promise<Engine> {
     const engine = (await this.start()) ?? (await this.#record.get('').then(() => this.start()));
     if (engine === undefined) throw new Fault(errors['RN-OBJECT-001'], 'nothing has been stored in this mesh');
     return engine;
   }
 
-  /** Has the keys, but its index may be incomplete. Undefined until the mesh's first write. */
+  /**
+   * Returns this node with its keys loaded; its index may be incomplete. Undefined until the mesh's first write. Throws
+   * if it cannot get the keys.
+   */
   async unlock(): Promise<Unlocked | undefined> {
     if (this.#isRemote) throw this.#locked();
     const engine = await this.start();
@@ -93,7 +102,10 @@ export class Lifecycle {
     return engine.node.unlocked;
   }
 
-  /** Complete, and up to date with the reachable nodes. Undefined until the mesh's first write. */
+  /**
+   * Returns this node with a complete index that is up to date with the reachable nodes. Undefined until the mesh's
+   * first write.
+   */
   async open(): Promise<Unlocked | undefined> {
     const unlocked = await this.unlock();
     const { node } = (await this.start()) ?? {};
@@ -124,14 +136,17 @@ export class Lifecycle {
     return this.openForWriting();
   }
 
-  /** `more` are keys that are about to be published. */
+  /** Fetches the missing keys from other nodes. `more` are the ids of keys that are about to be published. */
   async fetchKeys(engine: Engine, more: readonly string[] = []): Promise<void> {
     engine.keys.refresh();
     const hasFetched = await engine.keys.fetch([...engine.keys.missing(), ...more]);
     if (hasFetched || engine.node.unlocked === undefined) await this.#useKeys(engine);
   }
 
-  /** The first secret is the store's first key, and the others are data keys. */
+  /**
+   * Verifies and saves keys that the owner supplies. The first secret is the store's first key, and the others are data
+   * keys.
+   */
   async importKeys(secrets: readonly string[]): Promise<void> {
     const engine = await this.serving();
     const keys = secrets.map((secret) => new StoreKey(Buffer.from(secret, 'hex')));
@@ -161,7 +176,7 @@ export class Lifecycle {
     return engine;
   }
 
-  /** Requests wait meanwhile. */
+  /** Stops the engine and runs `work`. Requests wait until it has finished. */
   async whileStopped(work: () => Promise<void>): Promise<void> {
     const done = this.stop().then(work);
     this.#ready = Promise.allSettled([done]);

@@ -19,7 +19,7 @@ import { syncFolder } from './public/sync-folder.ts';
 /** Errors that mean the copy is gone. Others, such as too many open files, say nothing about it. */
 const LOST = new Set(['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN']);
 const BALLAST_SHARE = 0.02;
-/** Checkpoints would otherwise slow down many small puts. */
+/** Pragmas for a larger write-ahead log, because frequent checkpoints would slow down many small writes. */
 const LARGE_LOG = 'PRAGMA wal_autocheckpoint = 1000; PRAGMA journal_size_limit = 8388608';
 
 export class LocalDisk implements Disk {
@@ -39,7 +39,10 @@ export class LocalDisk implements Disk {
     this.#identity = identityOf(folder);
   }
 
-  /** A damaged index is set aside, now or when a statement meets the damage; `onClosed` is then called. */
+  /**
+   * Opens the store's folder. A damaged index is set aside, now or when a statement encounters the damage; `onClosed`
+   * is then called.
+   */
   static async open(state: FeatureState, id: string, folder: string, onClosed: () => void): Promise<LocalDisk> {
     if (existsSync(folder)) releaseBallast(folder);
     mkdirSync(join(folder, CHUNKS), { recursive: true, mode: STATE_FOLDER_MODE });
@@ -67,7 +70,7 @@ export class LocalDisk implements Disk {
     return identityOf(this.description) === this.#identity;
   }
 
-  /** The index is complete again. */
+  /** Clears the report of a lost index, once it is complete again. */
   recovered(): void {
     if (this.database.file.loss !== undefined) this.database.file.recovered();
   }
@@ -84,12 +87,18 @@ export class LocalDisk implements Disk {
       await writeFile(path, zeros(bytes), { mode: STATE_FILE_MODE });
   }
 
-  /** Equivalent to `synchronous = FULL`, but on the thread pool, so that a slow card does not stall the agent. */
+  /**
+   * Makes the index's commits durable, like `synchronous = FULL`, but on the thread pool, so that a slow SD card does
+   * not stall the agent.
+   */
   flush(): Promise<void> {
     return this.#writeAheadLog.datasync();
   }
 
-  /** A file counts only once it is claimed, and a chunk's bytes never change, so it is written in place. */
+  /**
+   * Durably writes a chunk's file in place. That is safe because a file counts only once it is claimed, and a chunk's
+   * bytes never change.
+   */
   async write(chunk: string, data: Pieces): Promise<void> {
     const file = await open(this.#pathOf(chunk), constants.O_WRONLY | constants.O_CREAT, STATE_FILE_MODE);
     try {
@@ -165,7 +174,7 @@ function identityOf(folder: string): string {
   }
 }
 
-/** Deletes the ballast if the disk is full. */
+/** Deletes the file that reserves emergency space, if the disk is full. Returns whether it did. */
 function releaseBallast(folder: string): boolean {
   const path = join(folder, BALLAST);
   try {

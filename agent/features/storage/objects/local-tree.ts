@@ -9,18 +9,18 @@ import { localFault, type TransferReport } from './public/transfer.ts';
 
 export interface LocalEntry {
   readonly path: string;
-  /** The object's name. That of a folder ends with a slash. */
+  /** The name under which the entry is stored. A folder's name ends with a slash. */
   readonly name: string;
   readonly size: number;
   readonly stats: Stats;
-  /** Nearest first. */
+  /** The status of each parent folder, nearest first. */
   readonly parents: readonly Stats[];
 }
 
 export interface LocalTree {
   /** Regular files and links. */
   readonly files: LocalEntry[];
-  /** Each after the folders that it contains. */
+  /** The folders, each listed after the folders that it contains. */
   readonly folders: LocalEntry[];
   /** Sockets, pipes and devices. */
   readonly special: LocalEntry[];

@@ -7,10 +7,13 @@ import { isFolderMarker } from './public/file-attributes.ts';
 import type { LocalTree } from './local-tree.ts';
 import { foldersOf } from './public/names.ts';
 
-/** A source may lose this many files, however few it had, as long as one is left. */
+/** The number of files that a mirror always deletes without `--force`, as long as the source still has one. */
 const SMALL_LOSS = 10;
 
-/** A disk that is not mounted looks like a folder that was emptied. */
+/**
+ * Throws if a mirror's source is empty or has lost most of its files, because a disk that is not mounted looks like an
+ * emptied folder.
+ */
 export function refuseIfEmptied(source: string, sourceFiles: number, targetFiles: number): void {
   const lost = targetFiles - sourceFiles;
   if (lost <= 0 || (sourceFiles > 0 && (lost <= SMALL_LOSS || lost <= sourceFiles))) return;

@@ -4,7 +4,7 @@ import { StoreCopy } from './store-files.ts';
 import { isSameFolder } from './public/same-folder.ts';
 
 export interface StoreMove {
-  /** May be repeated. */
+  /** Copies the chunks to the new disk while the store runs. It may be repeated. */
   copy(signal: AbortSignal): Promise<void>;
   /** Whether chunks could not be read. After the move, a scrub replaces them. */
   hasLeftChunks(): boolean;
@@ -12,7 +12,7 @@ export interface StoreMove {
   finish(change: () => Promise<void>): Promise<void>;
 }
 
-/** `path` is null for the system disk. */
+/** Prepares to move the file store to the disk at `path`, or to the system disk if that is null. */
 export function beginMove(lifecycle: Lifecycle, path: string | null): StoreMove {
   const { location, storeId: id } = lifecycle;
   const from = id === undefined ? undefined : location.folderIfPresent(id);

@@ -4,11 +4,14 @@ import { readlink, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { type Mount, mountOf, readMounts } from '#agent/lib/facts/mounts.ts';
 
-/** `fuseblk`, as for NTFS, is a local disk. */
+/** Matches the types of network and FUSE file systems. `fuseblk`, as for NTFS, is a local disk. */
 const NETWORK_TYPES = /^(?:nfs4?|cifs|smb3|smbfs|9p|afs|ceph|coda|lustre|orangefs|pvfs2|fuse|fuse\..+)$/;
 const LINKS_MAX = 40;
 
-/** For a path without links. The root file system does not count: the agent depends on it anyway. */
+/**
+ * Returns the network mount that contains a path without links. The root file system does not count: the agent depends
+ * on it anyway.
+ */
 function networkMountAt(path: string): Mount | undefined {
   const mount = mountOf(
     readMounts({ exists: existsSync, text: (file) => (existsSync(file) ? readFileSync(file, 'utf8') : null) }),
@@ -17,7 +20,7 @@ function networkMountAt(path: string): Mount | undefined {
   return mount !== undefined && mount.at !== '/' && NETWORK_TYPES.test(mount.type) ? mount : undefined;
 }
 
-/** Follows links one part at a time. */
+/** Returns the first network mount that resolving the path would enter, following links one component at a time. */
 export async function networkMountOnTheWay(path: string): Promise<Mount | undefined> {
   let at = '/';
   let links = 0;

@@ -24,7 +24,7 @@ export class ObjectStore {
   readonly #node: Unlocked;
   readonly #author: Author | undefined;
 
-  /** Versions and purges record the author. */
+  /** `author` is recorded in each version and purge that this object makes. */
   constructor(node: Unlocked, author?: Author) {
     this.#node = node;
     this.#author = author;
@@ -44,7 +44,10 @@ export class ObjectStore {
     return this.#find(name) !== undefined;
   }
 
-  /** With a version, the result may be a deletion. */
+  /**
+   * Describes a stored file, or returns undefined if there is none. With `version`, the result may be a deletion
+   * marker.
+   */
   stat(name: string, version?: string): ObjectInfo | undefined {
     const entry = this.#find(name, version);
     return entry === undefined ? undefined : this.#describe([entry])[0];
@@ -69,12 +72,12 @@ export class ObjectStore {
     return this.#page(this.#node.catalog.listVersions(request, afterVersion));
   }
 
-  /** Newest first, deletions included. */
+  /** Returns a name's versions, newest first, including deletion markers. */
   versions(name: string): ObjectInfo[] {
     return this.#describe(this.#node.catalog.versions(name));
   }
 
-  /** True for a purged version too. */
+  /** Whether this node has a record of the version, even if it was purged. */
   hasRecordOf(version: string): boolean {
     return this.#node.log.stateOf(version) !== 'unknown';
   }
@@ -83,17 +86,22 @@ export class ObjectStore {
     return this.#node.catalog.latest(name)?.id;
   }
 
-  /** Undefined if the name is deleted. */
+  /** Returns the id of a name's current version, or undefined if the name is deleted or unknown. */
   currentVersion(name: string): string | undefined {
     return this.#find(name)?.id;
   }
 
-  /** What `ObjectInfo` leaves out. Undefined for a version that is purged or unknown. */
+  /**
+   * Returns the fields of a version that `ObjectInfo` leaves out. Undefined for a version that is purged or unknown.
+   */
   detailsOf(version: string): Pick<Entry, 'attributes' | 'receivedAt'> | undefined {
     return this.#node.catalog.byId(version);
   }
 
-  /** With the tags as they were last changed. Undefined if it has none. */
+  /**
+   * Returns the S3 attributes of a version that a restore keeps, with its tags as last changed. Undefined if it has
+   * none.
+   */
   keptAttributesOf(version: string, written = this.detailsOf(version)?.attributes): KeptAttributes | undefined {
     const kept =
       keptAttributes.safeParse({ ...written, ...this.#find(`${AMENDMENTS}${version}/tags`)?.attributes }).data ?? {};
@@ -104,7 +112,10 @@ export class ObjectStore {
     return this.#describe(this.#node.catalog.conflictCopies(LIMITS.pageEntriesMax));
   }
 
-  /** Undefined if there was nothing to delete, unless the deletion is `always` recorded. */
+  /**
+   * Deletes a name by adding a deletion marker. Returns undefined if there was nothing to delete, unless `always` is
+   * set.
+   */
   async remove(name: string, options?: WriteOptions & { readonly always?: boolean }): Promise<ObjectInfo | undefined> {
     return options?.always === true || this.has(name)
       ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author }))
@@ -121,7 +132,7 @@ export class ObjectStore {
     return ids.length > 0;
   }
 
-  /** Shares the source's chunks. */
+  /** Copies a version to another name. The copy shares the source's chunks. */
   async copy(source: ObjectInfo, name: string, options: WriteOptions = {}): Promise<ObjectInfo> {
     const entry = this.#require(source.name, source.version);
     return this.#written(
@@ -213,7 +224,10 @@ export class ObjectStore {
     };
   }
 
-  /** In the order in which this node learns of them. */
+  /**
+   * Streams the new versions under a prefix, in the order in which this node learns of them. With `since`, retained
+   * versions from that time on come first.
+   */
   async *watch(prefix: string, since: number | undefined, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
     const { log, catalog } = this.#node;
     const known = log.durableSeq;
@@ -252,7 +266,7 @@ export class ObjectStore {
     return this.#head(id).id;
   }
 
-  /** By name and id. */
+  /** Lists the unfinished uploads under a prefix, ordered by name and id. */
   uploads(prefix: string): (UploadId & { readonly startedAt: number })[] {
     return this.#all(HEADS_PREFIX + prefix, 'list').map(({ name: head, time }) => {
       const [name = '', upload = ''] = head.slice(HEADS_PREFIX.length).split(SYSTEM_PREFIX);

@@ -55,7 +55,10 @@ interface Session {
   readonly note: (text: string) => void;
 }
 
-/** Returns the new version, or undefined if it has stored nothing. `same` is the stored version with the file's content. */
+/**
+ * Uploads one file, and returns the new version, or undefined if nothing was stored. `same` is the stored version that
+ * has the file's content.
+ */
 type SendFile = (file: LocalEntry, advance: Advance, same: ObjectInfo | undefined) => Promise<ObjectInfo | undefined>;
 
 /** A local folder, and what the store has under its name. */
@@ -245,7 +248,7 @@ async function putFolder(folder: Folder, context: VerbContext, session: Session)
   return finishPut(context, report);
 }
 
-/** For a dry run: throws what an upload would. */
+/** Throws the errors that uploading this file would, without uploading it. A dry run uses it. */
 async function checkStorable({ path, name, stats }: Pick<LocalEntry, 'path' | 'name' | 'stats'>): Promise<void> {
   validate(contract.api['objects.stat'].input, { name });
   checkSize(path, stats.size);
@@ -287,7 +290,7 @@ async function putLink(
   );
 }
 
-/** For pipes, and for files such as those in /proc, whose size is unknown. */
+/** Uploads input of unknown size, such as a pipe or a file in /proc. */
 async function putStream(
   { client, options, acceptRisk }: Session,
   { path, name }: Source,
@@ -368,7 +371,7 @@ async function putFile(
   }
 }
 
-/** One part of a file. It throws before its end if the file has changed, which cancels the upload. */
+/** Reads one upload part of a file. Throws before the part's end if the file has changed, which cancels the upload. */
 async function* readUnchanged(
   file: FileHandle,
   path: string,

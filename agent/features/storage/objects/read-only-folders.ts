@@ -5,7 +5,7 @@ import { bytesOf, ignoreUnsupported } from '#core/node/local-path.ts';
 const OWNER_WRITES = 0o200;
 
 export class ReadOnlyFolders {
-  /** By path: the mode to put back, if it was changed. */
+  /** The original mode of each unlocked folder, by path. Undefined if the mode did not need to be changed. */
   readonly #modes = new Map<string, Promise<number | undefined>>();
 
   async unlock(path: string): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the methods of the object store touch. */
+/** The rights that the file store's methods need beyond their role. */
 import type { Touch } from '#agent/platform/contract/effects.ts';
 
 export function purgedObject(name: string): Touch {

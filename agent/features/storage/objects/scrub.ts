@@ -64,7 +64,10 @@ export async function* scrubMesh(
   }));
 }
 
-/** Current objects come first, so that the limit never hides one behind old versions. */
+/**
+ * Lists the names of unreadable versions. Current files come first, so that the limit never hides one behind old
+ * versions.
+ */
 function namesOf(unreadable: readonly Entry[]): Pick<ScrubReport, 'unavailable' | 'onlyOldVersions' | 'unlisted'> {
   const current = new Set(unreadable.flatMap(({ name, isCurrent }) => (isCurrent ? name : [])));
   const old = new Set(unreadable.flatMap(({ name }) => (current.has(name) ? [] : name)));

@@ -46,25 +46,33 @@ import { storeConsequences } from './consequences.ts';
 
 /** A node looks for its disk this often. */
 const MAINTAIN_MS = 3_000;
-/** A node without a key asks for it this often, because it may have been verified since. */
+/** The interval at which a node without the key requests it, because the node may have been verified since. */
 const KEY_RETRY_MS = 10_000;
 /** `status` waits this long for fresh reports. */
 const REPORTS_MS = 1_000;
-/** A new node's index is incomplete for a moment, which is no problem. */
+/**
+ * The time after a start during which an incomplete index is not reported. A new node's index is always incomplete for
+ * a moment.
+ */
 const REBUILD_QUIET_MS = 5_000;
 
 export interface Objects {
-  /** Creates the store if this is its first use. Open it anew for each request. It throws rather than return an incomplete view. */
+  /**
+   * Opens the file store for one request, and creates it on first use. Throws rather than return an incomplete view.
+   */
   open(author?: Author): Promise<ObjectStore>;
-  /** Undefined before the store's first use. */
+  /** Opens the file store, or returns undefined before its first use. */
   openIfCreated(): Promise<ObjectStore | undefined>;
-  /** A secret that is the same on all nodes that have the key. The default is the store's first key. */
+  /**
+   * Derives a secret that is the same on all nodes that have the key. `key` is a key id, by default the store's first
+   * key.
+   */
   deriveSecret(purpose: string, key?: string): Promise<Uint8Array>;
   /** The id of the key for new data. */
   activeKey(): Promise<string>;
-  /** Whether a node that has been removed had the key. The default is the store's first key. */
+  /** Whether a node that has been removed had this key. `key` is a key id, by default the store's first key. */
   isExposed(key?: string): boolean;
-  /** `path` is the new data disk, or null for the system disk. */
+  /** Prepares to move the file store to the data disk at `path`, or to the system disk if that is null. */
   beginMove(path: string | null): StoreMove;
   /** Starts the store on the new disk, and then empties its former folder. */
   endMove(): Promise<unknown>;

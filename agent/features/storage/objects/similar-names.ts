@@ -5,7 +5,10 @@ import { namesIn, statIfExists } from '#core/node/local-path.ts';
 import { KeyedLock } from '#agent/platform/control/concurrency.ts';
 import { errors } from './public/errors.ts';
 
-/** Without case, Unicode composition, and the dots and spaces that end a part. */
+/**
+ * Normalizes a name as such a file system does: it ignores case, Unicode composition, and dots and spaces at the end of
+ * a component.
+ */
 const folded = (name: string): string =>
   name
     .normalize('NFD')

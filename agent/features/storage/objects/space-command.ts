@@ -31,7 +31,10 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
   return runChange(freeSpace, input, invocation, context, { document: 'store-prune' });
 }
 
-/** The client plans this, because `objects.status` also refreshes the index, which a plan in the agent must not do. */
+/**
+ * Implements `store prune --unreferenced`. The client plans it, because `objects.status` also refreshes the index,
+ * which a plan in the agent must not do.
+ */
 async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<number> {
   if (invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', 'unreferenced data belongs to no folder', { next: 'Leave the folder out.' });

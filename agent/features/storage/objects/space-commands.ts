@@ -1,4 +1,4 @@
-/** The commands for space. */
+/** The `store` commands that show and free disk space. */
 import { agentSilent, notApproved, operationOptions, reasonOption } from '#agent/cli/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';

@@ -13,7 +13,7 @@ export const CHUNKS = 'chunks';
 const INDEX_FILES = [INDEX, WRITE_AHEAD_LOG, `${INDEX}-shm`];
 const COPY_BYTES = 2 * 1024 * 1024;
 
-/** Undefined if the file does not exist. */
+/** Returns a file's size, or undefined if it does not exist. */
 export function sizeOfFile(path: string): Promise<number | undefined> {
   return stat(path).then(
     ({ size }) => size,
@@ -30,7 +30,7 @@ export async function sizeOfStore(folder: string): Promise<number> {
 
 /** Copies a store to another folder. A copy that was interrupted resumes, because a chunk file appears only when it is whole. */
 export class StoreCopy {
-  /** Of the current pass, including what was there already. */
+  /** The bytes of chunks copied so far, including those that were already on the new disk. */
   bytes = 0;
   /** The chunks with bad blocks, which are left behind. */
   readonly unreadable: Set<string> = new Set();
@@ -43,7 +43,7 @@ export class StoreCopy {
     this.#to = to;
   }
 
-  /** The store may be running. */
+  /** Copies the chunk files that the new folder lacks. The store may be running meanwhile. */
   async copyChunks(signal?: AbortSignal): Promise<void> {
     await mkdir(join(this.#to, CHUNKS), { recursive: true, mode: STATE_FOLDER_MODE });
     let bytes = 0;
@@ -65,7 +65,7 @@ export class StoreCopy {
     }
   }
 
-  /** The store must be stopped. */
+  /** Copies the remaining chunks, the journal and the index. The store must be stopped. */
   async finish(): Promise<void> {
     const from = this.#from;
     const to = this.#to;
@@ -97,7 +97,7 @@ export class StoreCopy {
   }
 }
 
-/** Leaves the keys, and files that were set aside. */
+/** Deletes the index, the journal and the chunks from a store's folder. Keys and files that were set aside stay. */
 export async function removeStoreFiles(folder: string): Promise<void> {
   for (const name of [...INDEX_FILES, JOURNAL, BALLAST, CHUNKS])
     await rm(join(folder, name), { recursive: true, force: true });

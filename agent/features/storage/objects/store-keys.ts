@@ -17,7 +17,7 @@ export const DATA_KEYS = 'trusted/data-keys/';
 export const keyId = z.string().regex(/^[0-9a-f]{16}$/);
 
 export class StoreKeys {
-  /** Undefined until this node has the first key. */
+  /** This node's keys. Undefined until it has the store's first key. */
   ring: KeyRing | undefined;
   readonly id: string;
   readonly #platform: Platform;
@@ -47,19 +47,19 @@ export class StoreKeys {
     this.#published = this.#list.local.list('').entries.map(({ value }) => value);
   }
 
-  /** Of the keys in use. */
+  /** Returns the ids of the keys in use that this node lacks. */
   missing(): string[] {
     return [this.id, ...this.#published].filter((id) => this.ring?.get(id) === undefined);
   }
 
-  /** The first key must come before any data key. */
+  /** Stores a key on this node. The store's first key must be saved before any data key. */
   save(key: StoreKey): void {
     ensureDirectory(this.#folder);
     replaceFile(this.#pathOf(key.id), key.secret);
     this.#add(key);
   }
 
-  /** Asks the trusted members. Returns whether it got any of the keys. */
+  /** Requests these keys from the trusted nodes. Returns whether it got any. */
   async fetch(ids: readonly string[]): Promise<boolean> {
     const { members, rpc } = this.#platform;
     const count = this.ring?.ids.length;
@@ -80,7 +80,7 @@ export class StoreKeys {
     return this.ring?.ids.length !== count;
   }
 
-  /** Makes it the key for new data, unless another node has just published one. */
+  /** Makes this the key for new data. Returns false if another node has just published a key. */
   async publish(id: string): Promise<boolean> {
     const { succeeded } = await this.#list.put(String(this.#published.length).padStart(6, '0'), id, { ifRevision: 0 });
     this.refresh();

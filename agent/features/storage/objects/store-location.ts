@@ -15,7 +15,7 @@ import { removeStoreFiles, sizeOfStore } from './store-files.ts';
 import { isWritable } from '#core/node/try-system-call.ts';
 
 const recordSchema = z.object({
-  /** The folder was on a file system of its own, mounted by the owner. */
+  /** The store's folder, if it was on a separate file system that the owner mounted. */
   mounted: z.string().optional(),
   /** A folder that the store has moved out of, to be emptied. */
   vacated: z.string().optional(),
@@ -36,7 +36,7 @@ export class StoreLocation {
     this.#record = this.#file.readJson((json) => recordSchema.parse(json)).value ?? {};
   }
 
-  /** Throws while the disk is missing. */
+  /** Returns the store's folder on this node. Throws while its disk is missing. */
   folder(id: string): string {
     const { dataDisk } = this.#platform;
     const status = dataDisk.status();
@@ -59,7 +59,7 @@ export class StoreLocation {
     return folder;
   }
 
-  /** Undefined while the disk is missing. */
+  /** Returns the store's folder on this node, or undefined while its disk is missing. */
   folderIfPresent(id: string): string | undefined {
     try {
       return this.folder(id);
@@ -73,7 +73,10 @@ export class StoreLocation {
     return join(this.#platform.dataDisk.folderOn(path, 'objects'), id ?? '');
   }
 
-  /** Changes nothing. `path` is null for the system disk, and `id` is undefined before the mesh's first write. */
+  /**
+   * Checks and plans a move to another disk, without changing anything. `path` is null for the system disk, and `id` is
+   * undefined before the mesh's first write.
+   */
   async plan(id: string | undefined, path: string | null, replace: boolean): Promise<MovePlan> {
     const { dataDisk, stateDirectory } = this.#platform;
     if (path !== null) await this.#checkDisk(path);
@@ -92,14 +95,17 @@ export class StoreLocation {
     return { from, to, bytes, isWritable: path === null || isWritable(join(path, 'robonet')) || isWritable(path) };
   }
 
-  /** Call it once the data is durable on the new disk. `change` changes the data disk. */
+  /**
+   * Records the folder to be emptied, and calls `change` to switch the data disk. Call it once the data is durable on
+   * the new disk.
+   */
   async leave(vacated: string | undefined, change: () => Promise<void>): Promise<void> {
     if (vacated !== undefined) this.#save({ ...this.#record, vacated });
     await change();
     if (this.#record.mounted !== undefined) this.#save({ ...this.#record, mounted: undefined });
   }
 
-  /** Call it once the store runs in `current`. */
+  /** Deletes the store's files from the folder that it moved out of. Call it once the store runs in `current`. */
   async emptyVacated(current: string): Promise<void> {
     const { vacated } = this.#record;
     if (vacated === undefined) return;

@@ -48,7 +48,10 @@ export class Transport {
     return { value: validate(output, value) as Output<Name>, data };
   }
 
-  /** If the other holders are no faster, the slow link is this node's own, and a second copy would only share it. */
+  /**
+   * Whether to keep waiting for a slow node's response instead of trying another. If the other holders are no faster,
+   * the slow link is this node's own, and a second request would only share it.
+   */
   isWorthAwaiting(node: string): boolean {
     const channel = this.#channels.read.get(node);
     const others = [...this.#channels.read.values()].filter((other) => other !== channel);
@@ -56,7 +59,10 @@ export class Transport {
     return others.some(({ isDelivering, speed }) => isDelivering || speed === 'slow');
   }
 
-  /** Fails the pending requests to all other nodes. A slow transfer waits for its link, or it might never finish. */
+  /**
+   * Fails the pending requests to every node that is not in `nodes`. A slow transfer is left to wait for its link, or
+   * it might never finish.
+   */
   keepOnly(nodes: readonly string[]): void {
     for (const channels of Object.values(this.#channels))
       for (const [node, channel] of channels)
@@ -72,7 +78,10 @@ export class Transport {
   }
 }
 
-/** `serving` is asked for each request, because the engine may restart while the stream is open. */
+/**
+ * Serves the storage requests that arrive on a stream. `serving` is called for each request, because the engine may
+ * restart while the stream is open.
+ */
 export async function* serveRequests(
   serving: () => Promise<StorageNode>,
   access: 'read' | 'work',

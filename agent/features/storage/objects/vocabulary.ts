@@ -31,7 +31,10 @@ import { currentNames, deletedNames, FILE } from './public/file-names.ts';
 import type { ObjectInfo } from './public/object-info.ts';
 import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
-/** Without the word "store", only a listed file is deleted: any other name may be that of a local file. */
+/**
+ * The stored files that a sentence may delete without the word "store". Only listed files qualify: any other name may
+ * be that of a local file.
+ */
 const STORED_FILE: NameType = {
   nouns: FILE.nouns,
   list: currentNames,
@@ -114,7 +117,7 @@ function listAnswer({ objects: all, folders, next }: Listing): Answer {
   };
 }
 
-/** If all files are in subfolders, and fit one page, they are listed too. */
+/** Describes a folder's listing. If all its files are in subfolders and fit one page, they are listed too. */
 async function deepListAnswer(
   top: Listing,
   asked: { readonly folder: string | undefined },
@@ -151,7 +154,10 @@ function newestOf(versions: readonly ObjectInfo[]): readonly ObjectInfo[] {
     .sort((a, b) => b.storedAt - a.storedAt);
 }
 
-/** `versions` are those of the files in the folder, at any depth, with each file's newest first. */
+/**
+ * Summarizes a folder's files and latest changes. `versions` are those of its files at any depth, with each file's
+ * newest first.
+ */
 function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
   const current = newestOf(versions);
   const kept = current.filter(({ deleted }) => !deleted);
@@ -167,7 +173,10 @@ function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
   };
 }
 
-/** Deleted files and nested folders are in no list of names, so a folder, or a name without its folder, is looked for here. A file's newest version is first. */
+/**
+ * Finds the versions for a name that may be a folder, a deleted file, or a file without its folder; no list of names
+ * has those. Each file's newest version comes first.
+ */
 async function lookUp(
   exact: readonly ObjectInfo[],
   name: string,
@@ -185,7 +194,7 @@ async function lookUp(
   return { isFolder: false, versions: versions.sort((a, b) => b.storedAt - a.storedAt) };
 }
 
-/** Where a name is that no current object has. */
+/** Answers "where is this file?" for a name that no current file has. */
 async function absentAnswer({ name }: { readonly name: string }, context: AnswerContext): Promise<Answer> {
   const { api } = context;
   const { isFolder, versions } = await lookUp(

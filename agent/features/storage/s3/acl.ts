@@ -50,7 +50,10 @@ function isPublicPolicy(text: string): boolean {
   return others.length > 0;
 }
 
-/** Whether a request without a key may read it. Only a bucket that can be listed tells which keys are missing. */
+/**
+ * Whether a request without a key may read the bucket or object. For a missing object the bucket's ACL decides, so only
+ * a listable bucket reveals which keys are missing.
+ */
 export function isPublic({ store, bucket, key, name }: S3Request): boolean {
   const object = key === '' ? undefined : store.stat(name);
   return (object === undefined ? settingOf(store, bucket, 'isPublic') : amended(store, object, 'isPublic')) === true;

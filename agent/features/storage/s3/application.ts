@@ -57,7 +57,7 @@ export function application(open: (key?: Key) => Promise<ObjectStore>, findKey: 
   };
 }
 
-/** Headers go out with the first bytes, so that an unreadable object still gets an error status. */
+/** Sends a reply. The headers go out with the first bytes, so that an unreadable object still gets an error status. */
 async function send({ status = 200, headers = {}, body = '' }: Reply, response: ServerResponse): Promise<void> {
   if (typeof body === 'string') {
     const isEmpty = status === 204 || status === 304;

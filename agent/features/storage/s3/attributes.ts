@@ -13,19 +13,19 @@ export type StoredChecksum = z.infer<typeof checksum>;
 const schema = z.object({
   tags: tagList.optional(),
   isPublic: z.boolean().optional(),
-  /** It was written while versioning was suspended. */
+  /** True for S3's `null` version, which was written while versioning was suspended. */
   isNull: z.boolean().optional(),
-  /** An unfinished upload has the value ''. */
+  /** The object's checksum. Its value is '' while an upload is unfinished. */
   checksum: checksum.optional(),
-  /** The upload that it completed. */
+  /** The id of the multipart upload that created this version. */
   upload: z.string().optional(),
-  /** Runs of parts of one size. */
+  /** The sizes of the parts, as runs of `[size, count]`. */
   partSizes: z.array(z.tuple([z.int(), z.int()])).optional(),
   partChecksums: z.array(z.string()).optional(),
 });
 export type Attributes = z.infer<typeof schema>;
 
-/** As written, without amendments. */
+/** Returns a version's attributes as first written, without later changes of its tags or ACL. */
 export function attributesOf(store: ObjectStore, { version }: Pick<ObjectInfo, 'version'>): Attributes {
   return schema.safeParse(store.detailsOf(version)?.attributes ?? {}).data ?? {};
 }
@@ -48,7 +48,9 @@ export async function amend<Field extends 'tags' | 'isPublic'>(
   await store.put(`${AMENDMENTS}${object.version}/${field}`, [], { attributes: () => ({ [field]: value }) });
 }
 
-/** An object without a recorded layout is one part. */
+/**
+ * Returns the offset, length and checksum of each part of an object. An object without a recorded layout is one part.
+ */
 export function partsOf(
   { partSizes, partChecksums }: Attributes,
   size: number,

@@ -22,7 +22,10 @@ export class ChunkedDecoder {
     this.#verifyNext = verifyNext;
   }
 
-  /** Yields data before its signature is checked, so use it only once `end` has returned. */
+  /**
+   * Decodes a piece of the body. The data is yielded before its signature is checked, so rely on it only once `end` has
+   * returned.
+   */
   *push(piece: Uint8Array): Generator<Uint8Array> {
     for (let at = 0; at < piece.length;) {
       if (this.#left > 0) {
@@ -42,7 +45,7 @@ export class ChunkedDecoder {
     }
   }
 
-  /** Returns the trailers. */
+  /** Checks that the body is complete and that its trailers are signed, and returns the trailers. */
   end(): ReadonlyMap<string, string> {
     if (this.#expecting !== 'trailers') throw new S3Error('IncompleteBody', 'The body ends before its last chunk.');
     this.#endLine();

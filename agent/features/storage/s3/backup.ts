@@ -1,4 +1,4 @@
-/** Apps and other clients keep their S3 keys, so these return with the same secrets. */
+/** Backs up the S3 keys. They are restored with the same secrets, because apps and other clients keep using them. */
 import * as z from 'zod';
 import type { Platform, StateKind } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -56,7 +56,7 @@ export async function createBucket(request: S3Request): Promise<Reply> {
   return { headers: { location: `/${bucket}` } };
 }
 
-/** Retained versions do not count; they expire by themselves. */
+/** Deletes an empty bucket. Retained old versions do not prevent that; they expire by themselves. */
 export async function deleteBucket({ store, bucket }: S3Request): Promise<Reply> {
   if (!isEmpty(store, bucket)) throw new S3Error('BucketNotEmpty', `The bucket ${bucket} is not empty.`);
   await removeSettings(store, bucket);
@@ -64,7 +64,7 @@ export async function deleteBucket({ store, bucket }: S3Request): Promise<Reply>
   return { status: 204 };
 }
 
-/** The store keeps versions of everything, so a bucket starts with versioning on. */
+/** Returns a bucket's versioning status. It defaults to enabled, because the store keeps versions of everything. */
 export function getVersioning({ store, bucket }: S3Request): Reply {
   return xmlReply('VersioningConfiguration', { Status: settingOf(store, bucket, 'versioning') ?? 'Enabled' });
 }

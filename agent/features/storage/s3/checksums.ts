@@ -6,7 +6,7 @@ import { notImplemented, S3Error } from './public/s3-error.ts';
 import type { Fields } from './xml.ts';
 
 const PREFIX = 'x-amz-checksum-';
-/** In reflected form. */
+/** The CRC polynomials, in bit-reflected form. */
 const POLYNOMIALS = { crc32: 0xedb88320n, crc32c: 0x82f63b78n, crc64nvme: 0x9a6c9329ac4bc9b5n };
 
 interface Checksum {
@@ -57,7 +57,7 @@ export function statedChecksum(headers: ReadonlyMap<string, string>): Omit<Store
 
 /** Computes the checksums that a request states in a header or trailer, and the one that is to be stored. */
 export class BodyChecksum {
-  /** Set by `verify`. */
+  /** The checksum to store with the object. Undefined until `verify` has set it. */
   result: StoredChecksum | undefined;
   readonly #headers: ReadonlyMap<string, string>;
   readonly #sums: readonly { readonly name: string; readonly isStated: boolean; readonly sum: Checksum }[];
@@ -144,7 +144,10 @@ function nativeCrc32(): Checksum {
   };
 }
 
-/** Node has no such CRCs. The register is kept in two 32-bit halves, because BigInt is slow. */
+/**
+ * Returns a table-driven implementation of a CRC that Node lacks. The register is kept in two 32-bit halves, because
+ * BigInt is slow.
+ */
 function reflectedCrc(polynomial: bigint, bytes: 4 | 8): () => Checksum {
   const highs = new Int32Array(256);
   const lows = new Int32Array(256);

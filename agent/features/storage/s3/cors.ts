@@ -24,7 +24,7 @@ export function getCors({ store, bucket }: S3Request): Reply {
   });
 }
 
-/** PUT and DELETE. */
+/** Handles PUT and DELETE of a bucket's CORS rules. */
 export async function changeCors(request: S3Request): Promise<Reply> {
   const rules = request.method === 'PUT' ? rulesOf(await request.text()) : undefined;
   await changeSetting(request.store, request.bucket, 'cors', rules);
@@ -66,7 +66,7 @@ function matches(pattern: string, text: string): boolean {
     : text.length >= start.length + end.length && text.startsWith(start) && text.endsWith(end);
 }
 
-/** Undefined if no rule allows the request. */
+/** Returns the CORS response headers for a request, or undefined if no rule of the bucket allows it. */
 export function corsHeaders(
   store: ObjectStore,
   bucket: string,

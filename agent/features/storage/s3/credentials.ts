@@ -2,7 +2,7 @@
 import type { Objects } from '#agent/features/storage/objects/public/interface.ts';
 import { S3Error } from './public/s3-error.ts';
 
-/** Requests may be signed for any region. This is the one that clients assume. */
+/** The S3 region that clients assume by default. Requests may be signed for any region. */
 export const REGION = 'us-east-1';
 
 export interface Credentials {
@@ -11,9 +11,9 @@ export interface Credentials {
 }
 
 export interface Key extends Credentials {
-  /** Undefined for the mesh's own credentials. */
+  /** The key's name. Undefined for the mesh's own credentials. */
   readonly name?: string;
-  /** Undefined for all. */
+  /** The buckets that the key may use. Undefined means all. */
   readonly buckets?: readonly string[] | undefined;
   readonly readOnly?: boolean;
 }
@@ -32,12 +32,15 @@ export async function deriveCredentials(
   };
 }
 
-/** Throws for a key that is unknown or has ended. */
+/** Looks up an access key. Throws if it is unknown or no longer valid. */
 export type KeyFinder = (accessKeyId: string) => Promise<Key>;
 
 export const reaches = ({ buckets }: Key, bucket: string): boolean => buckets?.includes(bucket) ?? true;
 
-/** `configure` is for settings that delete or publish data, which only a key for all buckets may change. */
+/**
+ * Throws unless the key has this access to the bucket. `configure` is for settings that delete or publish data, which
+ * only a key for all buckets may change.
+ */
 export function checkAccess(key: Key | undefined, bucket: string, need: 'read' | 'write' | 'configure'): void {
   if (key === undefined) throw new S3Error('AccessDenied', 'The request is not signed.');
   if (bucket !== '' && !reaches(key, bucket))

@@ -9,7 +9,10 @@ import { tagFields, tagsIn } from './tags.ts';
 import { childrenOf, type Fields, numberOf, readXml, textOf } from './xml.ts';
 
 const CONDITIONS = ['Prefix', 'Tag', 'ObjectSizeGreaterThan', 'ObjectSizeLessThan'];
-/** The elements that each element may contain. A date is not among them, because one wrong clock would delete. */
+/**
+ * The supported child elements of each element of a lifecycle rule. Expiry at a date is not supported, because one
+ * wrong clock would delete data.
+ */
 const SUPPORTED: Readonly<Record<string, readonly string[]>> = {
   Rule: [
     'ID',
@@ -35,7 +38,7 @@ export function getExpiryRules({ store, bucket }: S3Request): Reply {
   return xmlReply('LifecycleConfiguration', { Rule: rules.map(fieldsOf) });
 }
 
-/** PUT and DELETE. */
+/** Handles PUT and DELETE of a bucket's lifecycle rules. */
 export async function changeExpiryRules(request: S3Request): Promise<Reply> {
   const rules =
     request.method === 'PUT'

@@ -10,7 +10,10 @@ import { MARKERS, settingOf } from './public/bucket-settings.ts';
 import type { ExpiryRule } from './public/settings-schema.ts';
 import { remove } from './versions.ts';
 
-/** `cutoff` is that of `state.retention`: the time must have passed by this node's running time as well as by its clock. */
+/**
+ * Applies every bucket's expiry rules once. `cutoff` is `state.retention.cutoff`, so a period must have passed by this
+ * node's running time as well as by its clock.
+ */
 export async function expire(store: ObjectStore, cutoff: (keptMs: number) => number): Promise<void> {
   for await (const marker of namesUnder(store, MARKERS)) {
     const bucket = marker.slice(MARKERS.length);
@@ -62,7 +65,7 @@ export async function removeUnusedAmendments(store: ObjectStore): Promise<void> 
   }
 }
 
-/** Deleted names too. */
+/** Yields all names under a prefix, including deleted ones. */
 async function* namesUnder(store: ObjectStore, prefix: string): AsyncGenerator<string> {
   for (let after: string | undefined = ''; after !== undefined; await nextTurn()) {
     const page = store.listVersions({ prefix, after, delimiter: '', limit: OBJECT_LIMITS.pageEntriesMax });

@@ -70,7 +70,7 @@ export async function postObject(
   }
 }
 
-/** Reads up to the file. Later fields do not count, as in S3. */
+/** Reads a multipart form up to the start of its file. Later fields are ignored, as in S3. */
 function readForm(
   source: IncomingMessage,
 ): Promise<{ readonly fields: Form; readonly file: BusboyFileStream; readonly filename: string }> {
@@ -115,7 +115,10 @@ function readForm(
   });
 }
 
-/** Returns the allowed sizes. */
+/**
+ * Throws unless the form satisfies its signed policy. Returns the smallest and largest file size that the policy
+ * allows.
+ */
 function checkPolicy(form: Form, now: number): readonly [number, number] {
   const { expiration, conditions } = policyOf(form.get('policy') ?? '');
   if (Date.parse(expiration) < now) throw new S3Error('AccessDenied', 'Invalid according to Policy: Policy expired.');

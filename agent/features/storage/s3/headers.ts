@@ -3,7 +3,10 @@ import { CHECKSUMS } from './checksums.ts';
 import { OWNER } from './ownership.ts';
 import { notImplemented } from './public/s3-error.ts';
 
-/** Each name's start, with the values that ask for what the store does anyway. */
+/**
+ * The prefixes of unsupported headers, each with the values that are accepted because they request what the store does
+ * anyway.
+ */
 const UNSUPPORTED: Readonly<Record<string, readonly string[]>> = {
   'x-amz-server-side-encryption': [],
   'x-amz-copy-source-server-side-encryption': [],

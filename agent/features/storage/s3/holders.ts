@@ -26,7 +26,7 @@ export class CredentialHolders {
     return endOfHolders(this.#platform.authority, this.#list, SUBJECT);
   }
 
-  /** Somebody was shown them, and they are accepted. */
+  /** Whether the credentials have been shown to somebody and are still accepted. */
   get areInUse(): boolean {
     return this.#list.length > 0 && this.ended === null;
   }

@@ -41,7 +41,7 @@ export function objectHeaders(object: ObjectInfo, { store, query }: S3Request): 
   return headers;
 }
 
-/** Text that a header cannot carry is encoded as in RFC 2047, like S3 does. */
+/** Returns text as a header value. Text that a header cannot carry is encoded as in RFC 2047, as S3 does. */
 function headerValue(text: string): string {
   return /^[\t -~\u0080-\u00FF]*$/.test(text) ? text : `=?UTF-8?B?${Buffer.from(text).toString('base64')}?=`;
 }

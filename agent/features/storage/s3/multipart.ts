@@ -81,7 +81,7 @@ export async function copyPart(request: S3Request): Promise<Reply> {
   return xmlReply('CopyPartResult', result, { 'x-amz-copy-source-version-id': versionIdOf(store, source) });
 }
 
-/** A client that lost the reply may repeat the request, and gets the same object. */
+/** Completes a multipart upload. A client that lost the reply may repeat the request, and gets the same object. */
 export async function completeUpload(request: S3Request): Promise<Reply> {
   const { store, bucket, key, name, query, headers } = request;
   const upload = query.get('uploadId') ?? '';

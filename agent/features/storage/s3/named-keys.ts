@@ -20,7 +20,7 @@ const record = z.object({
   buckets: z.array(z.string()),
   readOnly: z.boolean(),
   source: z.string(),
-  /** For a restored key: its secret XOR the derived one. */
+  /** The key's secret XOR the derived secret. Set only for a key that was restored from a backup. */
   mask: z.string().optional(),
   author: authorSchema,
 });
@@ -96,7 +96,9 @@ export class NamedKeys {
     return this.#view(name, entry.value);
   }
 
-  /** Undefined if the id is not that of a named key. */
+  /**
+   * Returns the named key with this access key id, or undefined if there is none. Throws if the key is no longer valid.
+   */
   async find(accessKeyId: string): Promise<Key | undefined> {
     const entry = this.#all().find(({ value }) => value.id === accessKeyId);
     if (entry === undefined) return undefined;
@@ -144,7 +146,10 @@ export class NamedKeys {
     return { name, accessKeyId, buckets, readOnly, author: author.name, createdAt: author.at, ended };
   }
 
-  /** It covers the author too, so that nobody can revive an ended key by signing its record. */
+  /**
+   * Derives a named key's secret. The author's signature is an input, so that nobody can revive a revoked key by
+   * signing its record again.
+   */
   async #secretOf(name: string, value: KeyRecord): Promise<string> {
     const derived = await this.#objects.deriveSecret(
       `${subjectOf(name, value)} ${value.author.signature}`,

@@ -39,7 +39,7 @@ export async function putObject(request: S3Request): Promise<Reply> {
   return { headers: { ...versionHeaders(store, object), ...checksumHeaders(checksum.result) } };
 }
 
-/** Also serves HEAD, whose body is never read. */
+/** Handles GET of an object, and also HEAD, for which the body is never read. */
 export function getObject(request: S3Request): Reply {
   const { store, name, query, headers: given } = request;
   const object = find(store, name, query.get('versionId'));
@@ -214,7 +214,7 @@ export function copySource(request: S3Request): ObjectInfo {
   return source;
 }
 
-/** Undefined if there is no range, or one that HTTP says to ignore because it is malformed. */
+/** Parses a Range header. Returns undefined if there is none, or if HTTP says to ignore it because it is malformed. */
 export function rangeOf(
   header: string | undefined,
   size: number,

@@ -3,7 +3,7 @@ import { notImplemented } from './public/s3-error.ts';
 
 export const OWNER = { ID: 'robonet', DisplayName: 'robonet' };
 
-/** Reads a canned ACL. */
+/** Whether a canned ACL makes a bucket or object public. Throws for an unsupported ACL. */
 export function isPublicAcl(acl = ''): boolean {
   if (acl === 'public-read') return true;
   if (['', 'private', 'bucket-owner-read', 'bucket-owner-full-control'].includes(acl)) return false;

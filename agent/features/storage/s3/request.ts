@@ -43,7 +43,7 @@ export function verifyMd5(headers: ReadonlyMap<string, string>, md5: string): vo
     throw new S3Error('BadDigest', 'The body does not match Content-MD5.');
 }
 
-/** Names in the store have no control characters. */
+/** Returns an object key if it is valid, and otherwise throws. Names in the store cannot have control characters. */
 export function checkKey(key: string): string {
   checkLength(key);
   if (/[\p{Cc}\p{Cs}]/u.test(key)) throw new S3Error('InvalidArgument', 'Keys cannot contain control characters.');
@@ -54,11 +54,11 @@ export class S3Request {
   readonly store: ObjectStore;
   readonly bucket: string;
   readonly key: string;
-  /** Without the `x-amz-` parameters of a presigned URL, which count as headers. */
+  /** The query parameters, without the `x-amz-` parameters of a presigned URL, which count as headers. */
   readonly query = new Map<string, string>();
   readonly headers = new Map<string, string>();
   readonly method: string;
-  /** Undefined for a request without a signature. */
+  /** The access key that signed the request, or undefined if it is unsigned. */
   readonly signer: Key | undefined;
   readonly #source: IncomingMessage;
   readonly #signed: Signed;
@@ -98,7 +98,10 @@ export class S3Request {
     return Number(text);
   }
 
-  /** Throws at its end unless length, signature and checksums hold. Content-MD5 is left to `verifyMd5`. */
+  /**
+   * Yields the request's body, and throws at its end unless length, signature and checksums are correct. Content-MD5 is
+   * left to `verifyMd5`.
+   */
   async *body(checksum = new BodyChecksum(this.headers)): AsyncGenerator<Uint8Array> {
     const { payload, verifyNext } = this.#signed;
     const isChunked = SIGNED_CHUNKS.includes(payload) || payload === UNSIGNED_CHUNKS;

@@ -2,7 +2,10 @@
 import type { ObjectStore } from '#agent/features/storage/objects/public/interface.ts';
 
 const REPOSITORY_FILE = /^(.+\/)(locks|index|data\/[0-9a-f]{2})\/[0-9a-f]{64}$/;
-/** Data is repacked only this long after `restic forget`, so that later backups do not use up the reserve. */
+/**
+ * The time after `restic forget` during which repacked data may use the disks' reserve. It is limited so that later
+ * backups do not use the reserve up.
+ */
 const REPACK_MS = 3_600_000;
 const SNAPSHOTS_MAX = 10_000;
 

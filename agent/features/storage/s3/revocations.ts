@@ -29,7 +29,10 @@ export class RevocationCheck {
     await Promise.race([running, systemClock.sleep(Math.max(LIMITS.keyWaitMs, this.#startWaitMs()), { ref: false })]);
   }
 
-  /** A node that has just started needs time to find the others. */
+  /**
+   * Returns how much longer requests wait for the first check of the keys. A node that has just started needs time to
+   * find the other nodes.
+   */
   #startWaitMs(): number {
     return this.#hasSucceeded ? 0 : this.#startedAt + LIMITS.keyStartWaitMs - systemClock.mono();
   }

@@ -22,12 +22,15 @@ import { notImplemented } from './public/s3-error.ts';
 import { changeBucketTags, changeObjectTags, getBucketTags, getObjectTags } from './tags.ts';
 
 interface Route {
-  /** The parameter or header that selects it among the routes of one method and level. */
+  /** The parameters or headers that select this route among those of one method and level. */
   readonly when?: readonly string[];
   readonly accepts?: readonly string[];
-  /** It creates the bucket, or looks for it only when it has to. */
+  /** Set if the handler creates the bucket or checks its existence itself, so the dispatcher does not. */
   readonly checksBucket?: true;
-  /** By default, GET and HEAD read and other methods write. `public` needs no key if the ACL allows it. */
+  /**
+   * The access that the route needs. By default, GET and HEAD read and other methods write. `public` needs no key if
+   * the ACL allows it.
+   */
   readonly need?: 'public' | 'configure';
   readonly run: (request: S3Request) => Promise<Reply> | Reply;
 }

@@ -11,7 +11,7 @@ import { type Credentials, REGION } from './credentials.ts';
 import { disableEndpoint, enableEndpoint } from './public/changes.ts';
 import { S3_PORT } from './public/limits.ts';
 
-/** For AWS tools, restic and rclone. */
+/** Returns the shell `export` lines that configure AWS tools, restic and rclone for the endpoint. */
 export function shellVariables(url: string | undefined, { accessKeyId, secretAccessKey }: Credentials): string[] {
   const aws = {
     AWS_ENDPOINT_URL: url,

@@ -12,7 +12,7 @@ const ALGORITHM = 'AWS4-HMAC-SHA256';
 export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
 
 export interface Signed {
-  /** Undefined for a request without a signature. */
+  /** The access key that signed the request, or undefined if it is unsigned. */
   readonly key: Key | undefined;
   /** A SHA-256 in hex, or the name of a payload format. */
   readonly payload: string;
@@ -86,7 +86,10 @@ export async function authenticate(
   };
 }
 
-/** A form signs only its policy. Field names are in lower case. */
+/**
+ * Verifies the signature of a POST form, which covers only its policy, and returns the key. The form's field names must
+ * be in lower case.
+ */
 export async function authenticateForm(form: ReadonlyMap<string, string>, findKey: KeyFinder): Promise<Key> {
   const [policy, idV2, signatureV2, credential, signature] = [
     'policy',

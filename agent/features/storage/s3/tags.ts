@@ -41,7 +41,7 @@ export function getObjectTags({ store, name, query }: S3Request): Reply {
   );
 }
 
-/** PUT and DELETE. */
+/** Handles PUT and DELETE of an object's tags. */
 export async function changeObjectTags(request: S3Request): Promise<Reply> {
   const { store, name, query, method } = request;
   const object = find(store, name, query.get('versionId'));
@@ -55,7 +55,7 @@ export function getBucketTags({ store, bucket }: S3Request): Reply {
   return xmlReply('Tagging', { TagSet: { Tag: tagFields(tags) } });
 }
 
-/** PUT and DELETE. */
+/** Handles PUT and DELETE of a bucket's tags. */
 export async function changeBucketTags(request: S3Request): Promise<Reply> {
   await changeSetting(
     request.store,

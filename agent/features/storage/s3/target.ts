@@ -2,7 +2,7 @@
 import { S3Error } from './public/s3-error.ts';
 
 export interface Target {
-  /** Decoded. `..` is ordinary text here, as in S3. */
+  /** The decoded path segments. `..` is ordinary text here, as in S3. */
   readonly segments: readonly string[];
   readonly query: ReadonlyMap<string, string>;
 }

@@ -20,7 +20,10 @@ export function versionHeaders(store: ObjectStore, object: ObjectInfo): Record<s
   };
 }
 
-/** `attributes` is called after the last byte. */
+/**
+ * Writes a new version with `write`. While versioning is suspended, it becomes the `null` version and the previous one
+ * is purged. `attributes` is called after the last byte.
+ */
 export async function writeVersion<Written extends ObjectInfo | undefined>(
   store: ObjectStore,
   name: string,
@@ -50,7 +53,10 @@ export function find(store: ObjectStore, name: string, version: string | undefin
   });
 }
 
-/** With a version, purges it. Its holders keep the data for the grace period, unless the voters free it. */
+/**
+ * Deletes an object by adding a delete marker, or purges the given version. Nodes keep purged data for the grace
+ * period, unless the voters free it.
+ */
 export async function remove(
   store: ObjectStore,
   name: string,

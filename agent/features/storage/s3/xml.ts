@@ -3,7 +3,10 @@ import { S3Error } from './public/s3-error.ts';
 
 const NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
 
-/** A list repeats its element, and undefined omits it. A name may be followed by attributes. */
+/**
+ * The child elements to render, by name. A list repeats its element, and undefined omits it. A name may be followed by
+ * attributes.
+ */
 export interface Fields {
   readonly [name: string]: string | number | boolean | undefined | Fields | readonly Fields[] | readonly string[];
 }

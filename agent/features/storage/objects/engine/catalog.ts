@@ -40,7 +40,7 @@ export class Catalog {
     this.#database = database;
   }
 
-  /** May be a deletion. */
+  /** Returns the newest version of a name, which may be a deletion marker. */
   latest(name: string): Entry | undefined {
     return this.#select(`WHERE name = ? ${NEWEST_FIRST} LIMIT 1`, name)[0];
   }
@@ -53,12 +53,12 @@ export class Catalog {
     return this.#select('WHERE seq = ?', seq)[0];
   }
 
-  /** Newest first. */
+  /** Returns all versions of a name, newest first. */
   versions(name: string): Entry[] {
     return this.#select(`WHERE name = ? ${NEWEST_FIRST}`, name);
   }
 
-  /** In the order in which this node learned of them. */
+  /** Returns the versions after a log position, in the order in which this node learned of them. */
   since(seq: number, limit: number): Entry[] {
     return this.#select('WHERE seq > ? ORDER BY seq LIMIT ?', seq, limit);
   }
@@ -80,7 +80,9 @@ export class Catalog {
     this.#database.run('DELETE FROM contested WHERE seq = ?', seq);
   }
 
-  /** Only inside a commit. Starts the retention of retired versions and of uploads, at this running time. */
+  /**
+   * Starts the retention period of retired versions and of uploads, at this running time. Call it only inside a commit.
+   */
   startRetention(elapsed: number): void {
     const database = this.#database;
     const insert = 'INSERT OR IGNORE INTO retirements SELECT seq, ? FROM versions WHERE';
@@ -109,7 +111,10 @@ export class Catalog {
     return this.#database.all(sql, after, before, limit);
   }
 
-  /** A deletion expires last, or the version before it would reappear. */
+  /**
+   * Whether a retired version may be freed. A deletion marker must expire last, or the version before it would
+   * reappear.
+   */
   mayExpire(seq: number): boolean {
     const isLatest =
       'NOT EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND (v.time, v.id) > (versions.time, versions.id))';
@@ -175,7 +180,7 @@ export class Catalog {
     );
   }
 
-  /** Notes a signature that arrived after its version. */
+  /** Records that a version's operator is verified, when the signature arrives after the version. */
   confirmOperator(seq: number, origin: string, operator: string): void {
     const entry = this.bySeq(seq);
     if (entry?.origin === origin && entry.statedOperator === operator && entry.operator === undefined)
@@ -186,7 +191,9 @@ export class Catalog {
       );
   }
 
-  /** Returns the version that it replaces as the latest, as that was before. */
+  /**
+   * Adds a version to the index. If it becomes the latest of its name, returns the previous latest as it was before.
+   */
   add(seq: number, { content: _content, ...version }: Version, receipt: Receipt, now: number): Entry | undefined {
     const latest = this.latest(version.name);
     const wins = latest === undefined || isLater(version, latest);
@@ -229,7 +236,10 @@ export class Catalog {
     this.#database.run('DELETE FROM retirements WHERE seq = ?', latest.seq);
   }
 
-  /** Seeks past each folder, so a page costs the same however many objects its folders hold. */
+  /**
+   * Reads one page of a listing. It seeks past each folder, so a page costs the same however many files its folders
+   * hold.
+   */
   #page(
     { prefix, after, delimiter, limit }: PageRequest,
     first: readonly Entry[],

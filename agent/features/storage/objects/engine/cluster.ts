@@ -8,7 +8,7 @@ import type { Candidate } from './placement.ts';
 import type { Input, Message, Method, Output, Report } from './protocol.ts';
 import type { Pieces } from '#agent/features/storage/objects/public/sealed-record.ts';
 
-/** A write is refused unless this many nodes can take it, or all that are wanted. */
+/** The fewest nodes that must be able to take a write, unless fewer copies are wanted. */
 const COPIES_MIN = 2;
 
 const OBSTACLES = {
@@ -23,15 +23,15 @@ export interface ReachableNode extends Member, Candidate {
 }
 
 export interface Peer {
-  /** The latest one, even if the node has gone since. */
+  /** The node's latest status report, even if it has become unreachable since. */
   report: Report | undefined;
-  /** In running time; null while it responds. */
+  /** Since when the node has been unreachable, in this node's running time. Null while it responds. */
   absentSince: number | null;
-  /** Why it denied this node's last call, as it does to a quarantined node. */
+  /** Why the peer denied this node's last call, as it does when this node is quarantined. */
   denial?: string | undefined;
-  /** It made a read wait; cleared by its next report. */
+  /** True if the peer delayed a read. Its next report clears this. */
   isSlow: boolean;
-  /** How far it has copied this node's log. */
+  /** The position up to which the peer has copied this node's log. */
   copiedSeq: number;
   openWrites: readonly string[];
 }
@@ -132,7 +132,7 @@ export class Cluster {
     return acceptRisk ? 1 : Math.min(COPIES_MIN, this.copiesWanted());
   }
 
-  /** Why the nodes that look unreachable refuse this node, if they do. */
+  /** Returns why the nodes that look unreachable refuse this node, or undefined if they do not. */
   denial(): string | undefined {
     if (this.#env.isRefused()) return 'the mesh refuses this node; `robonet status` has the cause';
     const [denial] = this.unreachable().flatMap(({ id, isUp }) => (isUp ? (this.peer(id).denial ?? []) : []));
@@ -146,7 +146,7 @@ export class Cluster {
     if (denial !== undefined && isAlone()) throw new Fault('RN-MESH-030', denial);
   }
 
-  /** Names each node that could not take a write. */
+  /** Returns the fault for a write that too few nodes can take, with each other node's reason. */
   tooFew(able: readonly string[], needed: number, effect?: string): Fault {
     const missing = this.#env.members().filter(({ id, isGateway }) => !isGateway && !able.includes(id));
     const denial = this.denial();
@@ -166,7 +166,10 @@ export class Cluster {
     });
   }
 
-  /** Undefined if the call fails. The node then counts as unreachable until its next report. */
+  /**
+   * Sends a request to a storage node. Returns undefined if it fails; the node then counts as unreachable until its
+   * next report.
+   */
   async call<Name extends Method>(
     node: string,
     method: Name,

@@ -10,7 +10,10 @@ const KEY_HOLDER = 'had key ';
 export class Contacts {
   readonly #self: string;
   readonly #database: Database;
-  /** Includes every node that has claims here, also after a restart, so garbage collection asks for its open writes. */
+  /**
+   * The nodes that have called this one. It includes every node with claims here, even after a restart, so that garbage
+   * collection requests their open writes.
+   */
   readonly #callers: Set<string>;
   /** The key holders that are durable in the database. */
   readonly #recorded: Set<string>;
@@ -40,7 +43,10 @@ export class Contacts {
     this.#callers.add(node);
   }
 
-  /** Call it before a gateway's claim is stored. A writer has the key. */
+  /**
+   * Durably records a gateway as a key holder, since every writer has the key. Call it before the gateway's claim is
+   * stored.
+   */
   async addWriter(node: string): Promise<void> {
     if (!this.#recorded.has(node)) await this.recordKeys(node, this.keyHolders().get(node) ?? []);
   }

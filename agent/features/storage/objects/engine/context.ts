@@ -8,7 +8,7 @@ import type { RecordLog } from './record-log.ts';
 import type { Replicator } from './replicator.ts';
 import type { Trash } from './trash.ts';
 
-/** The parts of a node that has the key. */
+/** The components of a storage node that has the file store's key. */
 export interface Context {
   readonly env: Environment;
   readonly keys: KeyRing;

@@ -5,7 +5,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import type { Environment } from './environment.ts';
 import { errors } from '#agent/features/storage/objects/public/errors.ts';
 
-/** `versions` and `contested` stay empty on a node without the key. */
+/** The migrations of the index's schema. `versions` and `contested` stay empty on a node without the key. */
 export const MIGRATIONS = [
   `CREATE TABLE state (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
    CREATE TABLE records (seq INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, purged INTEGER NOT NULL, body BLOB NOT NULL);
@@ -62,7 +62,7 @@ export class Database {
     return this.#prepare(sql).all(...values) as Row[];
   }
 
-  /** Only inside `commit`. */
+  /** Runs a statement that changes the database. Call it only inside `commit`. */
   run(sql: string, ...values: SQLInputValue[]): void {
     if (this.#prepare(sql).run(...values).changes > 0) this.#isDirty = true;
   }
@@ -76,7 +76,7 @@ export class Database {
     this.run('INSERT OR REPLACE INTO state VALUES (?, ?)', key, JSON.stringify(value));
   }
 
-  /** Resolves when the change, and everything that it has read, is durable. */
+  /** Runs `change` in the next group commit. Resolves when the change, and everything that it has read, is durable. */
   commit<Value>(change: () => Value): Promise<Value> {
     return new Promise((resolve, reject) => {
       this.#queue.push({ change, resolve, reject });
@@ -86,7 +86,7 @@ export class Database {
     });
   }
 
-  /** Only inside `commit`. The effect runs once the change is durable. */
+  /** Schedules `effect` for when the current change is durable. Call it only inside `commit`. */
   whenDurable(effect: () => void): void {
     this.#effects.push(effect);
   }

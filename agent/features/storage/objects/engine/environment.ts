@@ -8,21 +8,21 @@ export interface Member {
   readonly id: string;
   readonly name: string;
   readonly isUp: boolean;
-  /** May write, and therefore have the key. */
+  /** True if the node may write, and may therefore have the key. */
   readonly isTrusted: boolean;
-  /** It is not among the storage nodes: it takes no chunks, and its index is only a cache. */
+  /** True if the node is not among the storage nodes: it takes no chunks, and its index is only a cache. */
   readonly isGateway: boolean;
-  /** It counts as no copy, and gives its chunks away. True for every gateway. */
+  /** True if the node counts as no copy, and moves its chunks to other nodes. True for every gateway. */
   readonly isDraining: boolean;
-  /** It is often away, so it gets chunks only when there are too few other nodes. */
+  /** True if the node is often offline, so it gets chunks only when there are too few other nodes. */
   readonly isLastResort: boolean;
 }
 
 export interface JournalFile {
   size(): number;
-  /** Shorter at the end of the file. */
+  /** Reads bytes from the journal. The result is shorter than `length` at the end of the file. */
   read(offset: number, length: number): Uint8Array;
-  /** All or nothing, but not durable before `sync`. */
+  /** Appends all of the bytes or none. They are not durable before `sync`. */
   append(bytes: Uint8Array): void;
   sync(): Promise<void>;
   /** Continues in an empty file, which replaces the old one durably at `endRewrite`. */
@@ -35,13 +35,13 @@ export interface Disk {
   readonly description: string;
   /** Makes the database's commits durable. */
   flush(): Promise<void>;
-  /** Resolves when the file is durable. */
+  /** Writes a chunk's file, and resolves when it is durable. */
   write(chunk: string, data: Pieces): Promise<void>;
-  /** Undefined if the file is missing or the device cannot read it. */
+  /** Reads a chunk's file. Undefined if the file is missing or the disk cannot read it. */
   read(chunk: string): Promise<Uint8Array | undefined>;
   remove(chunk: string): Promise<void>;
   list(): AsyncIterable<string> | Iterable<string>;
-  /** Undefined if the file is missing. */
+  /** Returns the size of a chunk's file, or undefined if it is missing. */
   sizeOf(chunk: string): Promise<number | undefined>;
   /** Frees some space if the disk is full. Returns whether it did. */
   makeRoom(): boolean;
@@ -52,7 +52,7 @@ export interface Policy {
   readonly copies: number;
   readonly graceMs: number;
   readonly keepMs: number;
-  /** Replaces `keepMs` for these top-level folders. */
+  /** The retention times that replace `keepMs` for single top-level folders. */
   readonly folderKeepMs: ReadonlyMap<string, number>;
   /** How long a version that was purged without the quorum's approval can be restored. */
   readonly purgeGraceMs: number;
@@ -67,21 +67,21 @@ export interface Environment {
   readonly database: DatabaseSync;
   readonly disk: Disk;
   policy(): Policy;
-  /** Includes this node. */
+  /** Returns the nodes that hold data or use the file store, including this one. */
   members(): readonly Member[];
-  /** Rejects if the node is unreachable or stops responding. */
+  /** Sends a request to a storage node. Rejects if the node is unreachable or stops responding. */
   call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>>;
   /** Whether a late chunk is on its way from that node, and no other node would deliver it sooner. */
   isWorthAwaiting?(node: string): boolean;
   /** Milliseconds since 1970. */
   now(): number;
-  /** Milliseconds that this node has run in all. No clock setting changes it. */
+  /** Returns this node's total running time in milliseconds. Setting the clock does not change it. */
   elapsed(): number;
   /** Digests of the lists of versions that the quorum has approved for freeing. */
   approvedLists(): readonly string[];
   /** The operator who signed this proof for that node, if it is valid at that time. */
   operatorOf(node: string, proof: string, at: number): string | undefined;
-  /** Returns the function that cancels the timer. */
+  /** Calls `callback` after the delay. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
   /** Whether the mesh refuses this node, as after a ban. */
   isRefused(): boolean;
@@ -89,6 +89,6 @@ export interface Environment {
   notify(code: 'OBJECT_CONFLICT' | 'OBJECT_DAMAGED', text: string): void;
   /** Runs one round of background work, and reports it if it keeps failing. Never rejects. */
   loop(activity: string, round: () => Promise<void>): Promise<unknown>;
-  /** For other failures of work that is tried again. */
+  /** Reports an error of work that runs outside `loop` and will be retried. */
   onError(error: unknown): void;
 }

@@ -40,7 +40,10 @@ export class FreeLists {
     return digests;
   }
 
-  /** In the order in which they must be freed. Empty if the list is unknown here. */
+  /**
+   * Returns the version ids of a list, in the order in which they must be freed. Empty if this node does not have the
+   * list.
+   */
   read(digest: string): string[] {
     return this.#database
       .all<{ id: string }>('SELECT id FROM free_lists WHERE digest = ? ORDER BY position', digest)

@@ -14,14 +14,17 @@ import { hasValidChecksum } from '#agent/features/storage/objects/public/store-k
 const DAY_MS = 86_400_000;
 /** After a failed write, the disk counts as read-only for this long. */
 const FAILURE_MS = 30_000;
-/** Stands for the record in the claim on a file that no known record uses. */
+/** The placeholder record id in the claim on a chunk file that no known record uses. */
 const NO_RECORD = '0'.repeat(32);
 const FILES_AT_ONCE = 64;
 /** The share of the reserve that even writes with `useReserve` leave free. */
 const LAST_RESERVE = 1 / 8;
 
 export class Holder {
-  /** While the index is incomplete, a chunk without claims may belong to a record that is still to come. */
+  /**
+   * If true, chunks without claims are kept. It is set while the index is incomplete, because their records may still
+   * arrive.
+   */
   keepsAll = false;
   readonly #env: Environment;
   readonly #database: Database;
@@ -29,7 +32,7 @@ export class Holder {
   readonly #files = new KeyedLock();
   /** Claims that are being released. */
   readonly #leaving = new Set<string>();
-  /** During a search for abandoned writes: those that have not claimed anything since it began. */
+  /** The writes that have claimed nothing since the current search for abandoned writes began. */
   #suspects = new Set<string>();
   #usedBytes: number;
   #unreferencedBytes: number;
@@ -104,7 +107,10 @@ export class Holder {
     return this.has(claim) || this.#log.isFreed(claim[0]);
   }
 
-  /** Resolves to true when chunk and claim are durable, and to false if the disk does not take them. */
+  /**
+   * Stores a chunk for a record. Resolves to true when chunk and claim are durable, and to false if the disk does not
+   * take them.
+   */
   put([record, chunk]: Claim, data: Pieces, useReserve = false): Promise<boolean> {
     return this.#files.run(chunk, async () => {
       const size = lengthOf(data);
@@ -134,7 +140,7 @@ export class Holder {
     });
   }
 
-  /** The caller verifies the data. */
+  /** Reads a chunk, or returns undefined if this node lacks it. The caller must verify the data. */
   async get(chunk: string): Promise<Uint8Array | undefined> {
     if (!this.holds(chunk)) return undefined;
     const data = await this.#env.disk.read(chunk);
@@ -168,7 +174,10 @@ export class Holder {
     );
   }
 
-  /** A claim is marked before the keepers are asked, so two holders can never each release it in reliance on the other. */
+  /**
+   * Drops the claims that `confirmed` shows to be held by other nodes. Each claim is marked first, so two holders can
+   * never both release it in reliance on the other.
+   */
   async release(claims: readonly Claim[], confirmed: () => Promise<readonly boolean[]>): Promise<boolean[]> {
     const marked = claims.map((claim) => !this.#leaving.has(claim.join()) && this.#leaving.add(claim.join()).size > 0);
     try {
@@ -182,7 +191,10 @@ export class Holder {
     }
   }
 
-  /** Drops a damaged copy, which repair then replaces. Without the key, only `isRejected` reveals a copy that was altered on purpose. */
+  /**
+   * Returns whether a chunk is intact, and drops a damaged copy, which repair then replaces. Without the key, only
+   * `isRejected` reveals a copy that was altered on purpose.
+   */
   verify(chunk: string, isRejected = false): Promise<boolean> {
     return this.#files.run(chunk, async () => {
       if (!this.holds(chunk)) return false;
@@ -202,7 +214,9 @@ export class Holder {
     });
   }
 
-  /** Only inside a commit. */
+  /**
+   * Counts a damaged copy, and records an event unless there was damage in the last day. Call it only inside a commit.
+   */
   countDamage(): void {
     const now = this.#env.now();
     const isNews = now - (this.#damage.at ?? Number.NEGATIVE_INFINITY) > DAY_MS;
@@ -263,7 +277,9 @@ export class Holder {
     return hasAdopted;
   }
 
-  /** Only on a person's order. Returns the bytes freed. */
+  /**
+   * Deletes the chunk files that no known record uses, and returns the bytes freed. Call it only at a person's request.
+   */
   async freeUnreferenced(): Promise<number> {
     const before = this.#unreferencedBytes;
     await this.#database.commit(() => this.keepsAll || this.#dropRecord(NO_RECORD));
@@ -337,7 +353,10 @@ export class Holder {
     this.#database.whenDurable(() => this.#removeIfUnclaimed(chunk));
   }
 
-  /** Asks inside a commit, because a power cut could bring back a claim whose removal is not durable yet. */
+  /**
+   * Deletes a chunk's file unless it is claimed. The check runs inside a commit, because a power cut could bring back a
+   * claim whose removal is not durable yet.
+   */
   #removeIfUnclaimed(chunk: string): void {
     const database = this.#database;
     const remove = async (): Promise<void> => {

@@ -11,7 +11,7 @@ import type { RecordLog } from './record-log.ts';
 
 const MARKER = Buffer.from('RNJ1');
 const HEADER_BYTES = 12;
-/** More than the largest record. */
+/** The largest body of a journal frame, which exceeds the largest record. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 const READ_BYTES = 256 * 1024;
 const RECORDS_PER_WRITE = 200;
@@ -19,10 +19,13 @@ const RECORDS_PER_WRITE = 200;
 const SLACK_BYTES = 1024 * 1024;
 const FRAME_OVERHEAD_BYTES = 100;
 
-/** `complete` says that the frames before it held all records of a complete index. */
+/**
+ * A journal entry: a record with its log position, or the marker `complete`, which says that the frames before it hold
+ * all records of a complete index.
+ */
 type Frame = { readonly seq: number; readonly record: SealedRecord } | 'complete';
 
-/** The file is known to be durable and in the index up to here. */
+/** The position up to which the journal is known to be durable and contained in the index. */
 interface Checkpoint {
   readonly seq: number;
   readonly bytes: number;
@@ -31,7 +34,7 @@ interface Checkpoint {
 
 const START: Checkpoint = { seq: 0, bytes: 0, isComplete: false };
 
-/** Yields null for each damaged stretch. */
+/** Yields the journal's frames from `offset` on, and null for each damaged stretch. */
 export function* readFrames(file: Pick<JournalFile, 'size' | 'read'>, offset: number): Generator<Frame | null> {
   const size = file.size();
   let window = { start: offset, bytes: Buffer.alloc(0) as Buffer };
@@ -148,7 +151,7 @@ export class Journal {
     await this.checkpoint();
   }
 
-  /** Shortens the next start's replay. */
+  /** Flushes the journal and saves its position in the index, which shortens the replay at the next start. */
   async checkpoint(): Promise<void> {
     const checkpoint: Checkpoint = { seq: this.#seq, bytes: this.#file.size(), isComplete: this.#isComplete };
     if (this.#state !== 'open' || JSON.stringify(checkpoint) === JSON.stringify(this.#database.readState('journal')))

@@ -4,7 +4,7 @@ import type { StoreKey } from '#agent/features/storage/objects/public/store-key.
 import type { Version } from '#agent/features/storage/objects/public/version.ts';
 
 export class KeyRing {
-  /** Identifies the store, authenticates purges and encrypts backups. */
+  /** The file store's first key, which identifies the store, authenticates purges and encrypts backups. */
   readonly root: StoreKey;
   readonly #keys = new Map<string, StoreKey>();
   readonly #published: () => readonly string[];
@@ -20,7 +20,7 @@ export class KeyRing {
     return [...this.#keys.keys()].sort();
   }
 
-  /** Data that does not open may then be intact. */
+  /** Whether this node lacks a published key. Data that fails to decrypt may then still be intact. */
   get lacksKeys(): boolean {
     return this.#published().some((id) => !this.#keys.has(id));
   }
@@ -46,7 +46,7 @@ export class KeyRing {
     return this.#tryAll((key) => key.openRecord(record));
   }
 
-  /** Moves the key that worked to the end, where the next search starts. */
+  /** Tries each key until one decrypts the data. That key is tried first the next time. */
   #tryAll<Value>(open: (key: StoreKey) => Value | undefined): Value | undefined {
     for (const key of [...this.#keys.values()].reverse()) {
       const value = open(key);

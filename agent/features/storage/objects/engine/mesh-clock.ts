@@ -25,7 +25,10 @@ export class MeshClock {
     this.#readings.set(node, { offset: wall - now, base: now - this.#env.elapsed() });
   }
 
-  /** With an even number of clocks, all nodes choose the earlier of the middle two. */
+  /**
+   * Returns the median of the nodes' clocks, or this node's time if that is close to it. With an even number of clocks,
+   * all nodes choose the earlier of the middle two.
+   */
   now(members: readonly { readonly id: string }[]): number {
     const now = this.#env.now();
     const base = now - this.#env.elapsed();

@@ -3,7 +3,7 @@
 export interface Candidate {
   readonly id: string;
   readonly weight: number;
-  /** Used only when there are too few others. */
+  /** If true, the node is used only when there are too few others. */
   readonly isLastResort: boolean;
 }
 

@@ -4,15 +4,21 @@ import * as z from 'zod';
 const count = z.int().min(0);
 const flags = z.array(z.boolean());
 
-/** A holder keeps a chunk as long as a record claims it. */
+/** A claim: a record id and the id of a chunk that it uses. A node keeps a chunk as long as a record claims it. */
 const claim = z.tuple([id, id]);
 export type Claim = [record: string, chunk: string];
 export type Purge = z.infer<typeof purge>;
 
-/** `full` and `budget` nodes keep their chunks but accept no more. The chunks of `overfull` and `read-only` nodes are copied elsewhere. */
+/**
+ * The states of a storage node's disk. `full` and `budget` nodes keep their chunks but accept no more. The chunks of
+ * `overfull` and `read-only` nodes are copied elsewhere.
+ */
 export const DISK_STATES = ['ok', 'full', 'overfull', 'budget', 'read-only'] as const;
 
-/** `rebuilding`: the node has the records of its journal, and waits for its peers. `partial`: it had no undamaged journal. */
+/**
+ * The states of a node's index. `rebuilding`: the node has the records of its journal, and waits for its peers.
+ * `partial`: it had no undamaged journal.
+ */
 const INDEX_STATES = ['complete', 'rebuilding', 'partial'] as const;
 export type IndexState = (typeof INDEX_STATES)[number];
 
@@ -23,7 +29,7 @@ export const shortage = z.object({
   otherBytes: count.describe('the other files on that disk'),
 });
 
-/** Earlier releases do not send the optional fields. */
+/** A storage node's status report. Earlier releases do not send the optional fields. */
 export const report = z.object({
   /** Changes when the node's database is created anew. */
   epoch: z.string(),
@@ -41,11 +47,11 @@ export const report = z.object({
   /** Part of `usedBytes`: chunk files that no known record uses. */
   unreferencedBytes: count.optional(),
   shortage: shortage.optional(),
-  /** The ids of the keys that it has. */
+  /** The ids of the keys that the node has. */
   keys: z.array(z.string()).optional(),
-  /** The gateways that it knows to hold chunks. */
+  /** The gateways that still hold chunks, as far as the reporting node knows. */
   formerHolders: z.array(z.string()).optional(),
-  /** Its wall clock. */
+  /** The reporting node's wall clock. */
   now: z.number().optional(),
 });
 export type Report = z.infer<typeof report>;
@@ -63,7 +69,10 @@ export const REQUESTS = {
     input: z.object({ ids: z.array(id) }),
     output: z.object({ records: z.array(record), count: z.int().min(1) }),
   },
-  /** `key` is the one that sealed the records, and `proof` an operator's signature for them. */
+  /**
+   * Sends new records to a node. `key` is the id of the key that encrypted them, and `proof` an operator's signature
+   * for them.
+   */
   push: {
     access: 'work',
     input: z.object({ records: z.array(record), key: z.string().optional(), proof: z.string().max(4_096).optional() }),
@@ -71,9 +80,9 @@ export const REQUESTS = {
   },
   /** The ids of a list that is approved for freeing; none if the node does not have it. */
   list: { access: 'read', input: z.object({ digest: z.string() }), output: z.array(id) },
-  /** The chunk travels as the request's data. */
+  /** Stores a chunk, which is sent as the request's data. */
   put: { access: 'work', input: z.object({ claim, useReserve: z.boolean().optional() }), output: z.boolean() },
-  /** The chunk travels as the response's data. */
+  /** Reads a chunk, which is sent as the response's data. */
   get: { access: 'read', input: z.object({ chunk: id }), output: z.boolean() },
   /** Adds the claims whose chunks the node already holds. */
   claim: { access: 'work', input: z.object({ claims: z.array(claim) }), output: flags },

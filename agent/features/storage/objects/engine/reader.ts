@@ -20,7 +20,7 @@ export class Reader {
     this.#context = context;
   }
 
-  /** Replaces a damaged local record with another node's. */
+  /** Decrypts and returns a version's record. A damaged local record is replaced with another node's. */
   async load({ id, name }: Summary): Promise<Version> {
     const { log, keys, cluster, database, holder } = this.#context;
     const bodyOf = (record: SealedRecord | undefined): Uint8Array | undefined =>
@@ -42,7 +42,10 @@ export class Reader {
     throw this.unavailable(name);
   }
 
-  /** Yields only verified bytes. The caller may release them. */
+  /**
+   * Streams the bytes of a version from `offset` to `end`, verifying each chunk first. The caller may release the
+   * buffers.
+   */
   async *read(version: Version, offset: number, end: number): AsyncGenerator<Uint8Array> {
     if (version.isInline && offset < end) yield version.content.subarray(offset, end);
     const window: { readonly start: number; readonly chunk: Promise<Pieces | undefined> }[] = [];
@@ -75,7 +78,7 @@ export class Reader {
     }
   }
 
-  /** Undefined if no reachable node has an intact copy. */
+  /** Fetches a chunk from any node. Undefined if no reachable node has an intact copy. */
   async fetch(id: string): Promise<Chunk | undefined> {
     const first = await this.#race(id);
     if (first !== undefined) return first;
@@ -84,7 +87,10 @@ export class Reader {
     return this.#race(id);
   }
 
-  /** A holder that returns altered data is told to drop its copy. */
+  /**
+   * Fetches and decrypts a chunk from one node, or returns undefined. A node that returns altered data is told to drop
+   * its copy.
+   */
   async fetchFrom(node: string, id: string): Promise<Chunk | undefined> {
     const { cluster, keys } = this.#context;
     const response = await cluster.call(node, 'get', { chunk: id });

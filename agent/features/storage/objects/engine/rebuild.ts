@@ -9,8 +9,9 @@ const RECORDS_PER_STEP = 200;
 const CHUNKS_PER_COMMIT = 1_000;
 
 /**
- * `peers` has the report of each other member whose whole log this node has just copied, and undefined for the rest. Every node has all
- * records, so one complete peer is enough. Otherwise it takes all members, and one of them must have had an undamaged journal.
+ * Whether a rebuilt index is complete. `peers` has the report of each other node whose whole log this node has just
+ * copied, and undefined for the rest. Every node has all records, so one complete peer is enough. Otherwise it takes
+ * all nodes, and one of them must have had an undamaged journal.
  */
 export function isRebuilt(own: IndexState, peers: readonly (Pick<Report, 'index'> | undefined)[]): boolean {
   const states = peers.map((report) => report && (report.index ?? 'complete'));

@@ -19,7 +19,10 @@ import {
 } from '#agent/features/storage/objects/public/version.ts';
 
 const INDEX_BATCH = 200;
-/** A mark without this prefix is from a release that kept it when a record arrived without a key, so that index is checked once. */
+/**
+ * The prefix of the mark that lists the keys with which the index was built. A mark without it is from a release that
+ * kept the mark when a record arrived without a key, so that index is checked once.
+ */
 const INDEXED_PREFIX = 'keys ';
 
 interface Row {
@@ -46,7 +49,7 @@ export interface Change {
   /** The version that was replaced or purged. */
   readonly target: Summary & { readonly isCurrent: boolean };
   readonly source: Source;
-  /** The last characters of the id of the node that made it. */
+  /** The last characters of the id of the node that made the change. */
   readonly origin: string;
   readonly author: string | undefined;
   readonly via: Summary['via'];
@@ -54,7 +57,10 @@ export interface Change {
 
 export class RecordLog {
   keys: KeyRing | undefined;
-  /** Others see only durable records, because a power cut makes the later positions be used again. */
+  /**
+   * The last durable position of the log. Other nodes see only records up to here, because later positions are reused
+   * after a power cut.
+   */
   durableSeq: number;
   /** Runs inside the commit, when a record's chunks are no longer needed. */
   readonly onFree = new Set<(id: string) => void>();
@@ -111,12 +117,12 @@ export class RecordLog {
     return row === undefined ? 'unknown' : row.purged === 0 ? 'live' : 'purged';
   }
 
-  /** Purged, and no longer in this node's trash. */
+  /** Whether a record is purged, and no longer in this node's trash. */
   isFreed(id: string): boolean {
     return this.stateOf(id) === 'purged' && !this.#trash.has(id);
   }
 
-  /** A tombstone comes with the record that it hides, while that is in the trash. */
+  /** Returns a record by id. A tombstone comes with the record that it hides, while that is in the trash. */
   read(id: string): SealedRecord | undefined {
     const row = this.#database.get<Row>('SELECT id, purged, body FROM records WHERE id = ?', id);
     return row === undefined ? undefined : this.#recordOf(row);
@@ -143,7 +149,10 @@ export class RecordLog {
     return { changes: rows.map(({ id, purged }) => [id, purged === 1]), last: rows.at(-1)?.seq ?? after };
   }
 
-  /** Only inside a commit. Pass `opened` for a record that was sealed here. A record is `unreadable` if it is damaged or needs another key. */
+  /**
+   * Adds a record or tombstone to the log; call it only inside a commit. Pass `opened` for a record that was encrypted
+   * here. The result is `unreadable` if the record is damaged or needs another key.
+   */
   apply(record: SealedRecord, source: Source, opened?: Version): 'added' | 'known' | 'unreadable' {
     const known = this.#database.get<Row>('SELECT * FROM records WHERE id = ?', record.id);
     if (record.purged) return this.#applyTombstone(record, source, known);
@@ -172,7 +181,10 @@ export class RecordLog {
     return 'added';
   }
 
-  /** Only inside a commit. Purges the record if necessary, and releases its chunks. The caller has the evidence for it. */
+  /**
+   * Purges the record if necessary, and releases its chunks. Call it only inside a commit, after checking that the
+   * record may be freed.
+   */
   free(id: string): void {
     const known = this.#database.get<Row>('SELECT * FROM records WHERE id = ?', id);
     if (known?.purged === 1 && !this.#trash.has(id)) return;
@@ -182,7 +194,7 @@ export class RecordLog {
     this.#release(id);
   }
 
-  /** Only inside a commit. */
+  /** Replaces a record's damaged body with an intact one. Call it only inside a commit. */
   replaceDamaged(id: string, body: Uint8Array): void {
     this.#database.run('UPDATE records SET body = ? WHERE id = ? AND purged = 0', body, id);
     this.#database.run('UPDATE trash SET body = ? WHERE id = ?', body, id);

@@ -15,14 +15,20 @@ import { chunksOf } from '#agent/features/storage/objects/public/version.ts';
 import { CLAIMS_PER_REQUEST } from './writer.ts';
 
 const VERSIONS_PER_STEP = 200;
-/** Keepers read each chunk before they confirm it, so a release is kept short. */
+/**
+ * The most claims in one release request. It is small because the remaining holders read each chunk before they confirm
+ * it.
+ */
 const CLAIMS_PER_RELEASE = 16;
 const RETRY_MS_MAX = 60_000;
 
 /** Marks a version in the trash. It is repaired like any other, but its redundancy is not reported. */
 const TRASHED = 0x40;
 
-/** A byte per log position: 0 until audited, otherwise its copies plus one, with this flag while chunks still have to move. */
+/**
+ * The flag in a version's health byte while its chunks still have to move. There is one byte per log position: 0 until
+ * audited, otherwise the number of copies plus one.
+ */
 const UNSETTLED = 0x80;
 
 interface Placement {
@@ -49,7 +55,10 @@ export class Repair {
   #countedTopology = '';
   #auditedAt = 0;
   #auditedSeq = 0;
-  /** With these nodes, the others have confirmed this draining node's chunks of all versions up to `seq`. */
+  /**
+   * The log position up to which other nodes have confirmed this draining node's chunks, and the set of nodes for which
+   * that holds.
+   */
   #handedOver = { topology: '', seq: 0 };
   #retry = { at: Number.POSITIVE_INFINITY, delay: 0 };
 
@@ -88,7 +97,7 @@ export class Repair {
     );
   }
 
-  /** Audited versions with fewer copies than wanted, with one, and with none. */
+  /** Counts the audited versions that have fewer copies than wanted, one copy, and no copy. */
   shortfall(): { readonly degraded: number; readonly single: number; readonly unavailable: number } {
     const wanted = this.#context.cluster.copiesWanted();
     let degraded = 0;
@@ -174,7 +183,10 @@ export class Repair {
       progress.unavailable.push(name);
   }
 
-  /** Asks the nodes now for the versions whose record, or one of whose chunks, has no copy. `verify` may drop holders first. */
+  /**
+   * Queries the nodes, and returns the versions whose record, or one of whose chunks, has no copy. `verify` may drop
+   * holders first.
+   */
   async findUnreadable(
     verify?: (placements: readonly Placement[]) => Promise<void>,
     onInlineChecked?: (bytes: number) => void,
@@ -203,7 +215,10 @@ export class Repair {
     return [...unreadable].flatMap((id) => catalog.byId(id) ?? []);
   }
 
-  /** Asks the nodes now. Returns the bytes on each, and the copies of the least replicated chunk. */
+  /**
+   * Queries the nodes for a version's chunks. Returns the bytes on each node, and the copies of the least replicated
+   * chunk.
+   */
   async locate(entry: Entry): Promise<{ readonly bytes: ReadonlyMap<string, number>; readonly copies: number }> {
     const { cluster } = this.#context;
     const bytes = new Map(entry.isInline ? cluster.reachable().map(({ id }) => [id, entry.size]) : []);
@@ -218,7 +233,10 @@ export class Repair {
     return { bytes, copies: this.copiesOf(entry, cluster.reachable(), copies) };
   }
 
-  /** Too few nodes are online to release a chunk. They read their copies all the same, once they have them all. */
+  /**
+   * Confirms that the other online nodes have intact copies of this draining node's chunks. It is used when too few
+   * nodes are online to release a chunk.
+   */
   async #confirmHandOver(topology: string, until: number): Promise<void> {
     const { env, cluster } = this.#context;
     const keepers = cluster.reachable().filter(({ isDraining }) => !isDraining);
@@ -294,7 +312,10 @@ export class Repair {
     }
   }
 
-  /** Undefined if the record was purged meanwhile or cannot be read. */
+  /**
+   * Returns a placement without holders for each chunk of a version. Undefined if the record was purged meanwhile or
+   * cannot be read.
+   */
   async #placementsOf(entry: Entry): Promise<Placement[] | undefined> {
     try {
       const sizes = new Map(Array.from(chunksOf(await this.#reader.load(entry)), ({ id, size }) => [id, size]));
@@ -341,7 +362,10 @@ export class Repair {
     };
   }
 
-  /** A holder is preferred, because it can read the chunk from its own disk. */
+  /**
+   * Whether this node is the one that repairs a chunk. A holder is preferred, because it can read the chunk from its
+   * own disk.
+   */
   #isCoordinator({ claim, holders }: Placement, nodes: readonly ReachableNode[]): boolean {
     const able = rank(claim[1], nodes).filter(
       ({ report, isTrusted }) =>

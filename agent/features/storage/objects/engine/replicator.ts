@@ -50,18 +50,24 @@ export class Replicator {
     for (const failure of this.#failures.values()) throw failure;
   }
 
-  /** Call it before a user's request. No writer pushes to a gateway, so a gateway asks for new records each time. */
+  /**
+   * Brings this node's records up to date; call it before a user's request. No writer pushes to a gateway, so a gateway
+   * pulls each time.
+   */
   async refresh(): Promise<void> {
     if (this.#cluster.isGateway(this.#env.self)) await this.copyAll();
     await this.catchUp();
   }
 
-  /** Joins pulls that are under way. */
+  /** Pulls new records from all other nodes, joining pulls that are already running. */
   async pullAll(): Promise<void> {
     await Promise.all(this.#others().map((member) => this.#pull(member)));
   }
 
-  /** For each other member, its report once this node has every record that it had at the call; undefined if this node has not. */
+  /**
+   * Copies every record that the other nodes have at the time of the call. Returns each node's report, or undefined for
+   * a node whose copy did not finish.
+   */
   async copyAll(): Promise<(Report | undefined)[]> {
     await Promise.all(this.#pulling.values());
     return Promise.all(
@@ -85,7 +91,10 @@ export class Replicator {
     return isKnown ? others.flatMap(({ id }) => this.#cluster.peer(id).openWrites) : undefined;
   }
 
-  /** Resolves to the other nodes, draining ones aside, that have made the records durable. It waits only briefly for more than `enough`. */
+  /**
+   * Sends records to the other nodes, and resolves to the non-draining ones that made them durable. Once `enough` have,
+   * it waits only briefly for the rest.
+   */
   push(records: readonly SealedRecord[], enough: number, proof?: string): Promise<string[]> {
     const targets = this.#cluster
       .reachable()
@@ -120,7 +129,7 @@ export class Replicator {
     this.#env.after(0, () => void this.#send(node, outbox));
   }
 
-  /** One batch per node is in flight; what arrives meanwhile forms the next. */
+  /** Sends a node's queued records, one batch at a time. Records that are queued meanwhile form the next batch. */
   async #send(node: string, outbox: Outgoing[]): Promise<void> {
     while (outbox.length > 0) {
       let bytes = 0;

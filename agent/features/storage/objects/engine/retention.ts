@@ -39,7 +39,10 @@ export async function resolveConflicts({ catalog, database, log, env }: Context,
 
 type Parts = Pick<Context, 'env' | 'database' | 'catalog' | 'trash' | 'log'>;
 
-/** These tombstones are not pushed. Other nodes pull them in order, so a deleted object never reappears. */
+/**
+ * Frees the versions, uploads and trash entries whose retention has ended. The tombstones are not pushed: other nodes
+ * pull them in order, so a deleted file never reappears.
+ */
 export async function freeExpired({ env, database, catalog, trash, log }: Parts): Promise<void> {
   const policy = env.policy();
   const now = env.elapsed();
@@ -69,7 +72,10 @@ function keepMsOf({ keepMs, folderKeepMs }: Policy, name: string): number {
   return folderKeepMs.get(folderOf(name)) ?? keepMs;
 }
 
-/** A purge never makes an old version outlast its retention, and another node's expiry never shortens it. */
+/**
+ * Returns the running time at which a trash entry may be freed. A purge never makes an old version outlast its
+ * retention, and another node's expiry never shortens it.
+ */
 function dueAt(policy: Policy, { name, since, retiredSince, isPurge }: TrashAge): number {
   if (name === null) return since + Math.max(policy.purgeGraceMs, isPurge === 1 ? 0 : policy.keepMs);
   const keepMs = keepMsOf(policy, name);

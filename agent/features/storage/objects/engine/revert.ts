@@ -14,7 +14,7 @@ const WRITES_AT_ONCE = 128;
 
 export interface Reversal {
   readonly name: string;
-  /** Undefined if the name is to be deleted. */
+  /** The version to restore, or undefined if the name is to be deleted. */
   readonly restore: Entry | undefined;
 }
 
@@ -23,12 +23,18 @@ export interface RevertPlan {
   readonly skips: { readonly name: string; readonly reason: string }[];
 }
 
-/** An expiry rule or public access that stayed would do its harm after the undo. */
+/**
+ * Whether a name's changes are reverted. Bucket settings are included, because an expiry rule or public access that
+ * stayed would do harm after the undo.
+ */
 const isRevertible = (name: string): boolean => !name.startsWith(SYSTEM_PREFIX) || name.startsWith(BUCKET_SETTINGS);
 
 export const shownName = (name: string): string => name.replace(BUCKET_SETTINGS, 'the bucket setting ');
 
-/** An operator's signature comes only with a push, so a version that names an operator without one stays unless `includeUnverified` is set. */
+/**
+ * Plans the revert of a node's changes since a time. An operator's signature comes only with a push, so a version that
+ * names an operator without one is kept unless `includeUnverified` is set.
+ */
 export async function planRevert(
   { env, catalog, trash }: Context,
   node: string,
@@ -89,7 +95,7 @@ export async function planRevert(
   return plan;
 }
 
-/** For a caller who may not restore purged versions. */
+/** Turns a plan's restores of purged versions into skips, for a caller who may not restore them. */
 export function withoutPurged({ reversals, skips }: RevertPlan): RevertPlan {
   const isPurged = ({ restore }: Reversal): boolean => restore !== undefined && 'purge' in restore;
   const refused = reversals
@@ -98,7 +104,10 @@ export function withoutPurged({ reversals, skips }: RevertPlan): RevertPlan {
   return { reversals: reversals.filter((reversal) => !isPurged(reversal)), skips: [...skips, ...refused] };
 }
 
-/** Returns what was done. A name whose earlier version cannot be read is skipped; any other failure ends the run. */
+/**
+ * Carries out a revert plan, and returns what was done. A name whose earlier version cannot be read is skipped; any
+ * other failure ends the run.
+ */
 export async function revert(writer: Writer, { reversals, skips }: RevertPlan, author: Author): Promise<RevertPlan> {
   const done: RevertPlan = { reversals: [], skips: [...skips] };
   const options = { author: { ...author, via: 'undo' } } as const;

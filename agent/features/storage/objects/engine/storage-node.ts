@@ -35,7 +35,7 @@ type Handlers = {
   ) => Promise<Message<Output<Name>>> | Message<Output<Name>>;
 };
 
-/** What a node can do once it has the key. */
+/** The components that a storage node has once it has the key. */
 export interface Unlocked extends Context {
   readonly reader: Reader;
   readonly writer: Writer;
@@ -49,7 +49,7 @@ export class StorageNode {
   readonly replicator: Replicator;
   readonly freeLists: FreeLists;
   unlocked: Unlocked | undefined;
-  /** The last attempt to complete the index found too little. */
+  /** True if the last attempt to rebuild the index found too few sources to complete it. */
   isRebuildStuck = false;
   readonly #env: Environment;
   readonly #database: Database;
@@ -62,7 +62,7 @@ export class StorageNode {
   #index: IndexState;
   #rebuilding: Promise<void> | undefined;
   #hasAdopted = false;
-  /** The end of the log when this node began to drain. Later writes do not rely on it. */
+  /** The end of the log when this node began to drain. Later writes do not count this node as a copy. */
   #inServiceSeq = 0;
   #wasDraining = false;
 
@@ -94,12 +94,15 @@ export class StorageNode {
     this.report();
   }
 
-  /** False while the index may lack records. The node then deletes nothing, and its catalog must not be shown. */
+  /** Whether the index has all records. Until it does, the node deletes nothing, and its catalog must not be shown. */
   get isComplete(): boolean {
     return this.#index === 'complete';
   }
 
-  /** Background work runs until the environment stops its timers. Only the node that creates the store knows that it is empty. */
+  /**
+   * Replays the journal and starts the background work, which runs until the environment stops its timers. `isCreator`
+   * marks the node that creates the store, the only one that knows it to be empty.
+   */
   async start(keys: KeyRing | undefined, isCreator = false): Promise<void> {
     const database = this.#database;
     const env = this.#env;
@@ -118,7 +121,7 @@ export class StorageNode {
     this.#startBackgroundWork();
   }
 
-  /** Call it again after adding a key. */
+  /** Gives the node its keys, and indexes the records that they decrypt. Call it again after adding a key. */
   async unlock(keys: KeyRing): Promise<Unlocked> {
     await this.#log.unlock(keys);
     if (this.unlocked !== undefined) return this.unlocked;
@@ -152,7 +155,7 @@ export class StorageNode {
     return this.unlocked;
   }
 
-  /** Also refreshes what this node's own placement decisions use. */
+  /** Returns this node's status report, and refreshes the copy that its own placement decisions use. */
   report(): Report {
     if (!this.#wasDraining || !this.cluster.isDraining()) this.#inServiceSeq = this.#log.durableSeq;
     this.#wasDraining = this.cluster.isDraining();
@@ -301,7 +304,7 @@ export class StorageNode {
     };
   }
 
-  /** The transport has checked the caller's access. */
+  /** Handles a request from a storage node. The transport has already checked the caller's access. */
   async serve<Name extends Method>(
     from: string,
     method: Name,

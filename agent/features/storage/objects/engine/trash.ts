@@ -7,18 +7,18 @@ import type { SealedRecord } from '#agent/features/storage/objects/public/sealed
 import { AFTER_ALL, type Summary } from '#agent/features/storage/objects/public/version.ts';
 
 export interface TrashEntry extends Entry {
-  /** Undefined if the version expired on another node. */
+  /** Who purged the version, and when. Undefined if the version expired on another node. */
   readonly purge: Purge | undefined;
   /** The operator whose signature on the purge this node has verified. */
   readonly purgeOperator: string | undefined;
 }
 
 interface Addition {
-  /** The position of its tombstone. */
+  /** The log position of the version's tombstone. */
   readonly seq: number;
   readonly id: string;
   readonly body: Uint8Array;
-  /** Undefined without the key. */
+  /** The decrypted version, or undefined if this node lacks the key. */
   readonly version: (Summary & Partial<Receipt>) | undefined;
   readonly purge: Purge | undefined;
   readonly operator: string | undefined;
@@ -33,7 +33,7 @@ interface Row {
   readonly summary: string;
 }
 
-/** Times are this node's running time. */
+/** The data that decides when a trash entry expires. Times are this node's running time. */
 export interface TrashAge {
   readonly seq: number;
   readonly id: string;
@@ -60,12 +60,12 @@ export class Trash {
     return this.#select('id = ?', id)[0];
   }
 
-  /** Newest first. */
+  /** Returns a name's versions in the trash, newest first. */
   versions(name: string): TrashEntry[] {
     return this.#select('name = ? ORDER BY time DESC, id DESC', name);
   }
 
-  /** By name, and then newest first. */
+  /** Returns the versions in the trash under a prefix, by name and then newest first. */
   under(prefix: string): TrashEntry[] {
     return this.#select('name >= ? AND name < ? ORDER BY name, time DESC, id DESC', prefix, prefix + AFTER_ALL);
   }
@@ -124,7 +124,7 @@ export class Trash {
     );
   }
 
-  /** Notes a signature that arrived after its purge. */
+  /** Records that a purge's operator is verified, when the signature arrives after the purge. */
   confirmOperator(id: string, origin: string, operator: string): void {
     const purge = this.byId(id)?.purge;
     if (purge?.node === origin && purge.statedOperator === operator)

@@ -39,16 +39,19 @@ export interface WriteOptions {
   readonly author?: Author | undefined;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly acceptRisk?: boolean;
-  /** Called after the last byte. The result must be plain JSON. */
+  /** Returns the attributes to store with the version, as plain JSON. Called after the last byte. */
   readonly attributes?: () => object;
 }
 
 export interface PutOptions extends WriteOptions {
   /** Runs after the last byte, with the MD5 in hex. If it throws, nothing is stored. */
   readonly verify?: (md5: string) => void;
-  /** Parts are never inline, so that they can be joined. */
+  /** True for a part of a multipart upload. Parts are never inline, so that they can be joined. */
   readonly isPart?: boolean;
-  /** The write is needed to read from or to prune a full store, so it may use part of the disks' reserve. */
+  /**
+   * Lets the write use part of the disks' reserved space. Set it for a write that is needed to read from or to prune a
+   * full store.
+   */
   readonly useReserve?: boolean;
 }
 
@@ -57,7 +60,7 @@ export interface CopyOptions extends WriteOptions {
   readonly conflict?: { readonly id: string; readonly loser: Summary };
 }
 
-/** The nodes that can take a write. */
+/** The name of the `Cluster` method that lists the nodes that can take a write. */
 type Takers = 'accepting' | 'acceptingSmall' | 'writable';
 
 type Content = Pick<Version, 'content' | 'isInline' | 'size' | 'etag' | 'copies'> & Partial<Version>;
@@ -75,7 +78,7 @@ export class Writer {
     this.#open = open;
   }
 
-  /** The body's buffers must not be reused. */
+  /** Stores the body as a new version of the name. The caller must not reuse the body's buffers. */
   put(
     name: string,
     body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -245,7 +248,10 @@ export class Writer {
     }
   }
 
-  /** Refuses before anything is written. Returns the copies that the write needs. */
+  /**
+   * Throws if too few nodes can take a write, before anything is written. Returns the number of copies that the write
+   * needs.
+   */
   async #admit(kind: Takers, acceptRisk: boolean): Promise<number> {
     refuseInDryRun('change a stored file');
     const { env, cluster, replicator } = this.#context;
@@ -259,7 +265,9 @@ export class Writer {
     return needed;
   }
 
-  /** Returns the number of nodes on which the records are durable. */
+  /**
+   * Commits records locally and pushes them to the other nodes. Returns the number of nodes on which they are durable.
+   */
   async #publish(
     records: readonly SealedRecord[],
     needed: number,

@@ -76,7 +76,10 @@ async function purgedSince(
   return versions;
 }
 
-/** A deleted object leaves no trace once it is freed. */
+/**
+ * Returns why a folder's state at that time may lack files, or undefined. A deleted file leaves no trace once it is
+ * freed.
+ */
 async function whyIncomplete(
   client: AgentClient,
   folder: string,
@@ -98,7 +101,10 @@ function ifOlderAgent(error: unknown): undefined {
   if (!isUnsupportedByPeer(error)) throw error;
 }
 
-/** Adds versions and removes none, so it can be undone in the same way. */
+/**
+ * Restores a stored file or a folder to its state at a time. It only adds versions, so it can be undone in the same
+ * way.
+ */
 export function restoreAsOf(invocation: Invocation, context: VerbContext, time: number): Promise<number> {
   const client = clientFor(invocation);
   const acceptRisk = invocation.flag('acceptRisk');

@@ -2,7 +2,7 @@ import type { Summary } from './version.ts';
 
 /** What this node observed when a version arrived. */
 export interface Receipt {
-  /** The node that sent it first-hand, otherwise its stated writer. */
+  /** The node that sent the version first-hand, or otherwise its stated writer. */
   readonly origin: string;
   readonly receivedAt: number;
   /** The operator whose signature this node has verified. */

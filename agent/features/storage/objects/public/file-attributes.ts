@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import type { ObjectInfo } from './object-info.ts';
 
-/** The year 10000. A larger value has another unit. */
+/** The largest accepted date in seconds since 1970: the year 10000. A larger value must have another unit. */
 const SECONDS_MAX = 253_402_300_800;
 
 export interface Attributes {

@@ -4,12 +4,14 @@ import type { NameType } from '#agent/platform/contract/vocabulary.ts';
 
 const VERSIONS_READ_MAX = 1_000;
 
-/** The first page. */
+/** Returns the names on the first page of the file store's listing. */
 export async function currentNames(api: ApiCaller): Promise<readonly string[]> {
   return (await api.call('objects.list', {})).objects.map(({ name }) => name);
 }
 
-/** Empty if the prefix has too many versions to read them all. */
+/**
+ * Returns the names of the deleted files under a prefix. Empty if the prefix has too many versions to read them all.
+ */
 export async function deletedNames(api: ApiCaller, prefix: string): Promise<readonly string[]> {
   if (typeof (await api.call('objects.list', prefix === '' ? {} : { prefix })).next === 'string') return [];
   const isDeleted = new Map<string, boolean>();
@@ -22,7 +24,7 @@ export async function deletedNames(api: ApiCaller, prefix: string): Promise<read
   return [...isDeleted.keys()].filter((name) => isDeleted.get(name));
 }
 
-/** A file that is not listed is named by its path. */
+/** Stored files as names in a sentence. A file that is not listed can be named by its path. */
 export const FILE: NameType = {
   nouns: 'file, object, stored file, stored object, document, doc, photo, picture',
   list: async (api) => [...(await currentNames(api)), ...(await deletedNames(api, ''))],

@@ -6,25 +6,31 @@ import { timeOfId } from './version.ts';
 
 type Dated = Pick<ObjectInfo, 'version' | 'storedAt' | 'previousAt'>;
 
-/** A time that is further ahead was read from a wrong clock. */
+/** How far a time may be in the future before it counts as coming from a wrong clock. */
 const CLOCK_TOLERANCE_MS = HOUR;
 
 export function isInFuture(time: number, now: number): boolean {
   return time > now + CLOCK_TOLERANCE_MS;
 }
 
-/** A version is dated just after the one that it replaces if its writer's clock was behind that. Returns what that clock showed. */
+/**
+ * Returns what the writer's clock showed, if the version had to be dated just after the one it replaces because that
+ * clock was behind. Otherwise undefined.
+ */
 function overruledClock({ version, storedAt, previousAt }: Dated): number | undefined {
   const clock = timeOfId(version);
   return previousAt === storedAt - 1 && clock >= EARLIEST_WALL && storedAt - clock > MINUTE ? clock : undefined;
 }
 
-/** A version that only inherited a date in the future goes by its writer's clock. */
+/** Returns when a version was written. If it only inherited a date in the future, its writer's clock is used. */
 export function writtenAt(version: Dated, now: number): number {
   return (isInFuture(version.storedAt, now) ? overruledClock(version) : undefined) ?? version.storedAt;
 }
 
-/** `versions` are newest first. The result has neither field if the name did not exist yet. */
+/**
+ * Returns the version that was current at `time`, or why that is unknown. `versions` are newest first. The result has
+ * neither field if the name did not exist yet.
+ */
 export function versionAt<Version extends Dated>(
   versions: readonly Version[],
   time: number,

@@ -22,7 +22,7 @@ export const OBJECT_LIMITS = {
   uploadMsMax: 7 * 24 * 60 * MINUTE,
   /** Objects are split into chunks of this size. */
   chunkBytes: MIB,
-  /** An object up to this size is kept in its record, on every node. */
+  /** The largest file that is kept inside its record, on every node. */
   inlineBytesMax: 4 * KIB,
   /** `store put` sends a larger file in parts of this size, and resumes at a part. */
   partBytes: 32 * MIB,
@@ -38,7 +38,7 @@ export const OBJECT_LIMITS = {
   stragglerMs: 2 * SECOND,
   /** A node that leaves requests unanswered for this long, while no data passes, counts as unreachable. */
   responseMsMax: 30 * SECOND,
-  /** Replaces `responseMsMax` on a slow link. */
+  /** The time after which an unresponsive node on a slow link counts as unreachable, instead of `responseMsMax`. */
   slowResponseMsMax: MINUTE,
   /** All copies are counted this often, and whenever a node comes, goes or changes its state. */
   auditMs: 6 * 60 * MINUTE,
@@ -48,7 +48,7 @@ export const OBJECT_LIMITS = {
   collectMs: 10 * MINUTE,
   /** A node accepts no chunks when less than this share of its disk is free, and gives chunks away below half of it. */
   reserveShare: 0.1,
-  /** Upper bound of that reserve. */
+  /** The most free disk space that `reserveShare` keeps in reserve. */
   reserveBytesMax: 2 * GIB,
   /** A file of this size, or of 2 % of a smaller disk, is deleted when the disk is full, so that deletions can still be recorded. */
   ballastBytesMax: 8 * MIB,

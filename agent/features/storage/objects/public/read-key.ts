@@ -5,7 +5,7 @@ import { errors } from './errors.ts';
 export const KEY_DIGITS = 64;
 const KEY_FILE_BYTES_MAX = 65_536;
 
-/** Accepts the key with or without its dashes, in either case, on one line or several. */
+/** Reads a recovery key from a file. It is accepted with or without dashes, in either case, on one line or several. */
 export function readKey(path: string): string {
   return parseKey(readText(path), path);
 }
@@ -16,7 +16,10 @@ export function readText(path: string): string {
   return file.text;
 }
 
-/** The letters O, I and L are no hexadecimal digits, so they stand for those that they look like. */
+/**
+ * Normalizes a typed key: removes spaces and dashes, and reads the letters O, I and L as the digits that they look
+ * like.
+ */
 export function digitsOf(text: string): string {
   return text
     .replaceAll(/[\s\p{Pd}]/gu, '')

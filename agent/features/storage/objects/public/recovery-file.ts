@@ -17,7 +17,7 @@ export interface RecoveryFile {
   readonly secretsKeys: readonly string[];
   /** By address, the credentials of a remote target as JSON. */
   readonly targets: Readonly<Record<string, string>>;
-  /** It was read from a file that a backup saved, and not from the output of `store key`. */
+  /** True if the text is from a file that a backup saved, and not from the output of `store key`. */
   readonly hasHeading?: boolean;
 }
 
@@ -33,7 +33,10 @@ export function readRecoveryFile(path: string): RecoveryFile {
   return parseRecoveryFile(readText(path), path);
 }
 
-/** Also as a person retypes it: in any case and spacing, and with or without the `#` and the label of the secrets key. */
+/**
+ * Parses a recovery file, even as a person retypes it: in any case and spacing, and with or without the `#` and the
+ * label of the secrets key.
+ */
 export function parseRecoveryFile(text: string, source: string): RecoveryFile {
   const labelled: { readonly label: string; digits: string }[] = [];
   let plain = '';
@@ -74,7 +77,7 @@ export function recoveryLines({ storeKey, secretsKeys, targets }: RecoveryFile):
   ];
 }
 
-/** What this computer has of the store's recovery file. */
+/** Returns the recovery file that is saved on this computer, or one with only the store's key if there is none. */
 export function ownRecoveryFile(storeKey: string, env: Environment): RecoveryFile {
   return asInvokingUser(env, (folder) => {
     const path = pathIn(folder, storeKey);
@@ -95,7 +98,7 @@ export function recoveryText(file: RecoveryFile, instructions: readonly string[]
   return `${lines.join('\n')}\n`;
 }
 
-/** Returns the path. */
+/** Saves the recovery file in the user's own folder, and returns its path. */
 export function saveRecoveryFile(file: RecoveryFile, env: Environment, instructions: readonly string[]): string {
   return asInvokingUser(env, (folder) => {
     const path = pathIn(folder, file.storeKey);

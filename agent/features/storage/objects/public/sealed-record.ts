@@ -4,7 +4,7 @@ export const id = z.string().regex(/^[0-9a-f]{32}$/);
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 
-/** Who purged a version. A holder believes the node only if it heard from that node itself. */
+/** Who purged a version. A receiver trusts the field `node` only if the record came from that node itself. */
 export const purge = z.object({
   node: z.string().max(64),
   author: z.string().max(200).optional(),

@@ -19,14 +19,16 @@ const CIPHER = 'chacha20-poly1305';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CHECKSUM_BYTES = 4;
-/** A sealed chunk is a CRC-32 of the rest, the authentication tag, and the ciphertext. */
+/**
+ * The length of an encrypted chunk's header: a CRC-32 of the rest, and the authentication tag. The ciphertext follows.
+ */
 const HEADER_BYTES = CHECKSUM_BYTES + TAG_BYTES;
 
 export const SEALED_OVERHEAD_BYTES = HEADER_BYTES;
 
 export class StoreKey {
   readonly secret: Uint8Array;
-  /** Public; identifies the key. */
+  /** The key's public id. */
   readonly id: string;
   readonly #address: KeyObject;
   readonly #chunk: KeyObject;
@@ -46,7 +48,10 @@ export class StoreKey {
     return createHmac('sha256', this.secret).update(`robonet-objects-v1 ${purpose}`).digest();
   }
 
-  /** Equal content gives the same id and ciphertext. The id is a keyed hash, so holders cannot test for known content. */
+  /**
+   * Encrypts a chunk, and derives its id. Equal content gives the same id and ciphertext. The id is a keyed hash, so
+   * holders cannot test for known content.
+   */
   sealChunk(plain: Pieces): { readonly id: string; readonly data: Pieces } {
     const hmac = createHmac('sha256', this.#address);
     for (const piece of plain) hmac.update(piece);
@@ -64,7 +69,7 @@ export class StoreKey {
     return { id: address.toString('hex', 0, 16), data: [header, ciphertext] };
   }
 
-  /** Undefined if the data was altered or belongs to another chunk. */
+  /** Decrypts a chunk. Undefined if the data was altered or belongs to another chunk. */
   openChunk(id: string, data: Pieces): Pieces | undefined {
     const header = Buffer.concat(data, HEADER_BYTES);
     const decipher = createDecipheriv(CIPHER, this.#chunk, Buffer.from(id, 'hex').subarray(0, NONCE_BYTES), {
@@ -87,7 +92,7 @@ export class StoreKey {
       : undefined;
   }
 
-  /** `nonce` is 12 random bytes. */
+  /** Encrypts data, and authenticates `label` with it. `nonce` must be 12 random bytes. */
   seal(label: string, plain: Uint8Array, nonce: Uint8Array): Uint8Array {
     const cipher = createCipheriv(CIPHER, this.#record, nonce, { authTagLength: TAG_BYTES });
     cipher.setAAD(Buffer.from(label), { plaintextLength: plain.length });
@@ -114,7 +119,7 @@ export class StoreKey {
     return plain === undefined ? undefined : (unpack(plain) as Version);
   }
 
-  /** Authenticated, so that a node without the key cannot delete anything. */
+  /** Returns the tombstone of a record. It is authenticated, so that a node without the key cannot delete anything. */
   purgeRecord(id: string): SealedRecord {
     return { id, purged: true, body: createHmac('sha256', this.#purge).update(id).digest().subarray(0, TAG_BYTES) };
   }
@@ -124,7 +129,7 @@ export class StoreKey {
   }
 }
 
-/** What a holder without the key can check. */
+/** Whether an encrypted chunk matches its CRC-32, which is all that a node without the key can check. */
 export function hasValidChecksum(sealed: Uint8Array): boolean {
   return (
     sealed.length >= HEADER_BYTES &&

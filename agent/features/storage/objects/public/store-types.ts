@@ -21,8 +21,14 @@ export function systemName(path: string): string {
   return SYSTEM_PREFIX + path;
 }
 
-/** Versions are immutable, so a later change of tags or ACL is a record named `VERSION/FIELD` below this. */
+/**
+ * The prefix of the records, named `VERSION/FIELD`, that hold later changes of a version's tags or ACL. Versions
+ * themselves are immutable.
+ */
 export const AMENDMENTS = systemName('s3/amendments/');
 
-/** Followed by `BUCKET/SETTING`. The value is in the record's attributes. */
+/**
+ * The prefix of the records of S3 bucket settings, followed by `BUCKET/SETTING`. The value is in the record's
+ * attributes.
+ */
 export const BUCKET_SETTINGS = systemName('s3/settings/');

@@ -36,7 +36,7 @@ export function transferPlan(
   return { steps: [...steps, ...failures], exitCode: failed.length > 0 ? EXIT.partlyFailed : EXIT.ok };
 }
 
-/** Prints that plan, for a command whose dry run and real run are the same walk. */
+/** Prints a transfer's plan and returns its exit code, for a command whose dry run and real run share their code. */
 export function finishDryRun(
   context: VerbContext,
   would: readonly string[],

@@ -22,7 +22,7 @@ const OF_ONE_OBJECT: readonly string[] = [
   ERROR_CODE.invalidRequest,
 ];
 
-/** For calls that wait for other nodes, which have their own deadlines. */
+/** Returns call options without a timeout, for calls that wait for other nodes, which have their own deadlines. */
 export const patient = ({ signal }: WorkContext): { signal: AbortSignal; timeoutMs: number } => ({
   signal,
   timeoutMs: 0,
@@ -46,7 +46,10 @@ export interface TransferReport {
   kept?: { readonly path: string; readonly keptAs: string }[];
 }
 
-/** `work` returns undefined for an unchanged item. With `isSingle`, a failure is thrown instead of listed. */
+/**
+ * Runs `work` on each item with a progress bar, and reports the results. `work` returns undefined for an unchanged
+ * item. With `isSingle`, a failure is thrown instead of listed.
+ */
 export async function transfer<Item extends { readonly name: string; readonly size: number }>(
   { output, signal }: WorkContext,
   items: readonly Item[],
@@ -92,13 +95,15 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
   return `[${bar}] ${formatBytes(bytes)} of ${formatBytes(total)}, ${rate}`;
 }
 
-/** For a dry run, which reads no content. */
+/** Throws if a stored file has no reachable copy. A dry run uses it, because it reads no content. */
 export function requireCopy({ name, copies }: ObjectInfo): void {
   if (copies === 0)
     throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
 }
 
-/** Words an error of the local file system. */
+/**
+ * Converts an error of the local file system into a fault with a readable message. Other errors are returned unchanged.
+ */
 export function localFault(error: unknown): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
   const { path } = error as NodeJS.ErrnoException;

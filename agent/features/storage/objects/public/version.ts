@@ -4,11 +4,13 @@ import { createHash } from 'node:crypto';
 /** Names that begin with this are the store's own. They sort before all others, and users cannot type them. */
 export const SYSTEM_PREFIX = '\u0001';
 
-/** Multipart uploads and their parts. */
+/** The prefix of the names of multipart uploads and their parts. */
 export const UPLOADS_PREFIX = `${SYSTEM_PREFIX}uploads/`;
-/** Sorts after any text that follows a prefix. */
+/** A suffix that sorts after any other text, for the upper bound of a prefix range. */
 export const AFTER_ALL = '\u{10FFFF}'.repeat(4);
-/** Ends the ids of uploads and parts, so that holders without the key know that they need no grace period. */
+/**
+ * The suffix of the ids of uploads and parts, so that nodes without the key can tell that they need no grace period.
+ */
 export const UPLOAD_ID_SUFFIX = 'ffffffffff';
 
 const CHUNK_ID_BYTES = 16;
@@ -18,15 +20,21 @@ const REFERENCE_BYTES = CHUNK_ID_BYTES + 4;
 export interface Summary {
   readonly id: string;
   readonly name: string;
-  /** Greater than the time of the version that it replaces, whatever the writer's clock says. */
+  /**
+   * When the version was written. It is greater than the time of the version that it replaces, whatever the writer's
+   * clock says.
+   */
   readonly time: number;
   readonly writer: string;
   readonly writerName: string;
   /** Who asked for the write, as the writer states it. Absent in versions of earlier releases. */
   readonly author?: string | undefined;
-  /** The operator who asked for it, as the writer states it. A receipt says whether this node has verified that. */
+  /**
+   * The operator who requested the write, as the writer states it. The version's `Receipt` shows whether this node has
+   * verified that.
+   */
   readonly statedOperator?: string | undefined;
-  /** It came through the S3 endpoint, or reverts another node's change. */
+  /** `s3` if the version came through the S3 endpoint, `undo` if it reverts another node's change. */
   readonly via?: 's3' | 'undo' | undefined;
   /** Version vector: for each writer, the time of its last version that this one replaces. */
   readonly replaces: Readonly<Record<string, number>>;
@@ -37,7 +45,7 @@ export interface Summary {
   /** What the S3 endpoint records, such as tags and checksums. Copies do not inherit it. */
   readonly attributes?: object | undefined;
   readonly conflictOf: string | null;
-  /** Copies of its chunks when it was written. */
+  /** The number of copies of the version's chunks when it was written. */
   readonly copies: number;
   readonly isInline: boolean;
 }
@@ -68,7 +76,7 @@ export function* chunksOf({ isInline, content }: Version): Generator<ChunkRefere
     yield { id: bytes.toString('hex', at, at + CHUNK_ID_BYTES), size: bytes.readUInt32BE(at + CHUNK_ID_BYTES) };
 }
 
-/** The time comes first, so that new ids are appended to the database's index. */
+/** Builds a record id. The time comes first, so that new ids are appended to the database's index. */
 export function recordId(time: number, suffix: string): string {
   return Math.floor(time).toString(16).padStart(12, '0') + suffix.slice(0, 20);
 }
@@ -82,7 +90,7 @@ export function isUploadId(id: string): boolean {
   return id.endsWith(UPLOAD_ID_SUFFIX);
 }
 
-/** How records name a node. */
+/** Returns the short form of a node's identity that records use. */
 export function writerOf(node: string): string {
   return node.slice(-12);
 }
@@ -92,19 +100,24 @@ export function folderOf(name: string): string {
   return name.slice(0, Math.max(0, name.indexOf('/')));
 }
 
-/** The latest version of a name wins on every node. */
+/**
+ * Whether `version` is later than `other`, by time and then by id, so that every node picks the same latest version.
+ */
 export function isLater(version: Summary, other: Summary): boolean {
   return version.time === other.time ? version.id > other.id : version.time > other.time;
 }
 
-/** False if the two were written without knowledge of each other. */
+/** Whether `version` was written with knowledge of `other`, and so replaces it without a conflict. */
 export function supersedes(version: Summary, other: Summary): boolean {
   return (
     isLater(version, other) && (version.writer === other.writer || (version.replaces[other.writer] ?? -1) >= other.time)
   );
 }
 
-/** The same on every node, so that all of them create the same copy. */
+/**
+ * Returns the id and name of the copy that keeps the loser of a conflict. They are the same on every node, so that all
+ * create the same copy.
+ */
 export function conflictCopyOf(loser: Summary): { readonly id: string; readonly name: string } {
   const extension = /(?<=[^/])\.\w{1,8}$/.exec(loser.name)?.[0] ?? '';
   const stamp = new Date(loser.time).toISOString().slice(0, 19).replaceAll(/[-:]/g, '');

@@ -14,7 +14,10 @@ export function settingOf<Name extends keyof Settings>(store: ObjectStore, bucke
     : settingsSchema.safeParse(store.detailsOf(version)?.attributes).data?.[name];
 }
 
-/** Undefined removes it. A folder with settings stays a bucket when it is empty, so that they cannot outlive it unseen. */
+/**
+ * Stores a bucket's setting; undefined removes it. A folder with settings stays a bucket when it is empty, so that they
+ * cannot outlive it unseen.
+ */
 export async function changeSetting<Name extends keyof Settings>(
   store: ObjectStore,
   bucket: string,

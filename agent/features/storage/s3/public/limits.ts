@@ -22,7 +22,7 @@ export const S3_LIMITS = {
   tagKeyMax: 128,
   /** Characters of a tag's value. */
   tagValueMax: 256,
-  /** A bucket's CORS rules, or its expiry rules. */
+  /** The largest size of a bucket's CORS rules, or of its expiry rules. */
   settingBytesMax: 32 * 1024,
   /** The fields of a POST upload together. */
   formBytesMax: 20 * 1024,
@@ -34,9 +34,11 @@ export const S3_LIMITS = {
   keyBucketsMax: 8,
   /** A node confirms with the quorum that its copy of the keys is current, unless it did so this recently. */
   keyCheckMs: 2_000,
-  /** A request waits this long for that confirmation. */
+  /** The longest time that a request waits for the quorum to confirm that the node's S3 keys are current. */
   keyWaitMs: 3_000,
-  /** Requests also wait for the first confirmation until the endpoint has run this long. */
+  /**
+   * The time after the endpoint starts during which requests wait for the quorum's first confirmation of the S3 keys.
+   */
   keyStartWaitMs: 20_000,
   /** Expiry rules are applied this often. */
   expiryMs: 60 * MINUTE,

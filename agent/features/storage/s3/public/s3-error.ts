@@ -60,7 +60,7 @@ export function notImplemented(what: string): S3Error {
   return new S3Error('NotImplemented', `roboNet does not support ${what}.`);
 }
 
-/** Words the store's errors for S3 clients. Anything else is thrown on. */
+/** Converts the file store's faults into S3 errors, and rethrows any other error. */
 export function toS3Error(error: unknown): S3Error {
   if (error instanceof S3Error) return error;
   if (!isFault(error)) throw error;

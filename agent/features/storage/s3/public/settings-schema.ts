@@ -38,6 +38,6 @@ export const settingsSchema = z
     expiry: z.array(expiryRule),
   })
   .partial();
-/** Without public access, which a restore must not grant. */
+/** The bucket settings that a restore brings back. Public access is left out, because a restore must not grant it. */
 export const keptSettings = settingsSchema.omit({ isPublic: true });
 export type Settings = z.infer<typeof settingsSchema>;
