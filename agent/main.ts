@@ -1,4 +1,6 @@
-/** The device program: parses, runs one verb, ends the process. What verbs need is loaded by them. */
+/**
+ * The entry point of `robonet`: parses the command line, runs one command and exits. Each command loads what it needs.
+ */
 import { processArguments, runProcess } from '#core/node/command-line/process.ts';
 import { loadProgram } from './load-program.ts';
 

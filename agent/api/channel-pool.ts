@@ -9,7 +9,10 @@ declare module 'node:http' {
   }
 }
 
-/** Opens one channel at a time. Meanwhile other requests wait for whichever channel is free first, so a burst of short calls needs few logins. */
+/**
+ * An HTTP agent that pools an operator's connections to one node. It opens one at a time, and waiting requests take
+ * whichever is free first, so a burst of short calls needs few logins.
+ */
 export class ChannelPool extends Agent {
   readonly #open: () => Promise<Duplex>;
   readonly #waiting: [ClientRequest, unknown][] = [];

@@ -16,19 +16,19 @@ import { ANSWER_BYTES_MAX, ANSWER_MS_MAX } from './limits.ts';
 import { encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
 import { isUnsupportedByPeer } from '#agent/platform/calls/older-agents.ts';
 
-/** Where the agent listens unless told otherwise. */
+/** The default path of the agent's socket. */
 export const SOCKET_PATH = '/run/robonet/agent.sock';
 
 const READ_BYTES = 512 * 1024;
 const NODE_MS_MAX = 5_000;
-/** A longer timer would fire at once. */
+/** The longest delay that a Node timer supports. A longer one would fire at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** Shared by all connections, because each read is copied at once. */
+/** The buffer for socket reads. All connections share it, because each read is copied at once. */
 let readBuffer: Buffer | undefined;
 
 export interface ClientOptions extends CallOptions {
-  /** 0 waits without limit, which is the default for streams and uploads. */
+  /** The call's timeout. 0 waits without limit, which is the default for streams and uploads. */
   readonly timeoutMs?: number;
 }
 
@@ -49,9 +49,9 @@ export interface SentCall {
 
 export interface AgentClient extends ApiCaller<ClientOptions> {
   readonly path: string;
-  /** Undefined if the client uses the local socket. */
+  /** Returns the remote node that the client uses, or undefined if it uses the local socket. */
   remote(): Promise<Endpoint | undefined>;
-  /** Throws if the operator's role does not allow the method. Calls nothing. */
+  /** Throws if the operator's role does not allow the method. The method itself is not called. */
   checkRole(method: string, signal: AbortSignal): Promise<void>;
   /** The latest call that returned this high-risk request. */
   originOf(request: string): SentCall | undefined;
@@ -117,7 +117,7 @@ export function createClient(
         if ((await remote()) !== undefined)
           await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
       } catch (error) {
-        // An older agent cannot tell.
+        // An older agent does not support this check.
         if (!isUnsupportedByPeer(error)) throw error;
       }
     },
@@ -144,7 +144,10 @@ async function only(results: AsyncIterable<unknown>): Promise<unknown> {
   throw new Fault('RN-AGENT-009', "the agent's response is empty");
 }
 
-/** Yields the one result of a plain method, or each item of a streaming one. Without input it is a GET. */
+/**
+ * Sends one HTTP request to the agent, and yields the result of a plain method, or each item of a streaming one.
+ * Without input it is a GET.
+ */
 async function* exchange(
   target: Pick<AgentClient, 'path' | 'remote'> & { session?(): Promise<string | undefined> },
   url: string,
@@ -202,7 +205,10 @@ async function* exchange(
   }
 }
 
-/** Node's own reads are at most 64 kB; larger ones save CPU time in a download. */
+/**
+ * Connects to the agent's socket with a large read buffer. Node's own reads are at most 64 kB; larger ones save CPU
+ * time in a download.
+ */
 function connectLocal(path: string): Socket {
   readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES);
   const buffer = readBuffer;
@@ -292,7 +298,10 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
   }
 }
 
-/** With what ended it, where that is known: "start it" is no advice on a full disk. */
+/**
+ * Returns the fault for an agent that is not running. It includes why the agent exited, if that is recorded, because
+ * "start it" is useless advice on a full disk.
+ */
 function notRunning(path: string, what: string, cause: Error): Fault {
   if (process.platform !== 'linux')
     return new Fault('RN-AGENT-001', 'no mesh is selected, and the agent runs only on Linux', {

@@ -13,15 +13,15 @@ import { attempt, ensureDirectory, readWholeFile, removeFile, replaceFile } from
 import { END_BYTES_MAX } from './limits.ts';
 
 export interface LastEnd extends Pick<ErrorReport, 'code' | 'message' | 'next' | 'retry'> {
-  /** Wall clock of its machine, ms. */
+  /** When the agent exited, in milliseconds since 1970. */
   readonly at: number;
 }
 
 const RUN_DIRECTORY_MODE = 0o750;
-/** Readable by the users of the socket. */
+/** The mode of the record file, which the users of the socket can read. */
 const END_MODE = 0o640;
 
-/** Best effort: the log has the fault too. */
+/** Records the fault that ended the agent. A failure to write it is ignored, because the log has the fault too. */
 export function rememberEnd(runDirectory: string, error: unknown, at: number): void {
   const { code, message, next, retry } = errorReport(error);
   // A second agent that was refused must not report on the one that runs.
@@ -38,18 +38,18 @@ export function rememberEnd(runDirectory: string, error: unknown, at: number): v
   });
 }
 
-/** Call when the agent has started, or has stopped cleanly. */
+/** Deletes the record of the agent's last fault. Call it when the agent has started, or has stopped cleanly. */
 export function forgetEnd(runDirectory: string): void {
   unlessBroken(() => removeFile(pathIn(runDirectory)));
 }
 
-/** Undefined if no fault is recorded, or the record cannot be read. */
+/** Returns the fault that ended the agent, or undefined if none is recorded or the record cannot be read. */
 export function lastEnd(runDirectory: string): LastEnd | undefined {
   const bytes = unlessBroken(() => readWholeFile(pathIn(runDirectory), END_BYTES_MAX));
   return bytes === undefined ? undefined : parseEnd(textOf(bytes) ?? '');
 }
 
-/** "it ended at … with RN-…: what happened", for the middle of a sentence. */
+/** Describes the agent's last exit as a clause: "it exited at … with RN-…: what happened". */
 export function endWords({ at, code, message }: LastEnd): string {
   return `it exited at ${formatTimestamp(at)} with ${code}: ${message}`;
 }

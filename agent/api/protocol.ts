@@ -17,7 +17,10 @@ export const WRITE_HEADER = 'robonet-write';
 /** The trailer that carries an error, as base64url JSON, once a streamed response has begun. */
 export const ERROR_TRAILER = 'robonet-error';
 
-/** With the value `abort`, such an error leaves the response incomplete instead, for clients that cannot read trailers. */
+/**
+ * A request header for clients that cannot read trailers. With the value `abort`, an error during a stream leaves the
+ * response incomplete.
+ */
 export const STREAM_ERRORS_HEADER = 'robonet-stream-errors';
 
 export const STREAM_TYPES = { items: 'application/x-ndjson', bytes: 'application/octet-stream' } as const;
@@ -26,5 +29,5 @@ export function encodeField(value: unknown): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }
 
-/** Commands recognize an older agent by this message. */
+/** The error message for an unknown method. Commands recognize an older agent by it. */
 export const UNKNOWN_METHOD = 'the running agent does not support this request';

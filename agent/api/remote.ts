@@ -1,4 +1,4 @@
-/** Carries the API to a member of a saved mesh. A command stays with the member that answered first. */
+/** Connects the API client to a node of a saved mesh. A command stays with the node that responded first. */
 import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { ERROR_CODE } from '#core/errors/error-code.ts';
@@ -17,7 +17,10 @@ import { type Address, addressText, parseAddress } from '#mesh/membership/addres
 import { ChannelPool } from './channel-pool.ts';
 import type { Endpoint } from './client.ts';
 
-/** A member admits few handshakes from one address at a time, and parallel commands share that limit. */
+/**
+ * The delays between login attempts. A node accepts few handshakes from one address at a time, and parallel commands
+ * share that limit.
+ */
 const RETRY_DELAYS_MS = [100, 400, 1_500];
 const DISCOVERY_MS = 1_500;
 const FAILURES_SHOWN = 5;

@@ -1,6 +1,6 @@
 /**
- * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/internals/decisions/0002). Checks every body,
- * answers faults with their code, streams events with bounded backlog. Decides nothing itself.
+ * Serves the local API on a UNIX socket that only root and the socket's group may use (docs/internals/decisions/0002).
+ * It validates every request, reports faults with their code, and streams events with a bounded backlog.
  */
 import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
@@ -34,14 +34,14 @@ import {
 } from './protocol.ts';
 import { somebodyListens } from './socket.ts';
 
-/** Who may use the agent: its own user and group. */
+/** The socket's mode: only the agent's own user and group may use it. */
 const SOCKET_MODE = 0o660;
 const DIRECTORY_MODE = 0o750;
 /** Calls may finish for this long when the agent stops. */
 const CLOSE_GRACE_MS = 500;
 
 const ORIGIN = 'http://agent';
-/** Needs no URL parser, which costs a twentieth of a short call. */
+/** Matches a request path that needs no URL parser, which would cost a twentieth of a short call. */
 const PLAIN_PATH = /^\/v1\/\w[\w.-]*$/;
 const STATUS_BY_EXIT = new Map<ExitCode, number>([
   [EXIT.usage, 400],
@@ -71,7 +71,7 @@ export interface ApiServer {
   close(): Promise<void>;
 }
 
-/** Listen. Faults when another agent holds the socket or its folder cannot be written. */
+/** Starts the API server. Throws if another agent holds the socket, or its folder cannot be written. */
 export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   const { path } = options;
   if (await somebodyListens(path)) throw new Fault('RN-AGENT-004', `another agent is listening on ${path}`);
@@ -170,7 +170,10 @@ async function serve(
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }
 
-/** Headers go out with the first item, so an early error gets its HTTP status. A slow reader pauses the source. */
+/**
+ * Sends a streamed response. The headers go out with the first item, so an early error gets its HTTP status. A slow
+ * reader pauses the source.
+ */
 async function sendStream(
   response: ServerResponse,
   kind: keyof typeof STREAM_TYPES,

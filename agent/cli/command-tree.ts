@@ -26,7 +26,10 @@ export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[
   return commands.map((command) => withSharedChecks(acceptingYes(withHelpSections(command))));
 }
 
-/** Corrects an error that is false of the whole command. */
+/**
+ * Wraps a command and its subcommands so that their errors mention earlier steps that succeeded, and advise updating an
+ * agent that is too old.
+ */
 function withSharedChecks(verb: VerbSpec): VerbSpec {
   const { run, verbs } = verb;
   const guarded: VerbSpec['run'] = async (invocation, context) => {

@@ -4,7 +4,10 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
-/** A user types the action's name. A script passes the plan ID, or `--yes` if the command declares it. A wrong ID always fails. */
+/**
+ * Resolves once the user has confirmed a plan, and otherwise throws. A person types the action's name. A script passes
+ * the plan ID, or `--yes` if the command declares it. A wrong ID always fails.
+ */
 export async function confirmed(
   action: string,
   id: string,

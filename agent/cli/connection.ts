@@ -29,7 +29,7 @@ export function socketPath(invocation: Invocation): string {
   return invocation.text('socket') ?? SOCKET_PATH;
 }
 
-/** The local agent, or a member of the selected context. */
+/** Returns the command's API client, for the local agent or a node of the selected context. */
 export function clientFor(invocation: Invocation): AgentClient {
   const client =
     clients.get(invocation) ?? selectClient(invocation.text('socket'), invocation.text('context'), invocation.env);
@@ -37,14 +37,17 @@ export function clientFor(invocation: Invocation): AgentClient {
   return client;
 }
 
-/** Moves the rest of a remote command to any member but this one. */
+/** Reconnects a remote command to any node except `aid`, for the rest of the command. */
 export function reconnectAvoiding(invocation: Invocation, aid: string): AgentClient {
   const client = selectClient(invocation.text('socket'), invocation.text('context'), invocation.env, aid);
   clients.set(invocation, client);
   return client;
 }
 
-/** For commands that concern this computer itself. */
+/**
+ * Returns a client of the local agent, for commands that concern this computer itself. Throws if `--context` names
+ * another mesh.
+ */
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
     throw new Fault('RN-CLI-001', 'this command works only on the node itself', {
@@ -56,13 +59,16 @@ export function localClient(invocation: Invocation): AgentClient {
   return client;
 }
 
-/** A fault's effect describes one step. "Nothing was changed" would be false of a command whose earlier steps succeeded. */
+/** Corrects a fault that says "Nothing was changed" if earlier steps of the same command did change something. */
 export function withEarlierSteps(error: unknown, invocation: Invocation): unknown {
   const hasChanged = [clients, localClients].some((known) => known.get(invocation)?.hasChanged() === true);
   return hasChanged && isFault(error) && error.changedNothing ? afterEarlierSteps(error) : error;
 }
 
-/** No method is ever removed, so an agent that lacks one is older than the command. */
+/**
+ * Adds update advice to the error for an unknown method. No method is ever removed, so an agent that lacks one is older
+ * than the command.
+ */
 export function withUpgradeAdvice(error: unknown): unknown {
   if (!isFault(error, ERROR_CODE.invalidRequest) || error.message !== UNKNOWN_METHOD) return error;
   return new Fault(error, `${UNKNOWN_METHOD}, because it is older than this command`, {
@@ -87,7 +93,7 @@ export function selectClient(
   return createClient(socket ?? SOCKET_PATH, connect, sessionSource(env));
 }
 
-/** Shell completion must not keep the user waiting. */
+/** The call options for shell completion, with a short timeout so that the user is not kept waiting. */
 export const COMPLETION = { timeoutMs: 500 } as const;
 
 /** Shell completion from the agent; no values if it does not answer. */

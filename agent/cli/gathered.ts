@@ -9,7 +9,10 @@ export interface Missing {
   readonly why: string;
 }
 
-/** Lists the failed and silent nodes. Exit code: 0 all succeeded, 2 some failed, 1 all failed, 75 some were silent and none failed. */
+/**
+ * Prints the nodes that failed or did not respond; `well` counts those that succeeded. Returns the exit code: 0 if all
+ * succeeded, 2 if some failed, 1 if all failed, 75 if some did not respond and none failed.
+ */
 export function reportMissing(
   output: Output,
   well: number,
@@ -25,7 +28,7 @@ export function reportMissing(
 
 const NAMED_MAX = 6;
 
-/** "attic, cellar, shed and 9 more". */
+/** Joins names and shortens a long list, such as "attic, cellar, shed and 9 more". */
 export function someNames(names: readonly string[]): string {
   const more = names.length - NAMED_MAX;
   return printable(more > 1 ? `${names.slice(0, NAMED_MAX).join(', ')} and ${String(more)} more` : names.join(', '));

@@ -4,7 +4,7 @@ import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import { type HostPort, isHostName, parseHostPort, parsePort } from '#core/terminal/address.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
-/** `9000` is loopback and `:9000` is every interface, as in Prometheus. */
+/** Parses the value of `--listen`. `9000` is loopback and `:9000` is every interface, as in Prometheus. */
 export function parseListen(text: string): Parsed<HostPort> {
   const [, colon, digits] = /^(:?)(\d+)$/.exec(text) ?? [];
   if (digits === undefined) return parseHostPort(text);

@@ -4,7 +4,10 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { MINUTE } from '#core/time/time.ts';
 
-/** `2h` (ago), `03:12` (the latest), `2026-03-01` or `2026-03-01 03:12:30`, with an optional `Z` or offset. */
+/**
+ * Parses a time as a user types it: `2h` (ago), `03:12` (its latest occurrence), `2026-03-01` or `2026-03-01 03:12:30`,
+ * with an optional `Z` or offset.
+ */
 export function parseMoment(typed: string, now: number = systemClock.wall()): Parsed<number> {
   const text = typed.trim();
   const invalid = problem(`'${typed}' is not a time; write 2h, 03:12 or "2026-03-01 03:12"`);
@@ -22,7 +25,7 @@ export function parseMoment(typed: string, now: number = systemClock.wall()): Pa
   return at === undefined || Number.isNaN(at) ? invalid : parsed(at);
 }
 
-/** `2026-03-01 03:12:30.250`. */
+/** Formats a timestamp in local time, such as `2026-03-01 03:12:30.250`. */
 export function formatLocal(at: number): string {
   return new Date(at - new Date(at).getTimezoneOffset() * MINUTE).toISOString().slice(0, 23).replace('T', ' ');
 }

@@ -9,7 +9,10 @@ import type { Millis } from '#core/time/time.ts';
 import type { ClosedView, NodeView } from '#mesh/node/state/views.ts';
 import { isRemote, mayRunOwn } from '#agent/platform/peers/remote.ts';
 
-/** "online (this node)", "online, not reachable from here", "offline, last seen 3 min ago". */
+/**
+ * Describes whether a node is online, such as "online (this node)", "online, not reachable from here" or "offline, last
+ * seen 3 min ago".
+ */
 export function onlineWords(node: NodeView, now: Millis, palette: Palette): string {
   if (node.self) return palette.good('online (this node)');
   const seen = node.lastSeen === null ? 'not seen yet' : `last seen ${formatRelative(node.lastSeen, now)}`;
@@ -29,7 +32,7 @@ export function onlineWords(node: NodeView, now: Millis, palette: Palette): stri
   }
 }
 
-/** "voter, leader". */
+/** Describes a node's roles, such as "voter, leader". */
 export function roleWords(node: NodeView): string {
   // A founder keeps the role `voter` after it has given up its vote.
   const role = node.role === 'voter' && !node.voter ? 'member' : node.role;
@@ -41,7 +44,10 @@ export function roleWords(node: NodeView): string {
   ].join(', ');
 }
 
-/** "T2 0.41", or "new (T0 0.00)" for a healthy newcomer; a dash for this node. */
+/**
+ * Describes a node's trust level and score, such as "T2 0.41", or "new (T0 0.00)" for a healthy new node. A dash for
+ * this node.
+ */
 export function trustWords(node: NodeView): string {
   if (node.trust === null) return '-';
   const standing =
@@ -50,7 +56,7 @@ export function trustWords(node: NodeView): string {
   return node.access?.isNew === true ? `new (${trust})` : `${trust}${standing}`;
 }
 
-/** Whether its trust keeps the node from something. Lists show trust only then. */
+/** Whether a node's trust restricts what it may do. Lists show trust only then. */
 export function isRestricted({ trust, access }: NodeView): boolean {
   if (trust === null) return false;
   return (
@@ -61,7 +67,7 @@ export function isRestricted({ trust, access }: NodeView): boolean {
   );
 }
 
-/** "ok", "unknown" for a node that does not answer, or the kinds of the open conditions. */
+/** Describes a node's health: the kinds of its open conditions, or else "ok", or "unknown" if it does not respond. */
 export function conditionWords(node: NodeView, palette: Palette): string {
   const open = node.conditions.filter((condition) => condition.until === null);
   const isKnown = node.capabilities !== null && (node.self || node.liveness === 'up');
@@ -70,14 +76,16 @@ export function conditionWords(node: NodeView, palette: Palette): string {
   return open.some((condition) => condition.severity === 'critical') ? palette.bad(text) : palette.warn(text);
 }
 
-/** "Raspberry Pi 4 Model B, 4 cores, 3.7 GiB". */
+/** Describes a node's hardware, such as "Raspberry Pi 4 Model B, arm64, 4 cores, 3.7 GiB". */
 export function machineWords(node: NodeView): string {
   const { capabilities } = node;
   if (capabilities === null) return '-';
   return `${printable(capabilities.model ?? capabilities.profile)}, ${printable(capabilities.arch)}, ${String(capabilities.cpu.cores)} core${capabilities.cpu.cores === 1 ? '' : 's'}, ${formatBytes(capabilities.memoryBytes)}`;
 }
 
-/** "attic (ABCD-…), closed 2026-01-01 10:00:00Z; replaced by new-attic (EFGH-…)". */
+/**
+ * Describes a closed identity, such as "attic (ABCD-…), closed 2026-01-01 10:00:00Z; replaced by new-attic (EFGH-…)".
+ */
 export function closedWords({ name, fingerprint, closedAt, successor }: ClosedView): string {
   const after =
     successor === null
@@ -86,7 +94,7 @@ export function closedWords({ name, fingerprint, closedAt, successor }: ClosedVi
   return `${printable(name)} (${fingerprint}), closed ${formatTimestamp(closedAt)}${after}`;
 }
 
-/** "0.8 ms" or a dash. */
+/** Formats the round-trip time to a node, such as "0.8 ms", or a dash if it is unknown. */
 export function rttWords(node: NodeView): string {
   if (node.rttMs === null) return '-';
   return node.rttMs < 1_000 ? `${node.rttMs.toFixed(1)} ms` : formatDuration(node.rttMs);

@@ -85,7 +85,9 @@ export const noSuitableNode = [
   'no node meets the requirements, or the agent is not running',
 ] as const;
 
-/** For a command that removes a node or its data. */
+/**
+ * The options of a command that removes a node or its data, which decide whether data with no other copy may be lost.
+ */
 export const onlyCopyOptions: readonly OptionSpec[] = [
   { flags: '-y, --yes', text: 'accept the loss of data that may exist nowhere else' },
   { flags: '--if-copied', text: 'fail if the node has data that may exist nowhere else, also in a dry run' },

@@ -4,8 +4,9 @@ import { clientFor, reconnectAvoiding } from './connection.ts';
 import { findNode } from './find-node.ts';
 
 /**
- * For a command that removes or investigates the node in its first argument. An operator's computer reaches any member, possibly that one, which
- * neither observes itself nor learns the outcome of its own removal.
+ * Returns a client that is connected, if possible, to another node than the one in the command's first argument. A
+ * command that removes or investigates a node needs this: that node neither observes itself nor learns the outcome of
+ * its own removal.
  */
 export async function clientOfOtherMember(invocation: Invocation, signal: AbortSignal): Promise<AgentClient> {
   const client = clientFor(invocation);

@@ -5,7 +5,10 @@ import type { TerminalInput, TerminalOutput, TerminalSize } from '#agent/platfor
 
 type Open = (size: TerminalSize, body: AsyncIterable<Uint8Array>) => AsyncIterable<TerminalOutput>;
 
-/** Resolves with the remote exit code. The terminal turns raw with the first output, so Ctrl-C works until then; never if `isPiped`. */
+/**
+ * Connects this terminal to a remote command, and resolves with its exit code. Raw mode starts with the first output,
+ * so Ctrl-C works until then; with `isPiped` it never starts.
+ */
 export async function attachTerminal(open: Open, isPiped = false): Promise<number> {
   const { stdin, stdout, stderr } = process;
   const size = (): TerminalSize => ({ rows: stdout.rows || 24, columns: stdout.columns || 80 });

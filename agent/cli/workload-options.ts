@@ -23,7 +23,7 @@ export const grantOptions: readonly OptionSpec[] = under('Grants (high-risk: an 
   reasonOption,
 ]);
 
-/** Undefined if nothing is granted. */
+/** Returns the sandbox permissions that the command's options grant, or undefined if there are none. */
 export function grantOf(invocation: Invocation): Grant | undefined {
   const given = Object.entries({
     user: invocation.text('user'),

@@ -23,7 +23,7 @@ interface Connection {
 /** One call's use of a connection. */
 interface Lease {
   readonly client: AgentClient;
-  /** Returns the error. If the connection was lost, later calls make a new one. */
+  /** Reports a failed call, and returns the error. If the connection was lost, later calls make a new one. */
   failed(error: unknown): unknown;
   release(): void;
 }
@@ -31,7 +31,10 @@ interface Lease {
 export class Connections {
   readonly #env: Environment;
   readonly #socket: string | undefined;
-  /** Fixed by the first call, so that `robonet context use` does not move a running program to another mesh. */
+  /**
+   * The name of the saved mesh to use. The first call fixes it, so that `robonet context use` does not move a running
+   * program to another mesh.
+   */
   #context: string | undefined;
   #current: Connection | undefined;
 
@@ -78,7 +81,7 @@ export class Connections {
     return connection;
   }
 
-  /** Undefined for the local socket. */
+  /** Connects to a node of the selected mesh. Returns undefined if the local socket is to be used. */
   async #reach(): Promise<Endpoint | undefined> {
     if (this.#socket !== undefined || !hasContexts(this.#env)) this.#context ??= LOCAL_CONTEXT;
     const context = await selectContext(this.#context, this.#env);
@@ -86,7 +89,7 @@ export class Connections {
     return context && remoteEndpoint(context, this.#env);
   }
 
-  /** Calls that are under way keep using it. */
+  /** Stops handing out a connection. Calls that are under way keep using it. */
   #retire(connection: Connection): void {
     if (this.#current === connection) this.#current = undefined;
   }

@@ -50,7 +50,10 @@ async function* followEvents(client: AgentClient, options: EventOptions): AsyncI
   if (options.signal?.aborted !== true) throw new Fault('RN-AGENT-001', 'the agent stopped sending events');
 }
 
-/** Plain JavaScript has no type check, and an ignored `dryRun` or a misspelt `context` would change the wrong data. */
+/**
+ * Throws if an options object has unknown keys. Plain JavaScript has no type check, and an ignored `dryRun` or a
+ * misspelt `context` would change the wrong data.
+ */
 function checkKeys(options: unknown, known: readonly string[], what: string): void {
   if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !known.includes(key)))
     throw new Fault('RN-AGENT-008', `${what} must be an object with only ${known.join(', ')}`, {
@@ -66,7 +69,10 @@ function clientOptions(options: CallOptions = {}): ClientOptions {
   return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
 }
 
-/** A stream that an earlier call or the program has read would upload only its rest. */
+/**
+ * Converts a request body into a byte stream. A stream that was already read is refused, because only its rest would be
+ * uploaded.
+ */
 function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Array> {
   if (typeof body === 'string' || body instanceof Uint8Array) return Readable.from([Buffer.from(body)]);
   if (!(Symbol.asyncIterator in Object(body)))
@@ -84,7 +90,7 @@ function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Ar
     : copiesOf(body);
 }
 
-/** A generator may refill its buffer before the socket has sent it. */
+/** Yields a copy of each chunk, because a generator may refill its buffer before the socket has sent it. */
 async function* copiesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) yield Buffer.from(chunk);
 }

@@ -14,7 +14,7 @@ export interface ConnectOptions {
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** There is no limit by default. */
+  /** The call's timeout in milliseconds. There is no limit by default. */
   readonly timeoutMs?: number | undefined;
   /** Content for a method that takes an upload, such as `objects.put`. */
   readonly body?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
@@ -29,13 +29,13 @@ export interface EventOptions {
 export interface MeshEvent {
   /** Milliseconds since 1970, by the member's clock. */
   readonly at: number;
-  /** `robonet explain CODE` describes it. */
+  /** The event's code, which `robonet explain CODE` describes. */
   readonly code: string;
   readonly severity: 'info' | 'notice' | 'warning' | 'critical';
   readonly text: string;
-  /** The identity of the node that it concerns. */
+  /** The identity of the node that the event concerns, if any. */
   readonly aid: string | null;
-  /** The network address that caused it. */
+  /** The network address that caused the event, if any. */
   readonly source: string | null;
   readonly data: Readonly<Record<string, string | number | boolean | null>>;
 }
@@ -47,14 +47,17 @@ export type UnaryMethod = Exclude<keyof Methods, StreamingMethod>;
 export type Input<Method extends keyof Methods> = Methods[Method] extends { input: infer Value } ? Value : never;
 export type Output<Method extends keyof Methods> = Methods[Method] extends { output: infer Value } ? Value : never;
 
-/** The input may be left out if none of its fields is required. */
+/** The arguments of a call after the method's name. The input may be left out if none of its fields is required. */
 export type CallArguments<Value> =
   Record<string, never> extends Value ? [input?: Value, options?: CallOptions] : [input: Value, options?: CallOptions];
 
-/** It connects on demand and disconnects when idle, so it needs no closing. A failed call is not repeated. */
+/**
+ * A client of the mesh's API. It connects on demand and disconnects when idle, so it needs no closing. A failed call is
+ * not retried.
+ */
 export interface Client {
   call<Method extends UnaryMethod>(method: Method, ...rest: CallArguments<Input<Method>>): Promise<Output<Method>>;
-  /** Leaving the loop ends the stream. */
+  /** Calls a streaming method, and yields its items. Leaving the loop ends the stream. */
   stream<Method extends StreamingMethod>(
     method: Method,
     ...rest: CallArguments<Input<Method>>
@@ -65,7 +68,7 @@ export interface Client {
 
 /** What a failed call throws. Codes are stable; messages are not. */
 export interface RobonetError extends Error {
-  /** `robonet explain CODE` describes it. */
+  /** The error's code, which `robonet explain CODE` describes. */
   readonly code: string;
   /** What was done, or left unchanged. */
   readonly effect: string;

@@ -13,7 +13,7 @@ const REMEMBERED_MAX = 1_024;
 export class CallRecorder {
   readonly #node: Pick<MeshNode, 'record'>;
   readonly #clock: Pick<Clock, 'mono'>;
-  /** Of frequent calls, by principal and text. */
+  /** When each frequent call was last recorded, by principal and text. */
   readonly #recordedAt = new Map<string, Millis>();
 
   constructor(node: Pick<MeshNode, 'record'>, clock: Pick<Clock, 'mono'>) {
@@ -21,7 +21,9 @@ export class CallRecorder {
     this.#clock = clock;
   }
 
-  /** Call it before the handler, so that a request that fails halfway is recorded too. */
+  /**
+   * Records a call in the timeline. Call it before the handler, so that a request that fails halfway is recorded too.
+   */
   record(template: string, input: unknown, by: Principal, isFrequent = false): void {
     if (isDryRun(input)) return;
     const who = describePrincipal(by);
@@ -35,7 +37,10 @@ export class CallRecorder {
     });
   }
 
-  /** The agent's own work reads keys often, so it is listed once an hour. */
+  /**
+   * Records in the timeline that a principal received a secret. The agent's own work reads keys often, so it is listed
+   * only once an hour.
+   */
   recordReveal({ what, code = 'SECRET_REVEALED' }: RevealRule, input: unknown, by: Principal): void {
     const secret = filledIn(what, input);
     const who = describePrincipal(by);

@@ -45,7 +45,10 @@ export class Dispatcher {
     this.#parts = parts;
   }
 
-  /** Needs no running service. The node has already checked a peer's access. */
+  /**
+   * Throws unless the method declares its effects and, for an API method, the principal's role allows it. It needs no
+   * running service. The node has already checked a peer's access.
+   */
   admit(method: Method, principal: Principal): void {
     if (!isDeclared(method.spec))
       throw new Fault('RN-MESH-131', `${method.name} does not declare its effects, so nobody may call it`, {
@@ -54,7 +57,10 @@ export class Dispatcher {
     if (method.section === 'api') authorize(principal, method.spec);
   }
 
-  /** For a call from a member that is not declared for remote devices. No proof changes that, since the device has seen it. */
+  /**
+   * Throws if the caller is a remote device; use it for calls that are not declared for remote devices. An operator's
+   * proof makes no difference, since the remote device has seen it.
+   */
   refuseRemote(name: string, from: string): void {
     const device = this.#parts.remoteName(from);
     if (device !== undefined)
@@ -63,7 +69,10 @@ export class Dispatcher {
       });
   }
 
-  /** For an admitted call. It is recorded first, so that the timeline and Sentinel also see a refused one. */
+  /**
+   * Runs a call that `admit` has accepted. It is recorded first, so that the timeline and Sentinel also see a call that
+   * the policy then refuses.
+   */
   dispatch(method: Method, service: AnyService, input: unknown, context: CallContext): unknown {
     const { timeline, isFrequent } = method.spec;
     const { principal } = context;
@@ -75,7 +84,10 @@ export class Dispatcher {
       : this.#run(method, service, input as Input, context);
   }
 
-  /** Apart from `dispatch`, because a function with a closure allocates on every call. */
+  /**
+   * Runs a call, and attributes it to its operator or records it as a peer's activity. It is separate from `dispatch`
+   * because a function with a closure allocates on every call.
+   */
   #runAttributed(method: Method, service: AnyService, input: Input, context: CallContext): unknown {
     const { principal, from } = context;
     const run = (): unknown => this.#run(method, service, input, context);
@@ -98,7 +110,9 @@ export class Dispatcher {
     return method.spec.loses === undefined ? [] : listLosses(method, service, input as Input, context);
   }
 
-  /** Synchronous, and without allocations, for a read or an RPC that leaves the policy nothing to judge. */
+  /**
+   * Runs a call under the policy. A read or an RPC that needs no policy check runs synchronously, without allocations.
+   */
   #run(method: Method, service: AnyService, input: Input, context: CallContext): unknown {
     const { touches, reveals, loses } = method.spec;
     const isPlain = touches === 'unprotected' && reveals === undefined && loses === undefined && !isDryRun(input);

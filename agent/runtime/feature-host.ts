@@ -61,7 +61,7 @@ export class FeatureHost {
   readonly #activity = new Activity();
   readonly #policy: Policy;
   readonly #dispatcher: Dispatcher;
-  /** Holds only declared methods, so a client cannot grow it. */
+  /** The cache of API routes, by method name. It holds only declared methods, so a client cannot grow it. */
   readonly #apiRoutes = new Map<string, Route<ApiMethodSpec, CallContext>>();
   readonly #dataDisk: DataDisk;
   readonly #rpc: PeerRpc;
@@ -83,7 +83,10 @@ export class FeatureHost {
   #onNodeStarted: () => void = () => undefined;
   #isReady = false;
 
-  /** Construct before the node starts: it may call a handler at once, for example to finish a reboot. */
+  /**
+   * Registers the features' handlers with the node. Construct it before the node starts, because the node may call a
+   * handler at once, for example to finish a reboot.
+   */
   constructor(environment: AgentEnvironment) {
     const { node, features, liveSettings } = environment;
     this.#environment = environment;
@@ -282,7 +285,10 @@ export class FeatureHost {
     };
   }
 
-  /** A call in an operation's name gets its author's rights only if it follows from what they signed. */
+  /**
+   * Returns the context for a call made in an operation's name. The call gets the author's rights only if what they
+   * signed permits it.
+   */
   async #admitStep({ name, section }: Method, input: unknown, context: CallContext): Promise<CallContext> {
     const caller = context.opener ?? context.principal;
     const call = { method: name, input: (input ?? {}) as Call['input'] };
@@ -292,7 +298,9 @@ export class FeatureHost {
     return { ...context, signal: context.signal, principal, opener: undefined };
   }
 
-  /** The voters have approved an operation, so it has no principal to judge. */
+  /**
+   * Returns the route of a high-risk operation. There is no policy check, because the voters have already approved it.
+   */
   async #routeOperation(name: string): Promise<Route<OperationSpec, OperationContext> | undefined> {
     const declared = await findDeclaration(this.#environment.features, 'operations', name);
     if (declared === undefined) return undefined;
@@ -400,7 +408,10 @@ export class FeatureHost {
     await this.#service(feature).catch(() => undefined); // #start has reported it
   }
 
-  /** A failed start is tried again on the next use, or after a backoff. */
+  /**
+   * Returns a feature's service, and starts it if necessary. A failed start is retried on the next use, or after a
+   * backoff.
+   */
   #service(feature: Feature): Promise<AnyService> {
     const known = this.#starting.get(feature);
     if (known !== undefined) return known;

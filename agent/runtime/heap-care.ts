@@ -9,16 +9,28 @@ import { nextBackoffMs } from '#core/time/backoff.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1024 * 1024;
-/** After the start; founding, joining and the first look at the hardware are over by then. */
+/**
+ * The delay from the agent's start to the first garbage collection. Founding, joining and the first hardware scan are
+ * over by then.
+ */
 const FIRST_MS = 10 * SECOND;
 const LOOK_MS = 20 * SECOND;
-/** Growth that is collected at the next look. A collection pauses the agent for some fifty milliseconds, and a small board five times as long. */
+/**
+ * The memory growth that causes a garbage collection at the next check. A collection pauses the agent for some fifty
+ * milliseconds, and a small board five times as long.
+ */
 const GROWTH_BYTES_LARGE = 16 * MIB;
-/** Growth that is collected after a back-off, which doubles with each collection and starts again after work. */
+/**
+ * The memory growth that causes a garbage collection after a backoff, which doubles with each collection and resets
+ * after work.
+ */
 const GROWTH_BYTES_SMALL = 2 * MIB;
 const BACK_OFF_MS_MIN = LOOK_MS;
 const BACK_OFF_MS_MAX = 10 * MINUTE;
-/** An agent that uses more of a core than this is not made to pause; its heap is in use anyway. */
+/**
+ * The CPU use, as a share of one core, above which no garbage collection is forced. A busy agent's heap is in use
+ * anyway.
+ */
 const BUSY_SHARE_MAX = 0.1;
 
 export interface HeapReading {
@@ -69,7 +81,7 @@ export class HeapCare {
   }
 }
 
-/** Everything, in the one flavour that also gives the emptied pages back: others keep them in V8's own pool. */
+/** Runs a full garbage collection, in the only V8 mode that also returns the emptied pages to the system. */
 export function collectAll(): void {
   garbageCollector()({ type: 'major', execution: 'sync', flavor: 'last-resort' });
 }

@@ -53,7 +53,7 @@ export interface Agent {
   stop(): Promise<void>;
 }
 
-/** If a part fails to start, the earlier ones are stopped again. */
+/** Starts the agent's parts in order. If one fails to start, the earlier ones are stopped again. */
 export async function startAgent(options: AgentOptions): Promise<Agent> {
   const stops: Stop[] = [];
   const stop = (): Promise<void> => stopAll(stops.splice(0));

@@ -5,7 +5,7 @@ import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 
-/** The agent carries on without a feature that takes longer to start. */
+/** The longest time that the agent waits for a feature to start before it continues without it. */
 export const START_SLOW_MS = 30_000;
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;

@@ -11,7 +11,10 @@ import { replaceFile } from '#core/node/disk.ts';
 import { executablePath, packagedExecutablePath, packagedUnitPath } from '#provisioner/target/paths.ts';
 import { unitExecutable } from '#provisioner/plan/unit.ts';
 
-/** Used where the usual path is a symbolic link, which belongs to a package manager such as npm. */
+/**
+ * The path at which the executable is installed if the usual path is a symbolic link, which belongs to a package
+ * manager such as npm.
+ */
 const ALTERNATIVE_PATH = '/usr/local/sbin/robonet';
 
 /** The executable of the existing service, or else the place where a new one is installed. */
@@ -24,7 +27,7 @@ export function serviceExecutable(): string {
     : executablePath;
 }
 
-/** A program that runs from source cannot be copied, so its service runs it in place. */
+/** Returns the command that the service runs. A program that runs from source cannot be copied, so it runs in place. */
 export function serviceCommand(): readonly string[] {
   return buildIdentity.packaged ? [serviceExecutable()] : selfCommand();
 }

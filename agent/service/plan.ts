@@ -74,7 +74,10 @@ export function planUninstall(
   return [...steps, ...target.purge.map((path): ServiceStep => ({ kind: 'remove-directory', path }))];
 }
 
-/** Podman's storage on the data disk, and the pool if it is given. A later installation could not use its own. */
+/**
+ * Returns the steps that unmount Podman's storage on the data disk, and the volume pool if it is given. A later
+ * installation could otherwise not use its own.
+ */
 export function planUnmounts(mountInfo: string, pool: string | undefined): readonly ServiceStep[] {
   return mountInfo.split('\n').flatMap((line) => {
     const [root = '', path = ''] = line.split(' ').slice(3);

@@ -50,7 +50,9 @@ export function purgeEffects({ state, pool, homes }: Places, agent: AgentKnowled
   return { copies, keptFolders: [...outermost, ...homes.filter((home) => matches(home, '*/*').length > 0)] };
 }
 
-/** The agent words a volume for a drain, in which it "stays". */
+/**
+ * Rewords a volume's description for a purge. The agent's own text is meant for a drain, in which the volume "stays".
+ */
 function forPurge(copy: OnlyCopy): OnlyCopy {
   return copy.kind === 'volume' && copy.name !== undefined ? { ...copy, text: `the data of ${copy.name}` } : copy;
 }
@@ -68,7 +70,10 @@ function volumesIn(folder: string, pool: string, agent: AgentKnowledge): readonl
   return hasUncheckedPool ? [...copies, { kind: 'volume', text: `any copies of volumes in ${folder}` }] : copies;
 }
 
-/** Those on another disk count too, because the purge deletes their key. */
+/**
+ * Returns the stored files in a folder that a purge may make unreadable. Files on another disk count too, because the
+ * purge deletes their key.
+ */
 function storedFilesIn(folder: string, agent: AgentKnowledge): readonly OnlyCopy[] {
   if (agent.kind === 'member') return [];
   // A drained node has no chunks. Small files have none either, so any store of a silent agent counts.
@@ -80,7 +85,7 @@ function matches(folder: string, pattern: string): readonly string[] {
   return globSync(pattern, { cwd: folder });
 }
 
-/** Undefined if it is missing or damaged. */
+/** Reads a JSON file, or returns undefined if it is missing or damaged. */
 function readRecord<Value>(file: string, schema: z.ZodType<Value>): Value | undefined {
   try {
     return schema.parse(JSON.parse(readFileSync(file, 'utf8')));

@@ -49,12 +49,15 @@ export async function installPlan(start: boolean): Promise<readonly ServiceStep[
   return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
 }
 
-/** Release 0.1.0 makes the executable of a signed update accessible only to root. */
+/** Whether other users may not run the executable, as release 0.1.0 leaves it after a signed update. */
 function isPrivate(path: string): boolean {
   return buildIdentity.packaged && (statSync(path).mode & 0o001) === 0;
 }
 
-/** Steps before `init` and `join`. An existing service keeps its program and its unit, and an agent that was started by hand is left alone. */
+/**
+ * Returns the steps that start the agent before `init` and `join`. An existing service keeps its program and its unit,
+ * and an agent that was started by hand is left alone.
+ */
 export async function setupPlan(isAnswering: boolean): Promise<readonly ServiceStep[]> {
   const facts = await serviceFacts();
   if (isAnswering && !facts.active && !facts.supervised) return [];
@@ -138,7 +141,7 @@ export async function isServiceRunning(): Promise<boolean> {
   return active || supervised;
 }
 
-/** Start the service anew, whatever runs. */
+/** Restarts the agent, under systemd or the supervisor. */
 export async function restartService(): Promise<void> {
   await stopService();
   await startService();
@@ -157,7 +160,10 @@ export function hasSystemd(): boolean {
   return existsSync('/run/systemd/system');
 }
 
-/** Debian gives the TPM to the group tss, and the agent has no capability to override that. A unit that names a missing group does not start. */
+/**
+ * Returns the extra groups of the agent's unit: `tss`, if it exists. Debian gives the TPM to that group, and the agent
+ * has no capability to override that. A unit that names a missing group does not start.
+ */
 function deviceGroups(): readonly string[] {
   return spawnSync('getent', ['group', 'tss']).status === 0 ? ['tss'] : [];
 }

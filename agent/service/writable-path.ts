@@ -36,7 +36,10 @@ export function dropInFor(mountPoint: string): { readonly path: string; readonly
   };
 }
 
-/** Naming a folder below it would add a mount, which would keep the disk in use after it is unmounted. */
+/**
+ * Returns the mount point of the disk that holds a path. Exempting a folder below it would add a mount, which would
+ * keep the disk in use after it is unmounted.
+ */
 function mountPointOf(path: string): string {
   const parent = dirname(path);
   return parent === '/' || statSync(parent).dev !== statSync(path).dev ? path : mountPointOf(parent);

@@ -6,14 +6,14 @@ import type { FactsRoot } from './facts-root.ts';
 
 const mounted = '/sys/fs/cgroup';
 
-/** Null for "no limit was found". */
+/** The memory and CPU limits that cgroups put on the whole node. Null means that no limit was found. */
 export interface Allowance {
   readonly memoryBytes: number | null;
-  /** Whole processors' worth of time, at least 1. */
+  /** The CPU limit in whole cores, at least 1. */
   readonly cores: number | null;
 }
 
-/** The narrowest limit of every kind on the way from the group of process 1 to the top. */
+/** Returns the strictest memory and CPU limits of process 1's cgroup and its parents. */
 export function readAllowance(root: FactsRoot): Allowance {
   const memory: number[] = [];
   const processors: number[] = [];
@@ -52,7 +52,10 @@ export function allowedMemoryLeft(root: FactsRoot, limitBytes: number): number |
   return left.length === 0 ? null : Math.min(...left);
 }
 
-/** Folders from the group of process 1 up to the mount; `controller` is empty for version 2. Where the path is not visible, the mount alone. */
+/**
+ * Returns the cgroup folders from that of process 1 up to the mount point, or only the mount point if the path is not
+ * visible. `controller` is empty for cgroup v2.
+ */
 function groupsOf(root: FactsRoot, controller: string): readonly string[] {
   const line = (root.text('/proc/1/cgroup') ?? '').split('\n').find((each) => {
     const [number, names] = each.split(':');
@@ -74,7 +77,7 @@ function share(quota: string | undefined, period: string | undefined): readonly 
   return Number.isInteger(allowed) && Number.isInteger(of) && allowed > 0 && of > 0 ? [allowed / of] : [];
 }
 
-/** `0-2,5` is four processors. */
+/** Counts the processors in a cpuset list, such as four for `0-2,5`. Returns an empty array for invalid text. */
 function listed(text: string | null): readonly number[] {
   if (text === null || !/^\d+(-\d+)?(,\d+(-\d+)?)*$/.test(text)) return [];
   return [

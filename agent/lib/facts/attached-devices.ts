@@ -9,7 +9,10 @@ import { cleanName } from './names.ts';
 const USB_FILES = '/dev/bus/usb';
 const HUB_CLASS = '09';
 
-/** `ttyS*` is left out, because a PC has those files without the ports. `nameFile` is relative to the device in `sys`. */
+/**
+ * The kinds of hardware devices, and where to find each. `ttyS*` is left out, because a PC has those files without the
+ * ports. `nameFile` is relative to the device's folder in `sys`.
+ */
 const CLASSES = [
   { kind: 'serial', file: /^\/dev\/tty(?:USB|ACM|AMA)\d+$/, sys: '/sys/class/tty', nameFile: 'device/interface' },
   { kind: 'video', file: /^\/dev\/video\d+$/, sys: '/sys/class/video4linux', nameFile: 'name' },
@@ -21,13 +24,19 @@ const CLASSES = [
 const pathsIn = (root: FactsRoot, folder: string): readonly string[] =>
   root.exists(folder) ? root.list(folder).map((name) => `${folder}/${name}`) : [];
 
-/** Cheap. It changes whenever a device comes or goes, because a USB device gets a new number each time. */
+/**
+ * Lists the device files under /dev, cheaply. The list changes whenever a device is plugged in or out, because a USB
+ * device gets a new number each time.
+ */
 export function listDeviceFiles(root: FactsRoot): readonly string[] {
   const folders = ['/dev', '/dev/snd', ...Object.values(BY_ID_FOLDERS), ...pathsIn(root, USB_FILES)];
   return folders.flatMap((folder) => pathsIn(root, folder));
 }
 
-/** Those with stable names come first. A USB device is listed as such only if it has no file of another kind. */
+/**
+ * Lists the attached hardware devices, those with stable names first. A USB device has the kind `usb` only if it has no
+ * file of another kind.
+ */
 export function readAttachedDevices(root: FactsRoot): readonly Device[] {
   const files = listDeviceFiles(root);
   const usb = readUsbDevices(root).filter(({ device }) => files.includes(device.path));
@@ -51,14 +60,14 @@ export function readAttachedDevices(root: FactsRoot): readonly Device[] {
   return [...devices, ...Array.from(unclaimed, ({ device }) => device)].sort((a, b) => orderOf(a) - orderOf(b));
 }
 
-/** What a program opens to use the device. */
+/** Returns the device files that a program opens to use a hardware device. */
 export function filesOf(root: FactsRoot, { kind, path }: Device): readonly string[] {
   if (kind !== 'sound') return [path];
   const cardOf = (file: string): string | undefined => /C\d+/.exec(file)?.[0];
   return pathsIn(root, '/dev/snd').filter((file) => cardOf(file) === cardOf(path) || file === '/dev/snd/timer');
 }
 
-/** udev's links to a device file that name the socket into which the device is plugged. */
+/** Returns udev's `by-path` links to a device file, which name the port that the device is plugged into. */
 export function portNamesOf(root: FactsRoot, path: string): readonly string[] {
   const links = Object.values(BY_ID_FOLDERS).flatMap((folder) => pathsIn(root, folder.replace('by-id', 'by-path')));
   return links.filter((link) => root.target(link) === path);

@@ -19,7 +19,10 @@ export class BackgroundReport {
     this.#intervalMs = intervalMs;
   }
 
-  /** Null until a first report has come, and after one that failed. */
+  /**
+   * Returns the program's last output, and starts a new run if one is due. Null before the first output, and after a
+   * failed run.
+   */
   current(): string | null {
     if (this.#argv !== null && !this.#running && systemClock.mono() - this.#askedAt >= this.#intervalMs)
       this.#ask(this.#argv);

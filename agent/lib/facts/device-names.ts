@@ -1,14 +1,17 @@
 /** The names that mean the same device on every node, whatever its number there. Pure. */
 import type { Device } from '#mesh/node/state/views.ts';
 
-/** udev keeps these links. */
+/** The folders in which udev keeps stable links to hardware devices, by kind. */
 export const BY_ID_FOLDERS: Readonly<Record<string, string>> = {
   serial: '/dev/serial/by-id',
   video: '/dev/v4l/by-id',
   sound: '/dev/snd/by-id',
 };
 
-/** Followed by `/VENDOR-PRODUCT[-SERIAL]`. No node has this folder, but a path fits wherever a device is named. */
+/**
+ * The prefix of a USB device's stable name, followed by `/VENDOR-PRODUCT[-SERIAL]`. The folder does not exist; the name
+ * is a path so that it fits wherever a device is named.
+ */
 export const USB_ID_FOLDER = '/dev/usb-id';
 
 export const isUsbId = (path: string): boolean => path.startsWith(`${USB_ID_FOLDER}/`);
@@ -16,7 +19,10 @@ export const isUsbId = (path: string): boolean => path.startsWith(`${USB_ID_FOLD
 export const isStableName = (path: string): boolean =>
   isUsbId(path) || Object.values(BY_ID_FOLDERS).some((folder) => path.startsWith(`${folder}/`));
 
-/** A USB identity without a serial number matches every device of that model. */
+/**
+ * Returns the first hardware device with this stable name. A USB identity without a serial number matches every device
+ * of that model.
+ */
 export function findDevice(devices: readonly Device[] | undefined, wanted: string): Device | undefined {
   const isModel = isUsbId(wanted) && /\/[\da-f]{4}-[\da-f]{4}$/.test(wanted);
   const matches = (name: string): boolean => name === wanted || (isModel && name.startsWith(`${wanted}-`));
@@ -24,8 +30,8 @@ export function findDevice(devices: readonly Device[] | undefined, wanted: strin
 }
 
 /**
- * The separate devices of one node that a name fits. The several ports of one device share a USB identity too, but each
- * has its own link from udev. Of two identical sticks, only one has the link.
+ * Returns the separate hardware devices of one node that a name could mean. The ports of one device share a USB
+ * identity too, but each has its own udev link. Of two identical USB devices, only one has the link.
  */
 export function devicesCalled(devices: readonly Device[], wanted: string): readonly Device[] {
   const first = findDevice(devices, wanted);

@@ -42,7 +42,10 @@ export function readNpu(root: FactsRoot): string | null {
   return /^DRIVER=(.+)$/m.exec(root.text(`/sys/class/accel/${accelerator}/device/uevent`) ?? '')?.[1] ?? 'accelerator';
 }
 
-/** The board's decoders, scalers and image processors are video devices too. */
+/**
+ * Whether a video device's name is that of a camera. A board's decoders, scalers and image processors are video devices
+ * too.
+ */
 export const isCamera = (name: string): boolean =>
   name !== '' && !/codec|isp|pispbe|hevc|vpu|decod|encod|rga|hantro|loopback/i.test(name);
 

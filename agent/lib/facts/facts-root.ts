@@ -19,7 +19,7 @@ export interface Space {
 export interface FactsRoot {
   /** True if the facts come from a staged folder. */
   readonly staged: boolean;
-  /** Where the agent keeps its state; the file system under it is the one that matters. */
+  /** The agent's state folder, whose file system is the one that storage facts describe. */
   readonly statePath: string;
   /** Trimmed text of a file (a trailing NUL, as the device tree has, is removed too). */
   text(path: string): string | null;
@@ -32,7 +32,7 @@ export interface FactsRoot {
   target(path: string): string | null;
   /** Space of the file system that holds `path`; staged in `robonet-facts/space` as "BYTES FREE". */
   space(path: string): Space | null;
-  /** Every file system that holds data. Staged, all have the same space. */
+  /** Returns every file system that holds data. In a staged folder, all report the same space. */
   filesystems(): readonly Filesystem[];
   /** Output of `vcgencmd get_throttled` (`throttled=0x…`), at most a few seconds old; staged in `robonet-facts/get_throttled`. */
   throttledReport(): string | null;

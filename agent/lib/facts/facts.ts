@@ -17,7 +17,7 @@ export interface Disk {
   readonly model: string | null;
   /** The card's CID, or the disk's serial number or WWID. */
   readonly id: string | null;
-  /** It holds the root file system, if that is known. */
+  /** True if the disk is known to hold the root file system. */
   readonly root: boolean;
 }
 

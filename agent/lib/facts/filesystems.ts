@@ -8,19 +8,28 @@ import { isFileMount, type Mount, mountOf, type MountSource, readMounts } from '
 
 const CACHE_MS = 2 * SECOND;
 const REMOTE_EVERY_MS = MINUTE;
-/** Each time starts a unit. */
+/**
+ * The interval at which a file system below a private folder is measured. It is long because each measurement starts a
+ * systemd unit.
+ */
 const PRIVATE_EVERY_MS = 5 * MINUTE;
 const PROBE_TIMEOUT_MS = 10 * SECOND;
 const FILESYSTEMS_MAX = 64;
 
 const KERNEL_TYPES =
   /^(autofs|binfmt_misc|bpf|cgroup2?|configfs|debugfs|devpts|devtmpfs|efivarfs|fusectl|hugetlbfs|mqueue|nfsd|nsfs|proc|pstore|ramfs|rootfs|rpc_pipefs|securityfs|selinuxfs|sysfs|tracefs|overlay|fuse\.(lxcfs|portal|gvfsd-fuse|fuse-overlayfs))$/;
-/** The kernel answers for these from memory. Any other type may wait for a server or a program. */
+/**
+ * Matches the file system types whose space the kernel reports from memory. Any other type may wait for a server or a
+ * program.
+ */
 const LOCAL_TYPES =
   /^(ext[234]|xfs|btrfs|f2fs|zfs|bcachefs|vfat|exfat|ntfs3|hfsplus|jfs|ubifs|tmpfs|overlay|rootfs|squashfs|erofs|iso9660|autofs)$/;
 const SYSTEM_PLACES = /^\/(dev|proc|sys|run(?!\/media\/))(\/|$)/;
 const CONTAINER_PLACES = /\/(docker|containers|kubelet)\//;
-/** The agent's unit has no capabilities. This one may pass through any folder, and write nothing. */
+/**
+ * The properties of the unit that measures a file system below a private folder. Unlike the agent's unit, it may pass
+ * through any folder, but it can write nothing.
+ */
 const PRIVATE_PROBE = [
   'CapabilityBoundingSet=CAP_DAC_READ_SEARCH',
   'NoNewPrivileges=yes',
@@ -33,21 +42,21 @@ const PRIVATE_PROBE = [
 export interface Usage {
   readonly bytes: number;
   readonly usedBytes: number;
-  /** Without the blocks that are reserved for root. */
+  /** The free space, without the blocks that are reserved for root. */
   readonly freeBytes: number;
-  /** 0 if the file system has no fixed number. */
+  /** The total number of inodes, or 0 if the file system has no fixed number. */
   readonly inodes: number;
   readonly freeInodes: number;
 }
 
-/** `pending`: the first measurement in the background has not ended. */
+/** A file system's usage, or why it is unknown. `pending` means that the first background measurement has not ended. */
 export type Measurement = Usage | 'denied' | 'hung' | 'failed' | 'pending';
 
 export interface Filesystem {
   readonly mount: string;
-  /** The agent's state is on it. */
+  /** True if the agent's state folder is on this file system. */
   readonly holdsState: boolean;
-  /** It was writable earlier in this run. */
+  /** True if the file system is read-only now, but was writable earlier in this run of the agent. */
   readonly turnedReadOnly: boolean;
   readonly usage: Measurement;
 }
@@ -115,8 +124,9 @@ function holdsData({ at, type, source }: Mount): boolean {
 }
 
 /**
- * Measures this machine. A remote file system is asked by a child process, because a hung call would hold one of the agent's four I/O
- * threads. One below a private folder, such as a home or /media/USER, is asked by a short-lived unit.
+ * Returns a function that measures this machine's file systems. A remote one is measured by a child process, because a
+ * hung call would hold one of the agent's four I/O threads. One below a private folder, such as a home or /media/USER,
+ * is measured by a short-lived unit.
  */
 export function measureMachine(): Measure {
   const measureRemote = inBackground(REMOTE_EVERY_MS, (command) => command);
@@ -187,7 +197,7 @@ function usageOf({
   };
 }
 
-/** As `df` and `df -i` count. */
+/** Returns the used share of space and of inodes in percent, as `df` and `df -i` compute it. */
 export function percentUsed({ usedBytes, freeBytes, inodes, freeInodes }: Usage): {
   readonly space: number;
   readonly inodes: number;

@@ -145,7 +145,10 @@ function maxMhz(root: FactsRoot): number | null {
 /** The page size of most kernels, for which most programs are built. */
 export const USUAL_PAGE_BYTES = 4_096;
 
-/** The page size is in no file of its own; the ELF auxiliary vector of this process holds it (entry 6, AT_PAGESZ). Null if it cannot be read. */
+/**
+ * Returns the kernel's page size from this process's ELF auxiliary vector (entry 6, AT_PAGESZ), since no other file has
+ * it. Null if it cannot be read.
+ */
 export function readPageBytes(root: FactsRoot): number | null {
   const vector = root.bytes('/proc/self/auxv');
   if (vector === null) return null;
@@ -156,7 +159,7 @@ export function readPageBytes(root: FactsRoot): number | null {
   return null;
 }
 
-/** Machine, virtual machine or container. */
+/** Detects whether this is a physical machine, a virtual machine or a container, and which software provides it. */
 export function readVirtualisation(
   root: FactsRoot,
   cpuinfo: string,

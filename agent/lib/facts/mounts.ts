@@ -9,7 +9,7 @@ export interface Mount {
   readonly at: string;
   readonly source: string;
   readonly type: string;
-  /** The same for every place where one file system is mounted. */
+  /** Identifies the file system. It is the same for every place where that file system is mounted. */
   readonly device: string;
   /** False for a bind mount of a subfolder. */
   readonly isWhole: boolean;
@@ -56,12 +56,15 @@ export function readMounts(root: MountSource): readonly Mount[] {
   return mounts;
 }
 
-/** The kernel writes spaces and backslashes in octal. */
+/** Decodes a mount path, in which the kernel writes spaces and backslashes as octal escapes. */
 function unescaped(path: string): string {
   return path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
-/** A single file that a container has from its host, such as /etc/hosts. The disk behind it is not the node's. */
+/**
+ * Whether the mount is a single file that a container gets from its host, such as /etc/hosts. The disk behind it is not
+ * the node's.
+ */
 export function isFileMount(root: MountSource, { at }: Mount): boolean {
   return root.exists(at) && !root.exists(`${at}/`);
 }

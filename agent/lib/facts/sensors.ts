@@ -105,7 +105,7 @@ export function throttledFlags(
   };
 }
 
-/** Processor sensors where there are any; else every thermal zone. */
+/** Returns the paths of the processor's temperature sensors, or of every thermal zone if it has none. */
 function temperaturePlaces(root: FactsRoot): readonly string[] {
   const zones = named(root, '/sys/class/thermal', 'type', /cpu|soc|pkg_temp|package|bigcore|littlecore|center/i).filter(
     (at) => at.includes('/thermal_zone'),
@@ -149,7 +149,7 @@ function stall(pressure: string | null): number | null {
 
 type Memory = NonNullable<LiveFacts['memory']>;
 
-/** A container's memory limit counts as its total memory. */
+/** Caps the machine's memory figures at a container's memory limit, which then counts as the total. */
 function withinAllowance(root: FactsRoot, allowedBytes: number | null, machine: Memory): Memory {
   if (allowedBytes === null || allowedBytes >= machine.bytes) return machine;
   const left = allowedMemoryLeft(root, allowedBytes);
@@ -160,7 +160,10 @@ function withinAllowance(root: FactsRoot, allowedBytes: number | null, machine: 
   };
 }
 
-/** systemd-timesyncd creates a file once it has set the clock; for other time services the kernel is asked. A container's clock belongs to its host. */
+/**
+ * Whether the clock is synchronised, or null if that is unknown. systemd-timesyncd creates a file once it has set the
+ * clock; for other time services the kernel is queried. A container's clock belongs to its host.
+ */
 function clockSynchronised(root: FactsRoot, contained: boolean): boolean | null {
   if (root.exists('/run/systemd/timesync/synchronized')) return true;
   const report = contained ? null : root.clockReport();

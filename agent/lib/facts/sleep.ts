@@ -15,7 +15,7 @@ export function sleeps(root: FactsRoot): boolean {
   return hasSlept(root) || (hasLaptopCase && hasBattery(root));
 }
 
-/** Batteries of mice and keyboards have the scope `Device`, and do not count. */
+/** Whether the machine has a battery. Batteries of mice and keyboards have the scope `Device`, and do not count. */
 export function hasBattery(root: FactsRoot): boolean {
   return root
     .list(SUPPLIES)

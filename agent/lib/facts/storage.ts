@@ -86,7 +86,10 @@ export function disksUnder(root: FactsRoot, path: string): readonly string[] {
   return disksOf(device === 'root' ? rootDevice(root) : device);
 }
 
-/** An SD card, eMMC or USB stick. Sticks and card readers report removable media; SSDs and hard disks on USB do not. */
+/**
+ * Whether a disk is an SD card, eMMC or USB stick. Sticks and card readers report removable media; SSDs and hard disks
+ * on USB do not.
+ */
 export function isCard(root: FactsRoot, disk: string): boolean {
   return disk.startsWith('mmcblk') || root.text(`/sys/block/${disk}/removable`) === '1';
 }

@@ -11,7 +11,7 @@ import { printable } from '#core/terminal/table.ts';
 import type { Write } from '#mesh/store/types.ts';
 
 export interface ApproverView {
-  /** By feature. */
+  /** The rules that explain writes, by feature name. */
   readonly rules: ReadonlyMap<string, readonly WriteRule[]>;
   readonly stored: (key: string) => Uint8Array | undefined;
   readonly nameOf: (node: string) => string;
@@ -26,7 +26,7 @@ export const unexplained = (subject: string): Effect => ({
   text: `make a change that this node CANNOT EXPLAIN (${subject})`,
 });
 
-/** Most dangerous first, each once. */
+/** Returns what these writes would do, for an approver: most dangerous first, without duplicates. */
 export function effectsOf(writes: readonly Write[], view: ApproverView): readonly Effect[] {
   const effects = writes
     .flatMap(

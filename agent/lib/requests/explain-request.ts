@@ -12,14 +12,17 @@ import { effectsOf, featureOf, unexplained } from './effects.ts';
 
 type Approver = Pick<Platform, 'node' | 'features' | 'members' | 'workloads'>;
 
-/** A target that does not respond must not delay `status` or its own ban. */
+/**
+ * The longest wait for the list of what a node holds. A node that does not respond must not delay `status` or its own
+ * ban.
+ */
 const HOLDINGS_MS = 1_000;
 const REMOVALS = ['member-leave', 'member-remove', 'member-close', 'member-bar'];
 
 interface Staged {
   /** The signed arguments, which name the transaction by its digest. */
   readonly words: readonly string[];
-  /** Not yet compared with that digest. */
+  /** The staged transaction, which has not been checked against its digest yet. */
   readonly bytes: Uint8Array | undefined;
 }
 
@@ -40,7 +43,10 @@ export async function explainRequest(approver: Approver, view: CommandView): Pro
   return { ...view, effects, what: effects.map(({ text }) => text).join('; ') };
 }
 
-/** An approver may not have seen the requester's warning. */
+/**
+ * Adds to a removal request's description the data that may exist only on its targets, because an approver may not have
+ * seen the requester's warning.
+ */
 async function withOnlyCopies({ workloads }: Approver, view: CommandView): Promise<CommandView> {
   const warnings = view.targets.map(async ({ aid, name }) => {
     const holdings = await Promise.race([workloads.holdings(aid), systemClock.sleep(HOLDINGS_MS, { ref: false })]);

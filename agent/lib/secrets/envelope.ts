@@ -13,7 +13,7 @@ import type { Envelope, Reader } from './schemas.ts';
 
 const KEY_BYTES = 32;
 const TAG_BYTES = 16;
-/** Every key encrypts a single message. */
+/** The fixed all-zero nonce, which is safe because every key encrypts a single message. */
 const NONCE = new Uint8Array(12);
 
 export function publicKeyOf(privateKey: KeyObject): string {
@@ -35,13 +35,19 @@ export function seal(name: string, value: string, readers: readonly Reader[]): E
   };
 }
 
-/** Undefined if the key is not a reader's. Throws if the envelope was altered or belongs to another name. */
+/**
+ * Decrypts a secret. Returns undefined if the key is not a reader's. Throws if the envelope was altered or belongs to
+ * another name.
+ */
 export function unseal(name: string, sealed: Envelope, privateKey: KeyObject): string | undefined {
   const dataKey = dataKeyOf(name, sealed, privateKey);
   return dataKey && decrypt(dataKey, sealed.ciphertext).toString();
 }
 
-/** The same ciphertext for another reader, under a new ephemeral key. Undefined if `privateKey` is not a reader's. */
+/**
+ * Returns an envelope with the same ciphertext for another reader, under a new ephemeral key. Undefined if `privateKey`
+ * is not a reader's.
+ */
 export function rewrap(
   name: string,
   sealed: Envelope,

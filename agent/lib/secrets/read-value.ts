@@ -5,7 +5,10 @@ import { readTextFile } from '#core/node/read-text-file.ts';
 import { UNDECODABLE } from '#core/node/text-encoding.ts';
 import { SECRET_BYTES_MAX } from './limits.ts';
 
-/** A single line loses its line ending; several lines are kept as they are. */
+/**
+ * Reads a secret from a file, a pipe or a prompt. A single line loses its line ending; several lines are kept as they
+ * are.
+ */
 export async function readValue(file: string | undefined, signal: AbortSignal, label = 'Value'): Promise<string> {
   const text =
     file !== undefined ? fromFile(file) : process.stdin.isTTY ? await prompt(label, signal) : await fromPipe();
