@@ -26,7 +26,10 @@ const REMOVALS = {
 
 /** What an author may do now. */
 export interface AuthorRights {
-  /** Null if the definition must not act. `admin` alone never justifies a privileged effect; see `rightsOf`. */
+  /**
+   * The author's current role, or null if the definition must not act. `admin` alone never justifies a privileged
+   * effect; see `rightsOf`.
+   */
   readonly role: Exclude<Role, 'local'> | null;
   /** Why the role is null, such as `kim is no longer an operator`. */
   readonly ended: string | null;
@@ -216,7 +219,10 @@ export class Authority {
       : undefined;
   }
 
-  /** For work that outlasts its request: calls `onEnd` once if the principal loses its rights, as an author would. Returns the function that stops watching. */
+  /**
+   * Calls `onEnd` once if the principal loses its rights, by the same rules as an author. Use it for work that outlasts
+   * its request. Returns the function that stops watching.
+   */
   watch({ name, key, node }: Principal, onEnd: (reason: string) => void): () => void {
     const { credentials } = this.#node;
     const reasonNow = (): string | undefined => {

@@ -34,7 +34,7 @@ export interface Recorded {
    * input. Null for a method that an idle client polls.
    */
   readonly timeline?: string | null;
-  /** Only a principal's first call in an hour is recorded. The text then takes no fields. */
+  /** If set, only a principal's first call in an hour is recorded. The `timeline` text then takes no fields. */
   readonly isFrequent?: true;
 }
 

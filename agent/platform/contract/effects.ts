@@ -18,7 +18,7 @@ export type Touch =
       readonly action: string;
       /** True if the feature knows that the app is protected, although the app may not be marked as such. */
       readonly isProtected?: boolean;
-      /** For a caller who is no admin, the method requests an approval instead. */
+      /** If set, a caller who is no admin is not refused: the method requests an approval instead. */
       readonly orApproval?: true | undefined;
     }
   /** The state of one node, which its own users may change. */

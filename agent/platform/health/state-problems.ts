@@ -3,7 +3,7 @@ import { advise, remedy } from './remedy.ts';
 import type { Problem } from './health.ts';
 import type { StateFileLoss } from '../state/state.ts';
 
-/** By file or by feature: what a lost file held, and how it comes back. */
+/** What a lost state file held and how to recover it, by file or by feature. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {
   'secrets/node.key': ['the key that opens its secrets', 'Set the secrets again that this node needs.'],
   'secrets/masked.json': [

@@ -12,7 +12,7 @@ export interface Span {
   /** The identity of the node that the step waits for. */
   readonly peer: string | null;
   readonly at: number;
-  /** Null until the step ends. */
+  /** The step's duration, or null until it ends. */
   durationMs: number | null;
   outcome: string | null;
 }

@@ -58,7 +58,7 @@ export class ContainerMonitor {
   readonly #checks: ContainerChecks;
   readonly #host: MonitorHost;
   #shown: { readonly signs: string; readonly until: number; readonly units: readonly Unit[] } | undefined;
-  /** By container: its process and socket counts when it was last seen listening. */
+  /** Each container's process id and socket counts when it was last seen listening, by container name. */
   readonly #listening = new Map<string, { readonly signs: string; readonly until: number }>();
   #watcher: FSWatcher | undefined;
   #uptimeTimer: NodeJS.Timeout | undefined;

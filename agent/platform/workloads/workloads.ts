@@ -189,7 +189,7 @@ export interface Holding {
   readonly isStuck?: boolean | undefined;
   /** A folder whose data stays on the node. */
   readonly folder?: string | undefined;
-  /** For volumes that can move: the names of their online standbys. */
+  /** The names of the online standbys to which a volume can move. */
   readonly movesTo?: readonly string[] | undefined;
   readonly next?: string | undefined;
 }

@@ -111,7 +111,7 @@ export function ignoreUnreadable(error: NodeJS.ErrnoException): false {
   return false;
 }
 
-/** For a dry run: which of the mode and the date of an existing file, link or folder would be set. */
+/** Returns which attributes of an existing file, link or folder a download would change: `mode`, `date` or both. */
 export function differingAttributes(found: Stats | undefined, { mode, mtimeMs }: Attributes): string[] {
   if (found === undefined) return [];
   const bits = found.isDirectory() ? FOLDER_MODE_BITS : FILE_MODE_BITS;

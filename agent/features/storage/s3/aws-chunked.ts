@@ -17,7 +17,7 @@ export class ChunkedDecoder {
   #signature = '';
   #digest = createHash('sha256');
 
-  /** Without `verifyNext`, the chunks are unsigned. */
+  /** `verifyNext` checks each chunk's signature. Pass undefined for unsigned chunks. */
   constructor(verifyNext: Signed['verifyNext'] | undefined) {
     this.#verifyNext = verifyNext;
   }

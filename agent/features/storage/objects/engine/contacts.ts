@@ -17,7 +17,7 @@ export class Contacts {
   readonly #callers: Set<string>;
   /** The key holders that are durable in the database. */
   readonly #recorded: Set<string>;
-  /** By reporting node: the gateways that still hold chunks from their time as storage nodes. */
+  /** The gateways that still hold chunks from their time as storage nodes, by the node that reported them. */
   readonly #formerHolders = new Map<string, readonly string[]>();
 
   constructor(self: string, database: Database) {

@@ -28,7 +28,7 @@ export class Replicator {
   /** When the last pull that reached the end of each node's log began. */
   readonly #syncedAt = new Map<string, number>();
   readonly #outboxes = new Map<string, Outgoing[]>();
-  /** By node: why its records could not be stored here. */
+  /** The error that kept each node's records from being stored here, by node. */
   readonly #failures = new Map<string, unknown>();
 
   constructor(env: Environment, database: Database, log: RecordLog, cluster: Cluster, contacts: Contacts) {

@@ -61,7 +61,7 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
   return { isFolder, objects, history, unknown };
 }
 
-/** For each name, the newest version from before the time that was purged after it and is still held. */
+/** Returns, for each name, the newest version from before `time` that was purged after it and is still held. */
 async function purgedSince(
   client: AgentClient,
   prefix: string,

@@ -15,7 +15,7 @@ export interface RecoveryFile {
   readonly storeKey: string;
   /** The private halves of the keys to which secrets were sealed, oldest first. */
   readonly secretsKeys: readonly string[];
-  /** By address, the credentials of a remote target as JSON. */
+  /** The credentials of each remote backup target as JSON, by its address. */
   readonly targets: Readonly<Record<string, string>>;
   /** True if the text is from a file that a backup saved, and not from the output of `store key`. */
   readonly hasHeading?: boolean;
